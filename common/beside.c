@@ -27,8 +27,8 @@ typedef struct input {
 } input_t;
 
 struct beside {
-    unsigned most; /* threads that hash at once: each finds two when there is much */
-    bool two;      /* digest_two_pay */
+    unsigned
+        most; /* threads that hash at once: each finds several when there is much */
     pthread_mutex_t lock; /* what follows */
     input_t *first;       /* those that nobody is at, in order */
     unsigned hashing;     /* threads */
@@ -42,7 +42,6 @@ beside_t *beside_new (void)
     long cpus = sysconf (_SC_NPROCESSORS_ONLN);
     assert (self);
     self->most = cpus < 4 ? 1 : (unsigned)cpus / 2;
-    self->two = digest_two_pay ();
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
@@ -58,11 +57,11 @@ void beside_destroy (beside_t **self_p)
     *self_p = NULL;
 }
 
-/* The first of KIND, of any if that is NULL. */
+/* The first of KIND. */
 static input_t *take (beside_t *self, const beside_kind_t *kind)
 {
     input_t **at = &self->first;
-    while (*at && kind && (*at)->kind != kind)
+    while (*at && (*at)->kind != kind)
         at = &(*at)->next;
     input_t *found = *at;
     if (found)
@@ -84,23 +83,25 @@ static void hashed (beside_t *self, input_t *input, size_t len)
 /* With the lock, which is let go meanwhile. */
 static void hash_some (beside_t *self)
 {
-    input_t *one = take (self, NULL), *other = take (self, one->kind);
-    size_t len = one->len < STRETCH ? one->len : STRETCH;
-    if (other && other->len < len)
-        len = other->len;
+    const beside_kind_t *kind = self->first->kind;
+    input_t *inputs[DIGEST_LANES];
+    void *states[DIGEST_LANES];
+    const uint8_t *data[DIGEST_LANES];
+    size_t n = 0, len = STRETCH;
+    for (; n < kind->lanes && (inputs[n] = take (self, kind)); n++) {
+        states[n] = inputs[n]->state;
+        data[n] = inputs[n]->data;
+        len = inputs[n]->len < len ? inputs[n]->len : len;
+    }
     self->hashing++;
     pthread_mutex_unlock (&self->lock);
-    if (other)
-        one->kind->two (one->state, one->data, other->state, other->data, len);
-    else
-        one->kind->one (one->state, one->data, len);
+    kind->all (states, data, n, len);
     pthread_mutex_lock (&self->lock);
     self->hashing--;
-    if (other) {
+    if (n > 1)
         self->lonely = self->left = 0;
-        hashed (self, other, len);
-    }
-    hashed (self, one, len);
+    while (n > 0)
+        hashed (self, inputs[--n], len);
 }
 
 static bool is_alone (const beside_t *self, const input_t *own)
@@ -151,21 +152,19 @@ void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
     pthread_cond_destroy (&own.changed);
 }
 
-static void digest_one (void *state, const uint8_t *data, size_t len)
-{
-    digest_update (state, data, len);
-}
-
-static void digest_two (void *one, const uint8_t *a, void *other, const uint8_t *b,
+static void digest_all (void *const states[], const uint8_t *const data[], size_t n,
                         size_t len)
 {
-    digest_update_two (one, a, other, b, len);
+    digest_input_t inputs[DIGEST_LANES];
+    for (size_t i = 0; i < n; i++)
+        inputs[i] = (digest_input_t){states[i], data[i], len};
+    digest_update_all (inputs, n);
 }
 
 void beside_digest (beside_t *self, digest_t *digest, const void *data, size_t len)
 {
-    static const beside_kind_t kind = {digest_one, digest_two};
-    if (self->two && len > 0)
+    static const beside_kind_t kind = {DIGEST_LANES, digest_all};
+    if (digest_lanes () > 1 && len > 0)
         beside_update (self, &kind, digest, data, len);
     else
         digest_update (digest, data, len);

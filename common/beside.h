@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Hashing in several threads at once, two contents side by side: an instruction of MD5
- * or SHA-256 waits for the one before it, so two together cost hardly more than one.
- * Any thread. */
+/* Hashing in several threads at once, their contents side by side: an instruction of
+ * MD5 or SHA-256 waits for the one before it, so several cost hardly more than one. Any
+ * thread. */
 #ifndef COMMON_BESIDE_H
 #define COMMON_BESIDE_H
 
@@ -13,10 +13,10 @@ beside_t *beside_new (void);
 /* Nobody uses it any more. */
 void beside_destroy (beside_t **self_p);
 
-/* A way to hash: of one content, and of LEN bytes of two. */
+/* A way to hash LEN bytes of each of N contents; N is at most LANES. */
 typedef struct beside_kind {
-    void (*one) (void *state, const uint8_t *data, size_t len);
-    void (*two) (void *one, const uint8_t *a, void *other, const uint8_t *b,
+    size_t lanes; /* up to DIGEST_LANES */
+    void (*all) (void *const states[], const uint8_t *const data[], size_t n,
                  size_t len);
 } beside_kind_t;
 

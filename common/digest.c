@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state of a hash must be in reach (digest_update_two): OpenSSL 3 calls the
+/* The state of a hash must be in reach (digest_update_all): OpenSSL 3 calls the
  * functions that show it deprecated. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <assert.h>
@@ -9,19 +9,17 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 
-#include "common/sha256_two.h"
+#include "common/sha256_lanes.h"
 #include "digest.h"
 
 struct digest {
     SHA256_CTX ctx;
-    sha256_two_f *two; /* may be NULL */
 };
 
 digest_t *digest_new (void)
 {
     digest_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->two = sha256_two_best ();
     digest_start (self);
     return self;
 }
@@ -52,27 +50,58 @@ static void count (SHA256_CTX *ctx, size_t len)
     ctx->Nl = (SHA_LONG)bits;
 }
 
-void digest_update_two (digest_t *one, const void *a, digest_t *other, const void *b,
-                        size_t len)
+/* Bytes that wait in the digest for the rest of their block are before those of INPUT.
+ */
+static bool has_block (const digest_input_t *input)
 {
-    size_t whole = len / SHA256_CBLOCK * SHA256_CBLOCK;
-    /* Bytes that wait for the rest of their block are before these. */
-    if (!one->two || one->ctx.num > 0 || other->ctx.num > 0)
-        whole = 0;
-    if (whole > 0) {
-        one->two (one->ctx.h, a, other->ctx.h, b, whole / SHA256_CBLOCK);
-        count (&one->ctx, whole);
-        count (&other->ctx, whole);
-    }
-    if (whole < len) {
-        digest_update (one, (const uint8_t *)a + whole, len - whole);
-        digest_update (other, (const uint8_t *)b + whole, len - whole);
-    }
+    return input->len >= SHA256_CBLOCK && input->digest->ctx.num == 0;
 }
 
-bool digest_two_pay (void)
+/* As many blocks of several inputs as the shortest has; false when too few have any. */
+static bool side_by_side (const sha256_way_t *way, digest_input_t *inputs, size_t n)
 {
-    return sha256_two_best () != NULL;
+    digest_input_t *taken[DIGEST_LANES];
+    uint32_t *states[DIGEST_LANES], unused[8] = {0};
+    const uint8_t *data[DIGEST_LANES];
+    size_t used = 0, len = SIZE_MAX;
+
+    for (digest_input_t *input = inputs; input < inputs + n && used < way->lanes;
+         input++)
+        if (has_block (input)) {
+            taken[used++] = input;
+            len = input->len < len ? input->len : len;
+        }
+    if (used == 0 || used < way->least)
+        return false;
+    len -= len % SHA256_CBLOCK;
+    for (size_t i = 0; i < way->lanes; i++) {
+        states[i] = i < used ? taken[i]->digest->ctx.h : unused;
+        data[i] = taken[i < used ? i : 0]->data;
+    }
+    way->step (states, data, len / SHA256_CBLOCK);
+    for (size_t i = 0; i < used; i++) {
+        count (&taken[i]->digest->ctx, len);
+        taken[i]->data += len;
+        taken[i]->len -= len;
+    }
+    return true;
+}
+
+void digest_update_all (digest_input_t *inputs, size_t n)
+{
+    const sha256_way_t *way = sha256_way_best ();
+
+    while (way && side_by_side (way, inputs, n))
+        ;
+    for (size_t i = 0; i < n; i++)
+        digest_update (inputs[i].digest, inputs[i].data, inputs[i].len);
+}
+
+size_t digest_lanes (void)
+{
+    const sha256_way_t *way = sha256_way_best ();
+
+    return way ? way->lanes : 1;
 }
 
 void digest_finish (digest_t *self, uint8_t out[DIGEST_LEN])

@@ -10,6 +10,7 @@
 
 #define DIGEST_LEN   32
 #define DIGEST_BLOCK (64 * 1024) /* bytes covered by one CRC32C */
+#define DIGEST_LANES 8           /* the most that digest_lanes says */
 
 typedef struct digest digest_t;
 
@@ -17,12 +18,19 @@ digest_t *digest_new (void);
 void digest_destroy (digest_t **self_p);
 void digest_start (digest_t *self);
 void digest_update (digest_t *self, const void *data, size_t len);
-/* LEN bytes of A into ONE and of B into OTHER: where digest_two_pay, for little more
- * than half of what they cost one after the other. */
-void digest_update_two (digest_t *one, const void *a, digest_t *other, const void *b,
-                        size_t len);
-bool digest_two_pay (void);
 void digest_finish (digest_t *self, uint8_t out[DIGEST_LEN]);
+
+/* LEN more bytes for DIGEST. */
+typedef struct digest_input {
+    digest_t *digest;
+    const uint8_t *data;
+    size_t len;
+} digest_input_t;
+
+/* digest_update for each of N INPUTS, whose digests differ; they are used up. */
+void digest_update_all (digest_input_t *inputs, size_t n);
+/* So many are hashed side by side on this CPU, for little more than one. */
+size_t digest_lanes (void);
 
 /* One call, any thread. */
 void digest_sha256 (const void *data, size_t len, uint8_t out[DIGEST_LEN]);

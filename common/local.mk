@@ -31,7 +31,7 @@ common_libcommon_la_SOURCES = \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
 	common/schema.c common/schema.h \
-	common/sha256_two.c common/sha256_two.h common/sha256_private.h \
+	common/sha256_lanes.c common/sha256_lanes.h common/sha256_private.h \
 	common/sha256_sha_ni.c common/sha256_vector.c \
 	common/zpl.c common/zpl.h
 common_libcommon_la_LIBADD = $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)

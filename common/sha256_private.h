@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the ways of sha256_two.h share. */
+/* What the ways of sha256_lanes.h share. */
 #ifndef COMMON_SHA256_PRIVATE_H
 #define COMMON_SHA256_PRIVATE_H
 
-#include "common/sha256_two.h"
+#include "common/sha256_lanes.h"
 
 /* FIPS 180-4, 4.2.2; aligned to 16 bytes. */
 extern const uint32_t sha256_constants[64];
 
-sha256_two_f sha256_two_sha_ni, sha256_two_avx512, sha256_two_avx2;
+sha256_step_f sha256_two_sha_ni, sha256_eight_avx512, sha256_eight_avx2;
 
 #endif

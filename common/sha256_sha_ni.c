@@ -67,12 +67,13 @@ WITH_SHA static inline void rounds (lane_t *x, lane_t *y, int r)
     }
 }
 
-WITH_SHA void sha256_two_sha_ni (uint32_t one[8], const uint8_t *a, uint32_t other[8],
-                                 const uint8_t *b, size_t blocks)
+WITH_SHA void sha256_two_sha_ni (uint32_t *const states[], const uint8_t *const data[],
+                                 size_t blocks)
 {
+    const uint8_t *a = data[0], *b = data[1];
     lane_t x, y;
-    load_state (&x, one);
-    load_state (&y, other);
+    load_state (&x, states[0]);
+    load_state (&y, states[1]);
     for (; blocks > 0; blocks--, a += 64, b += 64) {
         const __m128i x1 = x.abef, x2 = x.cdgh, y1 = y.abef, y2 = y.cdgh;
         load_block (&x, a);
@@ -85,7 +86,7 @@ WITH_SHA void sha256_two_sha_ni (uint32_t one[8], const uint8_t *a, uint32_t oth
         y.abef = _mm_add_epi32 (y.abef, y1);
         y.cdgh = _mm_add_epi32 (y.cdgh, y2);
     }
-    store_state (&x, one);
-    store_state (&y, other);
+    store_state (&x, states[0]);
+    store_state (&y, states[1]);
 }
 #endif

@@ -30,7 +30,7 @@ enum frame_flags {
     FRAME_CREDIT = 2, /* sender waits for Credit messages */
     FRAME_SMALL = 4,  /* whole chunk in this frame */
     FRAME_TRACED = 8, /* the sender wants to hear where the time goes */
-    FRAME_MORE = 16,  /* small chunks follow: they can become durable together */
+    FRAME_MORE = 16,  /* chunks follow: they can be hashed and synced together */
 };
 
 /* Offsets are multiples of DIGEST_BLOCK, and so are lengths except at the chunk's end.

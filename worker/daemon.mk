@@ -6,7 +6,7 @@ worker_libworker_a_SOURCES = \
 	worker/flow/admit.c worker/flow/admit.h \
 	worker/flow/assemble.c worker/flow/assemble.h \
 	worker/flow/forward.c worker/flow/forward.h \
-	worker/flow/hasher.c worker/flow/hasher.h \
+	worker/flow/hasher.c worker/flow/hasher.h worker/flow/small.c worker/flow/small.h \
 	worker/flow/ingest.c worker/flow/ingest.h \
 	worker/flow/orders.c worker/flow/orders.h \
 	worker/flow/senders.c worker/flow/senders.h \
@@ -43,6 +43,9 @@ worker_tests = t/unit/worker_fake.c t/unit/worker_fake.h
 UNIT_TESTS += t/unit/worker_parts
 t_unit_worker_parts_SOURCES = t/unit/worker_parts.c $(worker_tests)
 t_unit_worker_parts_LDADD = $(worker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/worker_hasher
+t_unit_worker_hasher_SOURCES = t/unit/worker_hasher.c
+t_unit_worker_hasher_LDADD = $(worker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/worker_names
 t_unit_worker_names_SOURCES = t/unit/worker_names.c
 t_unit_worker_names_LDADD = $(worker_libs) $(CMOCKA_LIBS)

@@ -191,7 +191,7 @@ int main (int argc, char **argv)
     mallopt (M_ARENA_MAX, 4);
     /* Buffers of chunks come and go: fresh pages each time cost more than hashing. */
     mallopt (M_MMAP_THRESHOLD, 2 * 1024 * 1024);
-    mallopt (M_TRIM_THRESHOLD, 32 * 1024 * 1024);
+    mallopt (M_TRIM_THRESHOLD, 64 * 1024 * 1024);
     char *path = cluster_find (options.config, &err);
     if (!path)
         return failure (&err);

@@ -14,6 +14,7 @@
 #include "client/lib/conn.h"
 #include "client/lib/dfs.h"
 #include "client/lib/hold.h"
+#include "client/lib/job_batch.h"
 #include "client/lib/leads.h"
 #include "client/lib/lock.h"
 #include "client/lib/op.h"
@@ -26,7 +27,6 @@
 #include "client/lib/trace.h"
 #include "client/lib/uplink.h"
 #include "common/arena.h"
-#include "common/beside.h"
 #include "common/error.h"
 #include "common/log.h"
 #include "common/mailbox.h"
@@ -74,10 +74,11 @@ struct dfs {
     bool stale;
     leads_t *leads;
     routes_t *routes;
-    unsigned far; /* clusters that the program's own handle is away; 0: this is that one */
+    unsigned
+        far; /* clusters that the program's own handle is away; 0: this is that one */
     uint64_t tag; /* in the numbers of inodes that are told of a cluster that is */
-    atomic_bool confined; /* dfs_confine */
-    atomic_bool distant;  /* behind a line that may be slow: late is later */
+    atomic_bool confined;    /* dfs_confine */
+    atomic_bool distant;     /* behind a line that may be slow: late is later */
     atomic_uint_fast64_t at; /* version that is read; 0: now */
     void (*log) (int level, const char *line, void *arg);
     void *log_arg;
@@ -90,9 +91,9 @@ struct dfs {
     atomic_bool holds; /* client_hold */
 
     atomic_ullong most_read; /* dfs_limit_reads; 0: nobody has said */
-    atomic_ullong written; /* bytes in memory that are not committed */
-    atomic_ullong ahead;   /* bytes that were read ahead, or are being */
-    pthread_mutex_t lock;  /* of what follows, and of what calls and operations share */
+    atomic_ullong written;   /* bytes in memory that are not committed */
+    atomic_ullong ahead;     /* bytes that were read ahead, or are being */
+    pthread_mutex_t lock; /* of what follows, and of what calls and operations share */
     struct call_list calls;
     conn_facts_t facts;
     log_line_t *lines, **last_line;
@@ -132,15 +133,14 @@ struct dfs {
     /* Jobs of all gets, submitted together at the end of a turn: chunks of files that
      * are read by themselves are hashed side by side, too. */
     job_t *jobs, **jobs_tail;
-    struct get_piece *lone; /* its frames wait for those of another; NULL: none do */
-    uint64_t lone_until;
+    size_t pieces_beside;      /* of them: not yet checked, and hashed beside others */
+    job_batch_t checks, reads; /* jobs of gets and of puts that wait for each other */
     /* Chunks that are on their way to workers, by key: no two are sent at once. */
     struct put_chunk *chunks[CLIENT_CHUNKS];
     uint64_t frames_sent;
     size_t greedy; /* jobs that wait for memory */
 
     spares_t *spares; /* for what is written; any thread */
-    beside_t *beside; /* for streams that are hashed; any thread */
 };
 
 /* Refuses a NULL or forked handle. */
@@ -198,8 +198,8 @@ void client_ask_leads (dfs_t *dfs);
 void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 
-/* people.c: a change with the new key of user NAME has failed, as ERR says. The key goes,
- * unless the change is UNSURE, when ERR says that, too. */
+/* people.c: a change with the new key of user NAME has failed, as ERR says. The key
+ * goes, unless the change is UNSURE, when ERR says that, too. */
 void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
 

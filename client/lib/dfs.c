@@ -185,7 +185,6 @@ dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *e
     self->timeout_ns = options->timeout_ms ? options->timeout_ms * MS : TIMEOUT_DEFAULT;
     self->mail = mailbox_new ();
     self->spares = spares_new ();
-    self->beside = beside_new ();
     pthread_mutex_init (&self->lock, NULL);
     TAILQ_INIT (&self->calls);
     TAILQ_INIT (&self->ops);
@@ -219,7 +218,6 @@ void dfs_close (dfs_t **dfs_p)
         zmq_ctx_term (self->ctx);
     slice_pool_destroy (&self->slices); /* the context held some until now */
     spares_destroy (&self->spares);
-    beside_destroy (&self->beside);
     arena_destroy (&self->arena);
     mailbox_destroy (&self->mail, NULL);
     cluster_destroy (&self->cluster);

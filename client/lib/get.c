@@ -24,7 +24,8 @@ void get_submit (get_t *get, job_t *job)
 
 void get_flush (dfs_t *dfs)
 {
-    get_lone (dfs);
+    if (dfs->checks.n >= dfs->pieces_beside || !get_receives (dfs))
+        job_batch_submit (&dfs->checks, dfs->pool);
     if (dfs->jobs)
         pool_submit (dfs->pool, dfs->jobs);
     dfs->jobs = NULL;

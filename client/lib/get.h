@@ -212,6 +212,8 @@ void get_new_handle (get_file_t *file);
 
 /* get_cut.c: from extents to pieces */
 void get_cut (get_t *get);
+/* Bytes of pieces that one get may have in flight. */
+uint64_t get_window (const dfs_t *dfs);
 void get_piece_free (get_piece_t *piece);
 void get_piece_move (get_piece_t *piece, enum piece_state state);
 
@@ -249,7 +251,7 @@ bool get_second_takes_over (get_piece_t *piece);
 void get_second_done (get_piece_t *piece);
 
 /* get_check.c */
-/* BYTES of PIECE can be hashed beside those of another. */
+/* BYTES of PIECE can be hashed beside those of others. */
 bool get_goes_beside (const get_piece_t *piece, uint64_t bytes);
 /* Makes the job of PIECE one that checks `work`, or a part of it. */
 void get_check_job (get_piece_t *piece);
@@ -270,10 +272,6 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
 /* PIECE has all it needs without a worker (a hole, inline bytes in its inbox). */
 void get_piece_local (get_piece_t *piece);
 void get_write_order (get_t *get);
-/* A piece that has waited long enough for another is checked by itself. */
-void get_lone (dfs_t *dfs);
-/* How long the loop may sleep: MOST, or less while a piece waits. */
-uint64_t get_patience (const dfs_t *dfs, uint64_t most);
 void get_frames_free (get_frame_t **list);
 
 #endif

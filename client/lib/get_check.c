@@ -7,7 +7,7 @@
 #include "client/lib/get.h"
 
 #define HELD_MAX 32           /* frames of a piece that came too early */
-#define LARGE    (256 * 1024) /* bytes that are hashed beside those of another piece */
+#define LARGE    (256 * 1024) /* bytes that are hashed beside those of other pieces */
 
 void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)
 {
@@ -251,32 +251,33 @@ static void check_run (job_t *job, digest_t *own)
     finish (&check);
 }
 
-/* Both go on as long as both have frames: what is left of one can be hashed beside the
- * next piece. */
-static void check_both (job_t *job, job_t *another, digest_t *const own[2])
+/* They go on as long as most of them have frames: what is left of the others can be
+ * hashed beside the next pieces. */
+static void check_together (job_t *const jobs[], size_t n, digest_t *const own[])
 {
-    check_t one = {.piece = (get_piece_t *)job, .own = own[0]};
-    check_t other = {.piece = (get_piece_t *)another, .own = own[1]};
+    check_t checks[DIGEST_LANES];
+    size_t used, going;
 
-    bool a, b;
+    for (size_t i = 0; i < n; i++)
+        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i], .own = own[i]};
     do {
-        a = next_bytes (&one);
-        b = next_bytes (&other);
-        size_t len = a && b ? one.len < other.len ? one.len : other.len : 0;
-        if (len > 0)
-            digest_update_two (one.digest, one.data, other.digest, other.data, len);
-        if (a)
-            digest_update (one.digest, one.data + len, one.len - len);
-        if (b)
-            digest_update (other.digest, other.data + len, other.len - len);
-    } while ((a || b) && one.piece->work && other.piece->work);
-    /* Nothing comes any more for the sake of what came early. */
-    hash (&one, its_turn (one.piece) && next_bytes (&one));
-    hash (&other, its_turn (other.piece) && next_bytes (&other));
-    hashed (&one);
-    hashed (&other);
-    finish (&one);
-    finish (&other);
+        digest_input_t inputs[DIGEST_LANES];
+
+        used = going = 0;
+        for (check_t *check = checks; check < checks + n; check++)
+            if (next_bytes (check)) {
+                inputs[used++] =
+                    (digest_input_t){check->digest, check->data, check->len};
+                going += check->piece->work != NULL;
+            }
+        digest_update_all (inputs, used);
+    } while (2 * going > n);
+    for (check_t *check = checks; check < checks + n; check++) {
+        /* Nothing comes any more for the sake of what came early. */
+        hash (check, its_turn (check->piece) && next_bytes (check));
+        hashed (check);
+        finish (check);
+    }
 }
 
 bool get_goes_beside (const get_piece_t *piece, uint64_t bytes)
@@ -287,5 +288,6 @@ bool get_goes_beside (const get_piece_t *piece, uint64_t bytes)
 void get_check_job (get_piece_t *piece)
 {
     piece->job.run = check_run;
-    piece->job.both = get_goes_beside (piece, piece->work_bytes) ? check_both : NULL;
+    piece->job.together =
+        get_goes_beside (piece, piece->work_bytes) ? check_together : NULL;
 }

@@ -8,7 +8,8 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define FLIGHT_MAX   (32 * MIB) /* bytes of pieces in flight */
+#define FLIGHT_MIN   (32 * MIB) /* bytes of pieces that a get may have in flight … */
+#define FLIGHT_LANE  (8 * MIB)  /* … or for each lane: one is hashed, one comes */
 #define FLIGHT_ALL   (64 * MIB) /* of all gets of a handle, unless it is told */
 #define PIECES_MAX   512
 #define FILES_OPEN   64  /* temporary files of several pieces */
@@ -34,11 +35,20 @@ static void note_time (get_piece_t *piece)
     piece->since = clock_mono ();
 }
 
+/* PIECE is one that others may wait for, to be hashed beside it. */
+static bool is_awaited (const get_piece_t *piece)
+{
+    return piece->kind == EXTENT_CHUNK && piece->state != PIECE_LOCAL &&
+           get_goes_beside (piece, piece->end - piece->begin);
+}
+
 void get_piece_move (get_piece_t *piece, enum piece_state state)
 {
     note_time (piece);
+    piece->get->dfs->pieces_beside -= is_awaited (piece);
     TAILQ_REMOVE (&piece->get->pieces[piece->state], piece, link);
     piece->state = state;
+    piece->get->dfs->pieces_beside += is_awaited (piece);
     TAILQ_INSERT_TAIL (&piece->get->pieces[state], piece, link);
 }
 
@@ -51,8 +61,7 @@ void get_piece_free (get_piece_t *piece)
     TAILQ_REMOVE (&get->pieces[piece->state], piece, link);
     if (piece->ordered)
         TAILQ_REMOVE (&get->order, piece, order);
-    if (get->dfs->lone == piece)
-        get->dfs->lone = NULL;
+    get->dfs->pieces_beside -= is_awaited (piece);
     get_attempts_free (piece);
     get->dfs->frames_queued -= piece->inbox_bytes + piece->work_bytes;
     get_frames_free (&piece->inbox);
@@ -84,6 +93,13 @@ static uint64_t flight_all (dfs_t *dfs)
     return most > 0 ? most : FLIGHT_ALL;
 }
 
+uint64_t get_window (const dfs_t *dfs)
+{
+    uint64_t bytes = pool_lanes (dfs->pool) * FLIGHT_LANE;
+
+    return bytes > FLIGHT_MIN ? bytes : FLIGHT_MIN;
+}
+
 /* Room for a piece of LENGTH bytes? One may always be on its way, whatever other gets
  * of the handle have; two, so that one is written while the next comes, if nobody else
  * has any; for a stream only as much as can be kept. */
@@ -98,7 +114,7 @@ static bool room (const get_t *get, const get_file_t *file, uint64_t length)
         return true;
     if (others + get->flight + length > all && others > 0)
         return false;
-    if (get->flight + length <= (all < FLIGHT_MAX ? all : FLIGHT_MAX))
+    if (get->flight + length <= all && get->flight + length <= get_window (get->dfs))
         return true;
     return get->n_pieces < 2 && file->target.kind != TARGET_STREAM;
 }
@@ -140,6 +156,7 @@ static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
     }
     get->flight += piece->end - piece->begin;
     get->dfs->pieces_flight += piece->end - piece->begin;
+    get->dfs->pieces_beside += is_awaited (piece);
     get->n_pieces++;
     file->pieces++;
     return piece;

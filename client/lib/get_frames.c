@@ -10,7 +10,7 @@
 #include "common/units.h"
 
 #define SPOILT_MAX  16       /* the same bytes may come damaged so often on their way */
-#define LONE_NS     (2 * MS) /* that frames wait for those of another piece */
+#define BESIDE_NS   (6 * MS) /* that frames wait for those of each other piece */
 #define WRITING_MAX 2        /* pieces of a stream: one waits for the other */
 
 void get_frames_free (get_frame_t **list)
@@ -42,7 +42,7 @@ static void hand_over (get_piece_t *piece)
     }
 }
 
-static void check_frames (get_piece_t *piece);
+static void submit_check (get_piece_t *piece);
 
 /* Workers check what they send: bytes that come damaged were damaged on the way, which
  * says nothing of the replica and passes, if it does not happen again and again. */
@@ -68,7 +68,7 @@ static bool bad_of_two (get_piece_t *piece)
     if (!both) {
         piece->heard_at = clock_mono ();
         if (piece->inbox)
-            check_frames (piece);
+            submit_check (piece);
         return true;
     }
     get_cancel (piece->attempt);
@@ -133,7 +133,7 @@ static void check_done (job_t *job)
     }
     if (piece->next < piece->end) {
         if (piece->inbox)
-            check_frames (piece);
+            submit_check (piece);
         return;
     }
     if (piece->state != PIECE_LOCAL) {
@@ -163,46 +163,13 @@ static void submit_check (get_piece_t *piece)
     get_check_job (piece);
     piece->job.done = check_done;
     piece->job.waits = false;
-    get_submit (piece->get, &piece->job);
-}
-
-/* Frames of two pieces cost little more to hash than those of one: the first that come
- * wait a moment for others while there are pieces on their way. */
-static void check_frames (get_piece_t *piece)
-{
+    if (!piece->job.together) {
+        get_submit (piece->get, &piece->job);
+        return;
+    }
     dfs_t *dfs = piece->get->dfs;
-    get_piece_t *lone = dfs->lone;
-
-    if (piece == lone)
-        return;
-    if (!pool_pairs (dfs->pool) || !get_goes_beside (piece, piece->inbox_bytes)) {
-        submit_check (piece);
-        return;
-    }
-    if (!lone && dfs->pieces_flight > piece->end - piece->begin) {
-        dfs->lone = piece;
-        dfs->lone_until = clock_mono () + LONE_NS;
-        return;
-    }
-    dfs->lone = NULL;
-    if (lone)
-        submit_check (lone);
-    submit_check (piece);
-}
-
-void get_lone (dfs_t *dfs)
-{
-    get_piece_t *lone = dfs->lone;
-
-    if (!lone || clock_mono () < dfs->lone_until)
-        return;
-    dfs->lone = NULL;
-    submit_check (lone);
-}
-
-uint64_t get_patience (const dfs_t *dfs, uint64_t most)
-{
-    return dfs->lone ? LONE_NS : most;
+    piece->get->working++;
+    job_batch_add (&dfs->checks, dfs->pool, &piece->job, 0, BESIDE_NS);
 }
 
 void get_piece_local (get_piece_t *piece)
@@ -324,7 +291,7 @@ void get_write_order (get_t *get)
         piece->turn = get->began_writing++;
         piece->running = true;
         piece->job.run = write_run;
-        piece->job.both = NULL;
+        piece->job.together = NULL;
         piece->job.done = write_done;
         piece->job.waits = true; /* for whoever reads */
         get_submit (get, &piece->job);
@@ -384,5 +351,5 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     dfs->frames_queued += frame->length;
     op_progress (&get->op);
     if (!piece->running)
-        check_frames (piece);
+        submit_check (piece);
 }

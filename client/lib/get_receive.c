@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What the streams of workers have brought goes to the gets that asked for it. */
 #include "client/lib/get.h"
-#include "common/units.h"
 #include "msgs/bundle.h"
 
-#define BURST         64         /* messages in one turn of the loop */
-#define FRAMES_QUEUED (24 * MIB) /* for jobs: no more are read then */
+#define BURST 64 /* messages in one turn of the loop */
 
 bool get_receives (const dfs_t *dfs)
 {
-    return dfs->gets > 0 && dfs->frames_queued < FRAMES_QUEUED;
+    return dfs->gets > 0 && dfs->frames_queued < get_window (dfs) / 4 * 3;
 }
 
 /* The frames in BYTES, which SEAL opens. */

@@ -43,7 +43,7 @@ libdfs_sources = \
 	client/lib/login.c client/lib/people.c client/lib/programs.c client/lib/rights.c \
 	client/lib/dfs_people.h \
 	client/lib/parents.c client/lib/parents.h \
-	client/lib/pool.c client/lib/pool.h \
+	client/lib/pool.c client/lib/pool.h client/lib/job_batch.c client/lib/job_batch.h \
 	client/lib/presence.c client/lib/presence.h \
 	client/lib/put.c client/lib/put.h \
 	client/lib/put_chunk.c \
@@ -117,6 +117,10 @@ t_unit_lib_threads_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/lib_when
 t_unit_lib_when_SOURCES = t/unit/lib_when.c
 t_unit_lib_when_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/lib_job_batch
+t_unit_lib_job_batch_SOURCES = t/unit/lib_job_batch.c
+t_unit_lib_job_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+
 UNIT_TESTS += t/unit/lib_parts
 t_unit_lib_parts_SOURCES = t/unit/lib_parts.c \
 	t/unit/lib_lookups.c t/unit/lib_lookups.h

@@ -43,11 +43,14 @@ int loop_jobs (dfs_t *dfs, dfs_error_t *err)
     return dfs->pool ? 0 : err ? err->code : DFS_ESYS;
 }
 
-/* While bytes only come in, this thread needs a core for itself. */
+/* While bytes only come in, this thread needs a core for itself: unless hashing them is
+ * most of the work, as it is in many lanes. */
 void loop_share (dfs_t *dfs)
 {
-    if (dfs->pool)
-        pool_limit (dfs->pool, dfs->puts > 0 ? 0 : dfs->cpus > 2 ? dfs->cpus - 1 : 1);
+    if (!dfs->pool)
+        return;
+    bool all = dfs->puts > 0 || pool_lanes (dfs->pool) > 2;
+    pool_limit (dfs->pool, all ? 0 : dfs->cpus > 2 ? dfs->cpus - 1 : 1);
 }
 
 /* --- what comes in --- */
@@ -184,7 +187,7 @@ static void sleep_until (dfs_t *dfs, uint64_t deadline)
     }
     n += (int)uplinks_poll (dfs->uplinks, items + n, POLL_ITEMS - (size_t)n);
     uint64_t now = clock_mono ();
-    uint64_t longest = now + uplinks_patience (dfs->uplinks, get_patience (dfs, TICK));
+    uint64_t longest = now + uplinks_patience (dfs->uplinks, TICK);
     if (deadline > longest)
         deadline = longest;
     int64_t wait = deadline > now ? (int64_t)(deadline - now) : 0;
@@ -222,6 +225,10 @@ static void step (dfs_t *dfs)
     next = changes_flush (dfs->changes, now);
     deadline = next < deadline ? next : deadline;
     next = looks_flush (dfs, now);
+    deadline = next < deadline ? next : deadline;
+    next = job_batch_turn (&dfs->checks, dfs->pool, now);
+    deadline = next < deadline ? next : deadline;
+    next = job_batch_turn (&dfs->reads, dfs->pool, now);
     deadline = next < deadline ? next : deadline;
     uplinks_flush (dfs->uplinks);
     sleep_until (dfs, dfs->hurry ? 0 : deadline);

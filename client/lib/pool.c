@@ -11,6 +11,7 @@
 
 #define POOL_THREADS 640 /* with those whose jobs wait */
 #define TAKE_JOBS    8   /* at most, under one lock, when many are queued */
+#define LANES_ALL    16  /* of all threads: there are no more chunks in memory */
 
 struct pool {
     pthread_mutex_t lock;
@@ -27,33 +28,32 @@ struct pool {
     job_t *done; /* finished, in order */
     job_t **done_tail;
     bool stop;
-    bool two; /* digest_two_pay */
+    size_t lanes;
     int fd;
 };
 
-/* JOB is done together with the next of its chain. */
-static bool paired (const pool_t *self, const job_t *job)
+/* With the lock held: whether NEXT goes along with FIRST and the N - 1 behind that. A
+ * job that waits goes alone. Small ones go in a short chain, so that they do not fight
+ * for the lock, but never more than a fair share of what is queued. */
+static bool goes_along (const pool_t *self, const job_t *first, const job_t *next,
+                        size_t n)
 {
-    return self->two && job->both && job->next && job->next->both == job->both;
+    if (!next || first->waits || next->waits || next->together != first->together)
+        return false;
+    if (first->together)
+        return n < self->lanes;
+    return n < TAKE_JOBS && n < self->queued / (self->base * 2);
 }
 
-/* With the lock held: one job that waits, or a short chain of others, so that small
- * jobs do not fight for the lock, but never more than a fair share of what is queued,
- * or two that are done together. */
+/* With the lock held: a chain for one thread. */
 static job_t *take (pool_t *self)
 {
-    size_t share = self->queued / (self->base * 2);
     job_t *first = self->head, *last = first;
+    size_t n = 1;
 
-    if (paired (self, first))
-        share = share < 2 ? 2 : share - share % 2;
-    self->queued--;
-    for (size_t i = 1; i < share && i < TAKE_JOBS && last->next && !first->waits &&
-                       !last->next->waits;
-         i++) {
+    for (; goes_along (self, first, last->next, n); n++)
         last = last->next;
-        self->queued--;
-    }
+    self->queued -= n;
     self->head = last->next;
     if (!self->head)
         self->tail = &self->head;
@@ -63,27 +63,31 @@ static job_t *take (pool_t *self)
 
 static bool add_thread (pool_t *self);
 
-/* Runs the chain JOBS; returns its last. */
-static job_t *run_chain (const pool_t *self, job_t *jobs, digest_t *const digests[2])
+/* Runs the chain FIRST; returns its last. */
+static job_t *run_chain (job_t *first, digest_t *const digests[])
 {
-    job_t *last = NULL;
+    job_t *jobs[DIGEST_LANES], *last = NULL;
+    size_t n = 0;
 
-    for (job_t *job = jobs; job; job = last->next) {
+    for (job_t *job = first; job; job = job->next) {
         last = job;
-        if (paired (self, job)) {
-            last = job->next;
-            job->both (job, last, digests);
-        } else
+        if (job->together)
+            jobs[n++] = job;
+        else
             job->run (job, digests[0]);
     }
+    if (n > 0)
+        jobs[0]->together (jobs, n, digests);
     return last;
 }
 
 static void *pool_thread (void *arg)
 {
     pool_t *self = arg;
-    digest_t *digests[2] = {digest_new (), digest_new ()};
+    digest_t *digests[DIGEST_LANES];
 
+    for (size_t i = 0; i < DIGEST_LANES; i++)
+        digests[i] = digest_new ();
     pthread_mutex_lock (&self->lock);
     for (;;) {
         self->idle++;
@@ -100,7 +104,7 @@ static void *pool_thread (void *arg)
         else if (waits && self->head)
             pthread_cond_signal (&self->work);
         pthread_mutex_unlock (&self->lock);
-        job_t *last = run_chain (self, jobs, digests);
+        job_t *last = run_chain (jobs, digests);
         pthread_mutex_lock (&self->lock);
         self->running -= !waits;
         bool first = self->done == NULL;
@@ -115,8 +119,8 @@ static void *pool_thread (void *arg)
             pthread_cond_signal (&self->work);
     }
     pthread_mutex_unlock (&self->lock);
-    digest_destroy (&digests[0]);
-    digest_destroy (&digests[1]);
+    for (size_t i = 0; i < DIGEST_LANES; i++)
+        digest_destroy (&digests[i]);
     return NULL;
 }
 
@@ -145,7 +149,9 @@ pool_t *pool_new (size_t threads, dfs_error_t *err)
     pthread_cond_init (&self->work, NULL);
     self->tail = &self->head;
     self->done_tail = &self->done;
-    self->two = digest_two_pay ();
+    self->lanes =
+        threads * digest_lanes () > LANES_ALL ? LANES_ALL / threads : digest_lanes ();
+    assert (self->lanes > 0);
     self->fd = eventfd (0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (self->fd < 0) {
         fail_errno (err, "eventfd");
@@ -191,9 +197,9 @@ int pool_fd (const pool_t *self)
     return self->fd;
 }
 
-bool pool_pairs (const pool_t *self)
+size_t pool_lanes (const pool_t *self)
 {
-    return self->two;
+    return self->lanes;
 }
 
 void pool_limit (pool_t *self, size_t n)

@@ -18,9 +18,11 @@ typedef struct job {
     struct job *next;
     /* DIGEST is the thread's own. */
     void (*run) (struct job *job, digest_t *digest);
-    /* NULL, or what does JOB and another that has the same function: hashing two at
-     * once costs little more than one. DIGESTS are the thread's own. */
-    void (*both) (struct job *job, struct job *other, digest_t *const digests[2]);
+    /* NULL, or what does in its place N JOBS that follow each other and all have this
+     * function: hashing several at once costs little more than one. DIGESTS are the
+     * thread's own.
+     */
+    void (*together) (struct job *const jobs[], size_t n, digest_t *const digests[]);
     /* Called by the owner's thread, in pool_collect. */
     void (*done) (struct job *job);
     /* It may wait for somebody else for as long as that one likes (a pipe): others get
@@ -36,8 +38,8 @@ int pool_fd (const pool_t *self);
 /* At most N jobs run at once from now on (0: as many as there were threads at first),
  * and those that wait besides. */
 void pool_limit (pool_t *self, size_t n);
-/* Jobs that have `both` are done in pairs here. */
-bool pool_pairs (const pool_t *self);
+/* So many jobs that have `together` are done at once, at most. */
+size_t pool_lanes (const pool_t *self);
 /* Queues a chain of jobs (linked by next). */
 void pool_submit (pool_t *self, job_t *jobs);
 /* Calls done () of each finished job; returns their number. */

@@ -16,11 +16,18 @@
 
 #define PAGES_MAX   8          /* of one file, not yet staged */
 #define GREEDY_COST (16 * MIB) /* chunks from here on take memory as it comes */
+#define BESIDE_NS   (20 * MS)  /* that a chunk waits for each other one, to be hashed */
 
 void put_submit (put_t *put, job_t *job)
 {
-    job->next = NULL;
     put->working++;
+    if (job->together) {
+        put->batched = true;
+        job_batch_add (&put->dfs->reads, put->dfs->pool, job,
+                       ((put_chunk_t *)job)->length, BESIDE_NS);
+        return;
+    }
+    job->next = NULL;
     *put->jobs_tail = job;
     put->jobs_tail = &job->next;
 }
@@ -30,7 +37,12 @@ static void flush_jobs (put_t *put)
     pool_submit (put->dfs->pool, put->jobs);
     put->jobs = NULL;
     put->jobs_tail = &put->jobs;
-    put->cut = 0;
+    /* It has no more that they could wait for. */
+    if (put->batched && (put->aborting ||
+                         (put->next_item == put->n_items && TAILQ_EMPTY (&put->big)))) {
+        job_batch_submit (&put->dfs->reads, put->dfs->pool);
+        put->batched = false;
+    }
 }
 
 void put_file_failed (put_file_t *file, int code, const char *text)
@@ -144,22 +156,6 @@ static bool afford (put_t *put, uint64_t length, uint64_t *reserved)
     return true;
 }
 
-/* The next LENGTH bytes of FILE can be hashed beside another chunk. */
-static bool goes_beside (const put_file_t *file, uint64_t length)
-{
-    return length >= PUT_BESIDE && slice_cost (length) < GREEDY_COST &&
-           !file->source.stream;
-}
-
-/* The first of two chunks waits until there is memory for both: alone it would cost
- * nearly as much to hash as the two together. */
-static bool waits_for_two (const put_t *put, const put_file_t *file, uint64_t length)
-{
-    return put->n_chunks > 0 && put->cut % 2 == 0 && goes_beside (file, length) &&
-           file->offset + length < file->source.size &&
-           !slice_room (put->dfs->slices, 2 * slice_cost (length));
-}
-
 /* LENGTH bytes of FILE are a chunk whose digest is known. */
 static void cut_known (put_file_t *file, uint64_t length)
 {
@@ -196,9 +192,8 @@ static enum cut cut (put_t *put, put_file_t *file)
     } else if (kind == SPLIT_KNOWN)
         cut_known (file, length);
     else if (kind == SPLIT_CHUNK) {
-        if (waits_for_two (put, file, length) || !afford (put, length, &reserved))
+        if (!afford (put, length, &reserved))
             return CUT_FULL;
-        put->cut += goes_beside (file, length);
         put_chunk_t *chunk = put_chunk_new (put, file);
         chunk->offset = file->offset;
         chunk->length = length;

@@ -15,7 +15,7 @@
 
 #define PUT_PAGE    512          /* extents in a page */
 #define PUT_SMALL   (256 * 1024) /* files up to here are read when opened */
-#define PUT_BESIDE  (256 * 1024) /* chunks from here on are hashed beside another */
+#define PUT_BESIDE  (256 * 1024) /* chunks from here on are hashed beside others */
 #define PUT_FILES   512          /* in flight */
 #define PUT_CHUNKS  1024         /* in flight */
 #define PUT_AVOID   8
@@ -63,6 +63,7 @@ struct put_chunk {
     slice_t **slices;
     size_t n_slices;
     bool held;         /* there are bytes in slices */
+    bool unhashed;     /* of a stream: one job reads them, another hashes them */
     bool greedy;       /* its job waits for memory instead of having it reserved */
     uint64_t reserved; /* memory set aside for slices to come */
     bool durable;      /* told so while a job had it */
@@ -202,7 +203,7 @@ struct put {
     size_t working; /* jobs that have not ended */
     job_t *jobs;    /* to submit at the end of this turn */
     job_t **jobs_tail;
-    size_t cut;      /* chunks among them that can be hashed side by side */
+    bool batched;    /* others may be in dfs->reads */
     uint64_t stored; /* chunks that were sent and became durable */
     atomic_bool cancel;
     bool aborting;
@@ -229,7 +230,7 @@ bool put_open (put_t *put);
 /* Reads and hashes LENGTH bytes at OFFSET into slices; returns bytes read. For jobs. */
 int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *digest,
                         dfs_error_t *err);
-/* Makes the job of CHUNK one that reads it. */
+/* Makes the job of CHUNK one that reads it, or hashes what was read. */
 void put_read_job (put_chunk_t *chunk);
 
 /* put_chunk.c: from the source to Placed */

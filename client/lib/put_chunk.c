@@ -159,6 +159,54 @@ void put_chunk_remember (put_chunk_t *chunk, int code, const char *text)
     fail (chunk->why, code, "%.400s", text);
 }
 
+/* CHUNK of a stream was read: the next one can be. False: it was empty, and is gone. */
+static bool stream_goes_on (put_chunk_t *chunk)
+{
+    put_file_t *file = chunk->file;
+
+    if (chunk->length < chunk->put->chunk_size)
+        file->ended = true;
+    if (chunk->length == 0) { /* it ended between two chunks */
+        file->hashing--;
+        put_chunk_free (chunk);
+        return false;
+    }
+    file->offset += chunk->length;
+    chunk->page = put_page_extent (file, chunk->offset, chunk->length, false);
+    chunk->slot = (uint32_t)chunk->page->n - 1;
+    return true;
+}
+
+/* CHUNK was read, or hashed, the first time. */
+static void first_done (put_chunk_t *chunk)
+{
+    put_file_t *file = chunk->file;
+    bool of_stream = file->source.stream && !chunk->page;
+
+    if (of_stream)
+        file->reading = false;
+    if (chunk->why || file->item->code < 0) {
+        if (!chunk->why)
+            put_chunk_remember (chunk, file->item->code, file->item->error.text);
+        file->hashing--;
+        put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
+        return;
+    }
+    if (of_stream && !stream_goes_on (chunk)) {
+        put_file_step (file);
+        return;
+    }
+    if (chunk->unhashed)
+        put_chunk_start (chunk);
+    else {
+        file->hashing--;
+        memcpy (chunk->key.digest, chunk->sha, 32);
+        put_file_read (file, chunk->offset, chunk->length, chunk->sha);
+        put_chunk_hashed (chunk);
+    }
+    put_file_step (file);
+}
+
 static void read_done (job_t *job)
 {
     put_chunk_t *chunk = (put_chunk_t *)job;
@@ -193,31 +241,7 @@ static void read_done (job_t *job)
             put_send_start (chunk);
         return;
     }
-    file->reading = false;
-    file->hashing--;
-    if (chunk->why || file->item->code < 0) {
-        if (!chunk->why)
-            put_chunk_remember (chunk, file->item->code, file->item->error.text);
-        put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
-        return;
-    }
-    if (file->source.stream && chunk->length < put->chunk_size)
-        file->ended = true;
-    if (chunk->length == 0) { /* a stream ended between two chunks */
-        put_chunk_free (chunk);
-        put_file_step (file);
-        return;
-    }
-    file->offset += file->source.stream ? chunk->length : 0;
-    if (file->source.stream) {
-        put_page_t *page = put_page_extent (file, chunk->offset, chunk->length, false);
-        chunk->page = page;
-        chunk->slot = (uint32_t)page->n - 1;
-    }
-    memcpy (chunk->key.digest, chunk->sha, 32);
-    put_file_read (file, chunk->offset, chunk->length, chunk->sha);
-    put_chunk_hashed (chunk);
-    put_file_step (file);
+    first_done (chunk);
 }
 
 void put_chunk_start (put_chunk_t *chunk)

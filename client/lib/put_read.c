@@ -61,7 +61,6 @@ static void begin (reading_t *self)
     chunk->crcs =
         realloc (chunk->crcs, (chunk->length / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
     assert (chunk->slices && chunk->crcs);
-    digest_start (self->digest);
 }
 
 /* Reads on; what is returned has to be hashed. NULL: that was all, or it failed. */
@@ -77,6 +76,11 @@ static const slice_t *next_slice (reading_t *self)
         self->code = fail (&self->err, DFS_ECANCELED, "canceled");
         return NULL;
     }
+    if (chunk->unhashed && chunk->held) {
+        const slice_t *at_hand = chunk->slices[self->got / SLICE_MAX];
+        self->got += at_hand->len;
+        return at_hand;
+    }
     slice_t *slice = read_slice (chunk, &self->source, len, self->got, &self->err);
     if (!slice) {
         self->code = self->err.code;
@@ -89,29 +93,23 @@ static const slice_t *next_slice (reading_t *self)
     return slice;
 }
 
-/* Jobs that read streams are not done together: what they hash may be. */
-static void hash (reading_t *self, const slice_t *slice)
+/* Reads all N, and hashes them side by side. */
+static void hash (reading_t *readings, size_t n)
 {
-    beside_t *beside = self->source.stream ? self->chunk->put->dfs->beside : NULL;
+    size_t used;
 
-    for (; slice; slice = next_slice (self))
-        if (beside)
-            beside_digest (beside, self->digest, slice->data, slice->len);
-        else
-            digest_update (self->digest, slice->data, slice->len);
-}
+    do {
+        digest_input_t inputs[DIGEST_LANES];
 
-static void hash_both (reading_t *one, reading_t *other)
-{
-    const slice_t *a = next_slice (one), *b = next_slice (other);
-
-    while (a && b && a->len == b->len) {
-        digest_update_two (one->digest, a->data, other->digest, b->data, a->len);
-        a = next_slice (one);
-        b = next_slice (other);
-    }
-    hash (one, a);
-    hash (other, b);
+        used = 0;
+        for (reading_t *reading = readings; reading < readings + n; reading++) {
+            const slice_t *slice = next_slice (reading);
+            if (slice)
+                inputs[used++] =
+                    (digest_input_t){reading->digest, slice->data, slice->len};
+        }
+        digest_update_all (inputs, used);
+    } while (used > 0);
 }
 
 static void finish (reading_t *self)
@@ -119,6 +117,7 @@ static void finish (reading_t *self)
     if (self->code < 0)
         return;
     digest_finish (self->digest, self->chunk->sha);
+    self->chunk->unhashed = false;
     self->chunk->held = true;
 }
 
@@ -127,8 +126,9 @@ int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *di
 {
     reading_t reading = {.chunk = chunk, .source = *source, .digest = digest};
 
+    digest_start (digest);
     begin (&reading);
-    hash (&reading, next_slice (&reading));
+    hash (&reading, 1);
     finish (&reading);
     if (reading.code < 0)
         *err = reading.err;
@@ -146,6 +146,9 @@ static void open_source (reading_t *self, job_t *job, digest_t *digest)
                         .source = file->source,
                         .digest = digest,
                         .again = chunk->state == CHUNK_REREAD};
+    digest_start (digest);
+    if (chunk->unhashed && chunk->held)
+        return;
     if (self->source.known) {
         self->loaded = source_load (&self->source, chunk->length, chunk->offset,
                                     &chunk->put->cancel, &self->err);
@@ -162,7 +165,6 @@ static void close_source (reading_t *self)
 {
     put_chunk_t *chunk = self->chunk;
 
-    finish (self);
     if (self->reopened)
         source_close (&self->source);
     free (self->loaded);
@@ -178,33 +180,49 @@ static void close_source (reading_t *self)
         chunk->length = self->got;
 }
 
+static void read_together (job_t *const jobs[], size_t n, digest_t *const digests[])
+{
+    reading_t readings[DIGEST_LANES];
+
+    for (size_t i = 0; i < n; i++)
+        open_source (&readings[i], jobs[i], digests[i]);
+    hash (readings, n);
+    for (size_t i = 0; i < n; i++) {
+        finish (&readings[i]);
+        close_source (&readings[i]);
+    }
+}
+
 static void read_run (job_t *job, digest_t *digest)
+{
+    read_together (&job, 1, &digest);
+}
+
+static void read_only (job_t *job, digest_t *digest)
 {
     reading_t reading;
 
     open_source (&reading, job, digest);
-    hash (&reading, next_slice (&reading));
+    while (next_slice (&reading))
+        ;
+    reading.chunk->held = reading.code == 0;
     close_source (&reading);
-}
-
-static void read_both (job_t *job, job_t *other, digest_t *const digests[2])
-{
-    reading_t readings[2];
-
-    open_source (&readings[0], job, digests[0]);
-    open_source (&readings[1], other, digests[1]);
-    hash_both (&readings[0], &readings[1]);
-    close_source (&readings[0]);
-    close_source (&readings[1]);
 }
 
 void put_read_job (put_chunk_t *chunk)
 {
-    bool waits = chunk->file->source.stream || chunk->file->source.known;
-
-    chunk->job.run = read_run;
-    chunk->job.waits = waits;
+    const put_t *put = chunk->put;
+    const source_t *source = &chunk->file->source;
+    bool waits = (source->stream && !chunk->held) || source->known;
     /* One that has no memory yet waits for that of others. */
-    chunk->job.both =
-        waits || chunk->length < PUT_BESIDE || chunk->greedy ? NULL : read_both;
+    bool beside = chunk->length >= PUT_BESIDE && !chunk->greedy &&
+                  pool_lanes (put->dfs->pool) > 1;
+
+    /* A stream gives one chunk after the other: they are hashed when several are there,
+     * if there will be several. */
+    if (source->stream && !chunk->held)
+        chunk->unhashed = beside && (put->n_chunks > 1 || put->dfs->puts > 1);
+    chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
+    chunk->job.waits = waits;
+    chunk->job.together = beside && !waits ? read_together : NULL;
 }

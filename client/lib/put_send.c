@@ -48,12 +48,14 @@ void put_send_start (put_chunk_t *chunk)
         put_chunk_move (chunk, chunk->held ? CHUNK_SEND : CHUNK_MEMORY);
 }
 
-/* Other chunks of PUT than CHUNK, which is in a lane, are to be sent soon. */
+/* Other chunks than CHUNK, which is in a lane, are to be sent soon: of PUT, or of
+ * other puts where it takes long to hash. */
 static bool others_follow (const put_t *put, const put_chunk_t *chunk)
 {
     return TAILQ_NEXT (chunk, link) || put->next_item < put->n_items ||
            put->working > 0 || !TAILQ_EMPTY (&put->queues[CHUNK_PLACE]) ||
-           !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]);
+           !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]) ||
+           (chunk->n_slices > 1 && (!TAILQ_EMPTY (&put->big) || put->dfs->puts > 1));
 }
 
 /* Sends the next frame of CHUNK; 1 sent, 0 not now, negative: the worker is gone. */
@@ -84,7 +86,9 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
     if (chunk->credit > 0)
         frame.flags |= FRAME_CREDIT;
     if (chunk->n_slices == 1)
-        frame.flags |= FRAME_SMALL | (others_follow (put, chunk) ? FRAME_MORE : 0);
+        frame.flags |= FRAME_SMALL;
+    if (others_follow (put, chunk))
+        frame.flags |= FRAME_MORE;
     if (op_hops (&put->op))
         frame.flags |= FRAME_TRACED;
     frame.n_crcs = (slice->len + DIGEST_BLOCK - 1) / DIGEST_BLOCK;
@@ -116,20 +120,6 @@ static void sent (put_chunk_t *chunk)
     put_chunk_move (chunk, CHUNK_SENT);
 }
 
-/* From the middle of CHUNK on, the first half of the next one goes between its frames:
- * workers hash two chunks side by side for little more than one, and neither ends later
- * than by half a chunk. */
-static put_chunk_t *whose_turn (put_chunk_t *chunk)
-{
-    put_chunk_t *next = TAILQ_NEXT (chunk, link);
-
-    return chunk->sent > 0 && next && next->credit == 0 &&
-                   next->length == chunk->length &&
-                   next->sent + chunk->length / 2 <= chunk->sent
-               ? next
-               : chunk;
-}
-
 static void send_lane (put_t *put, put_lane_t *lane)
 {
     put_chunk_t *chunk, *next;
@@ -139,8 +129,7 @@ static void send_lane (put_t *put, put_lane_t *lane)
         int rc;
         uint64_t before = chunk->sent;
         next = TAILQ_NEXT (chunk, link);
-        while ((rc = send_frame (whose_turn (chunk), &err)) == 1 &&
-               chunk->sent < chunk->length)
+        while ((rc = send_frame (chunk, &err)) == 1 && chunk->sent < chunk->length)
             ;
         if (rc < 0) {
             put_uplink_broken (&put->op, lane->worker, err.text);

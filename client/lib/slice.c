@@ -99,15 +99,6 @@ bool slice_reserve (slice_pool_t *self, uint64_t cost)
     return fits;
 }
 
-bool slice_room (slice_pool_t *self, uint64_t cost)
-{
-    pthread_mutex_lock (&self->lock);
-    bool fits = self->used + self->reserved + cost <= self->budget;
-    self->starved = self->starved || !fits;
-    pthread_mutex_unlock (&self->lock);
-    return fits;
-}
-
 bool slice_none_reserved (slice_pool_t *self)
 {
     pthread_mutex_lock (&self->lock);

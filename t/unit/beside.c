@@ -92,23 +92,19 @@ static void add (void *state, const uint8_t *data, size_t len)
         *sum = *sum * 31 + data[i];
 }
 
-static void add_one (void *state, const uint8_t *data, size_t len)
-{
-    sched_yield (); /* the others may come */
-    add (state, data, len);
-}
-
-static void add_two (void *one, const uint8_t *a, void *other, const uint8_t *b,
+static void add_all (void *const states[], const uint8_t *const data[], size_t n,
                      size_t len)
 {
-    pairs++;
-    add (one, a, len);
-    add (other, b, len);
+    if (n == 1)
+        sched_yield (); /* the others may come */
+    pairs += n == 2;
+    for (size_t i = 0; i < n; i++)
+        add (states[i], data[i], len);
 }
 
 static void *add_until_two (void *arg)
 {
-    static const beside_kind_t kind = {add_one, add_two};
+    static const beside_kind_t kind = {2, add_all};
     worker_t *self = arg;
     uint8_t *data = malloc (LEN);
     uint64_t sum = 0, due = 0;

@@ -115,37 +115,6 @@ static void test_units (void **state)
                          "1.50 MiB");
 }
 
-/* Two at once have the sums that each has alone, wherever their bytes are cut. */
-static void test_digest_two (void **state)
-{
-    static const size_t cuts[] = {64, 640, 4096, 1, 100, 63, 128, 0, 1000};
-    static uint8_t a[8192], b[8192];
-    uint8_t sums[2][DIGEST_LEN], due[2][DIGEST_LEN];
-    digest_t *one = digest_new (), *other = digest_new ();
-    size_t at = 0;
-    (void)state;
-    for (size_t i = 0; i < sizeof a; i++) {
-        a[i] = (uint8_t)(i * 7 + i / 256);
-        b[i] = (uint8_t)(i * 13 + 5);
-    }
-    for (size_t i = 0; i < sizeof cuts / sizeof *cuts; at += cuts[i++]) {
-        digest_update_two (one, a + at, other, b + at, cuts[i]);
-        if (i == 4) /* one of them alone, between two blocks */
-            digest_update (other, "x", 1);
-    }
-    digest_finish (one, sums[0]);
-    digest_finish (other, sums[1]);
-    digest_sha256 (a, at, due[0]);
-    digest_start (one);
-    digest_update (one, b, 64 + 640 + 4096 + 1 + 100);
-    digest_update (one, "x", 1);
-    digest_update (one, b + 64 + 640 + 4096 + 1 + 100, at - 64 - 640 - 4096 - 1 - 100);
-    digest_finish (one, due[1]);
-    assert_memory_equal (sums, due, sizeof due);
-    digest_destroy (&one);
-    digest_destroy (&other);
-}
-
 static void test_digest (void **state)
 {
     (void)state;
@@ -193,7 +162,8 @@ static void test_digest (void **state)
     /* One that fills a block, and nothing to sign: as Python's hmac has it. */
     digest_hmac (key, 64, NULL, 0, sum);
     digest_hex (sum, 32, hex);
-    assert_string_equal (hex, "db2cf93f633fcdfd9bb7f3b99763a63725cb8e38b4fa60a87d0e94b71d8b5970");
+    assert_string_equal (
+        hex, "db2cf93f633fcdfd9bb7f3b99763a63725cb8e38b4fa60a87d0e94b71d8b5970");
 }
 
 static void test_arena (void **state)
@@ -496,14 +466,21 @@ static void test_kv (void **state)
 int main (void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test (test_error),       cmocka_unit_test (test_units),
-        cmocka_unit_test (test_errno),       cmocka_unit_test (test_filetime),
-        cmocka_unit_test (test_digest),      cmocka_unit_test (test_digest_two),
-        cmocka_unit_test (test_arena),       cmocka_unit_test (test_buf_pool),
-        cmocka_unit_test (test_buf_regions), cmocka_unit_test (test_mailbox),
-        cmocka_unit_test (test_timer),       cmocka_unit_test (test_resolve),
-        cmocka_unit_test (test_quote),       cmocka_unit_test (test_io),
-        cmocka_unit_test (test_kv),          cmocka_unit_test (test_mailbox_awake),
+        cmocka_unit_test (test_error),
+        cmocka_unit_test (test_units),
+        cmocka_unit_test (test_errno),
+        cmocka_unit_test (test_filetime),
+        cmocka_unit_test (test_digest),
+        cmocka_unit_test (test_arena),
+        cmocka_unit_test (test_buf_pool),
+        cmocka_unit_test (test_buf_regions),
+        cmocka_unit_test (test_mailbox),
+        cmocka_unit_test (test_timer),
+        cmocka_unit_test (test_resolve),
+        cmocka_unit_test (test_quote),
+        cmocka_unit_test (test_io),
+        cmocka_unit_test (test_kv),
+        cmocka_unit_test (test_mailbox_awake),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("common", tests, NULL, NULL);

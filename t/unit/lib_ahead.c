@@ -277,7 +277,7 @@ static void test_pass_with_little_memory (void **state)
         dfs_limit_reads (world->dfs, limits[i]);
         assert_int_equal (dfs_file_pass (file, len, 0, take_and_look, &look, &err),
                           len);
-        assert_true (look.most <= (i == 0 ? 32 * MIB : 8 * MIB));
+        assert_true (look.most <= (i == 0 ? 64 * MIB : 8 * MIB));
         assert_true (i > 0 || look.most > 8 * MIB);
     }
     dfs_file_close (&file);

@@ -59,11 +59,11 @@ typedef struct fake_knobs {
     atomic_uint damage;      /* bit per worker: flips a byte of each piece it sends */
     atomic_int spoil;        /* frames that still come damaged, from whomever */
     atomic_int away;         /* pieces that no worker can send just now */
-    atomic_int dead;         /* … as all who have them are dead, but for the first few */
-    atomic_uint refuse;      /* bit per worker: sends FRAME_REFUSE */
-    atomic_uint silent;      /* bit per worker: takes orders, sends nothing */
-    atomic_uint reverse;     /* frames of a piece come last first */
-    atomic_uint twice;       /* each frame comes twice */
+    atomic_int dead;     /* … as all who have them are dead, but for the first few */
+    atomic_uint refuse;  /* bit per worker: sends FRAME_REFUSE */
+    atomic_uint silent;  /* bit per worker: takes orders, sends nothing */
+    atomic_uint reverse; /* frames of a piece come last first */
+    atomic_uint twice;   /* each frame comes twice */
     atomic_uint hang_up; /* pieces after which the stream of worker 1 ends; 0: never */
     atomic_uint refuse_chunk; /* so many chunks are refused by their worker */
     atomic_uint lose_durable; /* so many chunks are said to be lost when whole */
@@ -97,8 +97,8 @@ typedef struct fake_counts {
     atomic_uint not_avoided; /* late chunks asked for without avoiding who had them */
     atomic_uint writes, released, xattrs, stats;
     atomic_uint outdated; /* commits that were placed under another policy */
-    atomic_uint ahead;   /* the farthest number beyond one that had no answer */
-    atomic_uint between; /* frames that came in the middle of another chunk */
+    atomic_uint ahead;    /* the farthest number beyond one that had no answer */
+    atomic_uint more;     /* frames that announced other chunks */
     atomic_ullong bytes_in;
 } fake_counts_t;
 
@@ -112,7 +112,6 @@ typedef struct fake {
     void *ingest[FAKE_WORKERS], *stream[FAKE_WORKERS];
     uint16_t port, ingest_port[FAKE_WORKERS], stream_port[FAKE_WORKERS];
     unsigned served[FAKE_WORKERS];
-    const fake_chunk_t *last[FAKE_WORKERS]; /* of which a frame came */
     bool ready_sent[FAKE_WORKERS];
     fake_chunk_t *chunks;
     size_t n_chunks;

@@ -116,10 +116,7 @@ void fake_ingest (fake_t *self, int worker)
                               NULL) == 0);
         self->counts.frames_in++;
         self->counts.bytes_in += frame.length;
-        const fake_chunk_t *chunk = fake_chunk (self, frame.key.digest, false);
-        const fake_chunk_t *last = self->last[worker];
-        self->counts.between += last && last != chunk && last->got < last->length;
-        self->last[worker] = chunk;
+        self->counts.more += (frame.flags & FRAME_MORE) != 0;
         take_frame (self, &frame, zmq_msg_data (&bytes));
         zmq_msg_close (&head);
         zmq_msg_close (&bytes);

@@ -63,7 +63,7 @@ static void test_get_taken_for_dead (void **state)
 {
     world_t *world = *state;
     world->fake->knobs.dead = 20;
-    get_and_compare (world, (size_t)160 * 262144);
+    get_and_compare (world, (size_t)300 * 262144);
     assert_true (world->fake->knobs.dead <= 0);
 }
 

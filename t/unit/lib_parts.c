@@ -260,70 +260,6 @@ static void test_pool (void **state)
     assert_null (pool);
 }
 
-static void count_both (job_t *job, job_t *other, digest_t *const digests[2])
-{
-    assert_ptr_equal (job->both, other->both);
-    ++*((counted_t *)job)->most;
-    count_run (job, digests[0]);
-    count_run (other, digests[1]);
-}
-
-/* Jobs that can be done two by two are, and each is told to be done. */
-static void test_pool_both (void **state)
-{
-    enum { N = 9 };
-    static counted_t jobs[N];
-    atomic_int now = 0, pairs = 8; /* count_run never finds more at once */
-    int done = 0;
-    dfs_error_t err;
-    pool_t *pool = pool_new (1, &err);
-
-    (void)state;
-    assert_non_null (pool);
-    for (int i = 0; i < N; i++) {
-        jobs[i] = (counted_t){.job = {.run = count_run, .done = count_done},
-                              .now = &now,
-                              .most = &pairs,
-                              .done = &done};
-        jobs[i].job.both = i == N - 1 ? NULL : count_both;
-        jobs[i].job.next = i == N - 1 ? NULL : &jobs[i + 1].job;
-    }
-    pool_submit (pool, &jobs[0].job);
-    while (done < N)
-        collect (pool);
-    assert_int_equal (done, N);
-    assert_int_equal (pairs, digest_two_pay () ? 8 + 4 : 8);
-    pool_destroy (&pool);
-}
-
-/* Several threads share what is queued so that nobody gets half of a pair. */
-static void test_pool_shares_pairs (void **state)
-{
-    enum { N = 12 };
-    static counted_t jobs[N];
-    atomic_int now = 0, pairs = 8; /* as in test_pool_both */
-    int done = 0;
-    dfs_error_t err;
-    pool_t *pool = pool_new (2, &err);
-
-    (void)state;
-    assert_non_null (pool);
-    assert_int_equal (pool_pairs (pool), digest_two_pay ());
-    for (int i = 0; i < N; i++)
-        jobs[i] = (counted_t){.job = {.next = i == N - 1 ? NULL : &jobs[i + 1].job,
-                                      .run = count_run,
-                                      .both = count_both,
-                                      .done = count_done},
-                              .now = &now,
-                              .most = &pairs,
-                              .done = &done};
-    pool_submit (pool, &jobs[0].job);
-    while (done < N)
-        collect (pool);
-    assert_int_equal (pairs, digest_two_pay () ? 8 + N / 2 : 8);
-    pool_destroy (&pool);
-}
-
 static void read_run (job_t *job, digest_t *digest)
 {
     char byte;
@@ -550,8 +486,6 @@ int main (void)
         cmocka_unit_test (test_source_kinds),
         cmocka_unit_test (test_slices_bounded),
         cmocka_unit_test (test_pool),
-        cmocka_unit_test (test_pool_both),
-        cmocka_unit_test (test_pool_shares_pairs),
         cmocka_unit_test (test_pool_waits),
         cmocka_unit_test (test_target_appears_whole),
         cmocka_unit_test (test_target_kinds),

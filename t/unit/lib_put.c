@@ -54,11 +54,10 @@ static void test_put_large_chunks (void **state)
     free (data);
 }
 
-/* A worker that gets the frames of two chunks in turns can hash them side by side. */
-static void test_put_chunks_in_turns (void **state)
+/* Workers let a chunk wait for others only when they are told that some follow. */
+static void test_put_announces_more (void **state)
 {
     world_t *world = *state;
-    size_t len = 24 * 2 * FRAME_MAX;
     dfs_put_options_t options = {.chunk_size = 2 * FRAME_MAX};
     dfs_put_item_t item = {.source = path_in (world, "src"),
                            .fd = -1,
@@ -67,13 +66,13 @@ static void test_put_chunks_in_turns (void **state)
                            .mtime_ns = UINT64_MAX};
     dfs_error_t err;
 
-    /* Until several chunks wait for the same worker when they are placed. */
-    for (unsigned i = 0; world->fake->counts.between == 0; i++) {
-        uint8_t *data = bytes_of (len, 50 + i);
+    for (unsigned chunks = 1; chunks <= 40; chunks += 39) {
+        size_t len = chunks * options.chunk_size;
+        uint8_t *data = bytes_of (len, 50 + chunks);
         write_file (item.source, data, len);
-        world->fake->knobs.delay_us = 20000u << i;
         assert_int_equal (dfs_put (world->dfs, &item, 1, &options, &err), 0);
         assert_stored (world, "/f", data, len);
+        assert_int_equal (world->fake->counts.more > 0, chunks > 1);
         free (data);
     }
 }
@@ -343,7 +342,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         CASE (test_put_sizes),
         CASE (test_put_large_chunks),
-        CASE (test_put_chunks_in_turns),
+        CASE (test_put_announces_more),
         CASE (test_put_same_bytes_once),
         CASE (test_put_many_small),
         CASE (test_put_inline),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each way to hash two messages that this CPU has, against OpenSSL. */
+/* Each way to hash several messages that this CPU has, against OpenSSL. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 #include <setjmp.h>
@@ -8,8 +8,9 @@
 
 #include <cmocka.h>
 
+#include "common/digest.h"
 #include "common/rng.h"
-#include "common/sha256_two.h"
+#include "common/sha256_lanes.h"
 
 /* In memory of just that size, and at an odd address. */
 static uint8_t *message (size_t len, rng_t *rng)
@@ -21,30 +22,79 @@ static uint8_t *message (size_t len, rng_t *rng)
     return data;
 }
 
-static void agrees (enum sha256_way way)
+static void agrees (enum sha256_instructions instructions)
 {
-    sha256_two_f *step = sha256_two_by (way);
-    SHA256_CTX got[2], due[2];
+    const sha256_way_t *way = sha256_way_by (instructions);
+    SHA256_CTX got[DIGEST_LANES], due[DIGEST_LANES];
+    uint32_t *states[DIGEST_LANES];
     rng_t rng;
 
-    if (!step)
+    if (!way) {
         skip ();
+        return;
+    }
+    assert_in_range (way->lanes, way->least, DIGEST_LANES);
     rng_seed (&rng, 256);
-    for (int i = 0; i < 2; i++) {
+    for (size_t i = 0; i < way->lanes; i++) {
         SHA256_Init (&got[i]);
         SHA256_Init (&due[i]);
+        states[i] = got[i].h;
     }
     for (size_t blocks = 0; blocks < 20; blocks++) {
         size_t len = blocks * SHA256_CBLOCK;
-        uint8_t *data[2] = {message (len, &rng), message (len, &rng)};
+        uint8_t *memory[DIGEST_LANES] = {0};
+        const uint8_t *data[DIGEST_LANES] = {0};
 
-        step (got[0].h, data[0] + 1, got[1].h, data[1] + 1, blocks);
-        for (int i = 0; i < 2; i++) {
-            SHA256_Update (&due[i], data[i] + 1, len);
+        for (size_t i = 0; i < way->lanes; i++) {
+            memory[i] = message (len, &rng);
+            data[i] = memory[i] + 1;
+            SHA256_Update (&due[i], data[i], len);
+        }
+        way->step (states, data, blocks);
+        for (size_t i = 0; i < DIGEST_LANES; i++)
+            free (memory[i]);
+        for (size_t i = 0; i < way->lanes; i++)
             assert_memory_equal (got[i].h, due[i].h, sizeof due[i].h);
-            free (data[i]);
+    }
+}
+
+/* Any number of digests go on together, by any lengths, also from within a block. */
+static void each_has_its_own_sum (void **state)
+{
+    enum { MOST = DIGEST_LANES + 3, LEN = 40000 };
+    uint8_t *data[MOST], sum[DIGEST_LEN], due[DIGEST_LEN];
+    rng_t rng;
+
+    (void)state;
+    rng_seed (&rng, 8);
+    for (size_t i = 0; i < MOST; i++)
+        data[i] = message (LEN, &rng);
+    for (size_t n = 0; n <= MOST; n++) {
+        digest_t *digests[MOST];
+        digest_input_t inputs[MOST];
+        size_t at[MOST] = {0};
+
+        for (size_t i = 0; i < n; i++)
+            digests[i] = digest_new ();
+        for (int round = 0; round < 30; round++) {
+            for (size_t i = 0; i < n; i++) {
+                size_t len = SHA256_CBLOCK * rng_below (&rng, 20);
+
+                len += rng_below (&rng, 10) == 0 ? SHA256_CBLOCK / 2 : 0;
+                inputs[i] = (digest_input_t){digests[i], data[i] + at[i], len};
+                at[i] += len;
+            }
+            digest_update_all (inputs, n);
+        }
+        for (size_t i = 0; i < n; i++) {
+            digest_finish (digests[i], sum);
+            digest_destroy (&digests[i]);
+            digest_sha256 (data[i], at[i], due);
+            assert_memory_equal (sum, due, DIGEST_LEN);
         }
     }
+    for (size_t i = 0; i < MOST; i++)
+        free (data[i]);
 }
 
 static void by_sha_instructions (void **state)
@@ -67,9 +117,9 @@ static void by_avx2 (void **state)
 
 int main (void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test (by_sha_instructions),
-                                       cmocka_unit_test (by_avx512),
-                                       cmocka_unit_test (by_avx2)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test (by_sha_instructions), cmocka_unit_test (by_avx512),
+        cmocka_unit_test (by_avx2), cmocka_unit_test (each_has_its_own_sum)};
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("sha256", tests, NULL, NULL);

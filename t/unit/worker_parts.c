@@ -18,7 +18,6 @@
 #include "common/units.h"
 #include "msgs/frame.h"
 #include "worker/flow/assemble.h"
-#include "worker/flow/hasher.h"
 #include "worker/flow/window.h"
 #include "worker/links/access.h"
 #include "worker/links/directory.h"
@@ -244,47 +243,6 @@ static void listing_waits_for_pages (void **state)
     assert_true (position_may_list (&p, 2 * SEC, 90 * SEC, &ask));
 }
 
-/* Whoever's bytes come next, each hash is of its own. */
-static void hashes_side_by_side (void **state)
-{
-    (void)state;
-    enum { HASHES = 4, LEN = 300000 };
-    static uint8_t data[HASHES][LEN];
-    uint8_t sum[DIGEST_LEN], right[DIGEST_LEN];
-    hasher_t *hasher = hasher_new ();
-    hash_t *hashes[HASHES];
-    size_t at[HASHES] = {0};
-    rng_t rng;
-    rng_seed (&rng, 17);
-    for (size_t i = 0; i < HASHES; i++) {
-        for (size_t k = 0; k < LEN; k++)
-            data[i][k] = (uint8_t)rng_next (&rng);
-        hashes[i] = hash_new (hasher);
-    }
-    for (size_t left = HASHES; left > 0;) {
-        size_t i = rng_next (&rng) % HASHES, len = rng_next (&rng) % 20000;
-        if (!hashes[i])
-            continue;
-        len = len < LEN - at[i] ? len : LEN - at[i];
-        zmq_msg_t body;
-        zmq_msg_init_size (&body, len);
-        memcpy (zmq_msg_data (&body), data[i] + at[i], len);
-        hash_add (hashes[i], &body);
-        zmq_msg_close (&body);
-        at[i] += len;
-        if (at[i] < LEN)
-            continue;
-        if (i > 0) { /* the first is given up */
-            hash_finish (hashes[i], sum);
-            digest_sha256 (data[i], LEN, right);
-            assert_memory_equal (sum, right, DIGEST_LEN);
-        }
-        hash_destroy (&hashes[i]);
-        left--;
-    }
-    hasher_destroy (&hasher);
-}
-
 static void window_lends_and_counts (void **state)
 {
     (void)state;
@@ -469,7 +427,6 @@ int main (void)
         cmocka_unit_test (position_follows_acknowledgements),
         cmocka_unit_test (unknown_disk_is_listed),
         cmocka_unit_test (listing_waits_for_pages),
-        cmocka_unit_test (hashes_side_by_side),
         cmocka_unit_test (window_lends_and_counts),
         cmocka_unit_test (epoch_never_goes_back),
         cmocka_unit_test (a_damaged_epoch_is_one_of_several),

@@ -83,3 +83,21 @@ bool admit_must_hash (const frame_t *frame, const grant_t *grant)
 {
     return frame->hop == 0 && grant->order == 0;
 }
+
+store_new_t admit_describe (const frame_t *frame, const grant_t *grant)
+{
+    return (store_new_t){.key = frame->key,
+                         .true_len = frame->true_len,
+                         .stored_len = frame->stored_len,
+                         .birth = grant->birth,
+                         .upload = grant->upload,
+                         .encoding = frame->encoding,
+                         .more = frame->flags & FRAME_MORE};
+}
+
+int admit_sum (const uint8_t sum[DIGEST_LEN], const copykey_t *key, dfs_error_t *err)
+{
+    if (memcmp (sum, key->digest, DIGEST_LEN) != 0)
+        return fail (err, DFS_EDAMAGED, "SHA-256 differs from the chunk's name");
+    return DFS_OK;
+}

@@ -10,6 +10,7 @@
 #include "msgs/zap.h"
 #include "worker/links/directory.h"
 #include "worker/links/epoch.h"
+#include "worker/store/store.h"
 
 /* The connection that a frame came on. */
 typedef struct sender {
@@ -36,5 +37,9 @@ int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *send
 /* The bytes come from outside the trusted domain: SHA-256 must be checked here. Further
  * hops, and copies sent on a broker's order, come from a worker that did. */
 bool admit_must_hash (const frame_t *frame, const grant_t *grant);
+/* SUM is that of the bytes which came for KEY: DFS_OK, or DFS_EDAMAGED. */
+int admit_sum (const uint8_t sum[DIGEST_LEN], const copykey_t *key, dfs_error_t *err);
+/* What the store is told of a chunk that was admitted. */
+store_new_t admit_describe (const frame_t *frame, const grant_t *grant);
 
 #endif

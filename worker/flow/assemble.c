@@ -10,6 +10,7 @@
 #include "common/units.h"
 #include "worker/flow/assemble.h"
 #include "worker/flow/hasher.h"
+#include "worker/flow/small.h"
 
 #define SILENCE_NS (30 * SEC)
 #define GRACE_NS   (1 * SEC)
@@ -43,6 +44,7 @@ typedef struct arrival {
     uint64_t position; /* of the next byte */
     uint64_t upload;
     uint64_t trace;
+    bool whole;  /* all has come, and waits to be hashed: no frame is its any more */
     bool lost;   /* its connection is gone */
     bool credit; /* sender waits for credits */
     bool touched;
@@ -68,12 +70,14 @@ struct assemble {
     size_t n_touched;
 };
 
+static hash_done_f hashed;
+
 assemble_t *assemble_new (const assemble_config_t *config)
 {
     assemble_t *self = calloc (1, sizeof *self);
     assert (self);
     self->config = *config;
-    self->hasher = hasher_new ();
+    self->hasher = hasher_new (digest_lanes (), hashed, self);
     self->digest = digest_new ();
     return self;
 }
@@ -87,7 +91,7 @@ static arrival_t **find (assemble_t *self, int fd, uint64_t session,
                          const copykey_t *key)
 {
     arrival_t **at = &self->buckets[bucket_of (fd, session, key)];
-    while (*at && !((*at)->fd == fd && (*at)->session == session &&
+    while (*at && !(!(*at)->whole && (*at)->fd == fd && (*at)->session == session &&
                     copykey_cmp (&(*at)->key, key) == 0))
         at = &(*at)->next;
     return at;
@@ -193,64 +197,6 @@ static bool ends_here (const frame_t *frame)
            frame->offset + frame->length == frame->stored_len;
 }
 
-static store_new_t describe (const frame_t *frame, const grant_t *grant)
-{
-    return (store_new_t){.key = frame->key,
-                         .true_len = frame->true_len,
-                         .stored_len = frame->stored_len,
-                         .birth = grant->birth,
-                         .upload = grant->upload,
-                         .encoding = frame->encoding,
-                         .more = frame->flags & FRAME_MORE};
-}
-
-static int check_sum (const uint8_t sum[DIGEST_LEN], const copykey_t *key,
-                      dfs_error_t *err)
-{
-    if (memcmp (sum, key->digest, DIGEST_LEN) != 0)
-        return fail (err, DFS_EDAMAGED, "SHA-256 differs from the chunk's name");
-    return DFS_OK;
-}
-
-/* A whole chunk in one frame. */
-static int small (assemble_t *self, const frame_t *frame, const grant_t *grant,
-                  zmq_msg_t *body, dfs_error_t *err)
-{
-    const void *data = zmq_msg_data (body);
-    int rc = frame_check (frame, data, zmq_msg_size (body), err);
-    if (rc == DFS_OK && admit_must_hash (frame, grant)) {
-        uint8_t sum[DIGEST_LEN];
-        digest_start (self->digest);
-        digest_update (self->digest, data, frame->length);
-        digest_finish (self->digest, sum);
-        rc = check_sum (sum, &frame->key, err);
-    }
-    if (rc < 0)
-        return rc;
-    settle_t *settle = settle_arriving (self->config.settler, frame, grant);
-    /* Verified: its bytes may go on before they are durable here. After store_put the
-     * commit thread may own the settle, so the item is taken out before. */
-    forward_item_t *item = NULL;
-    if (settle->item && forward_item_reserve (settle->item)) {
-        item = settle->item;
-        settle->item = NULL;
-        forward_item_keep (item, body, frame);
-    }
-    store_new_t what = describe (frame, grant);
-    settle->whole_at = clock_mono ();
-    rc = store_put (self->config.store, &what, data, frame->crcs,
-                    settle_cookie (settle), err);
-    if (rc == DFS_EEXIST)
-        settle_had (&settle);
-    else if (rc < 0 && rc != DFS_EAGAIN) {
-        settle_destroy (&settle);
-        forward_item_destroy (&item);
-        return rc;
-    }
-    settler_forward (self->config.settler, &item);
-    return DFS_OK;
-}
-
 /* The store takes no bytes; ERR says why. */
 static int not_wanted (arrival_t *arrival, dfs_error_t *err)
 {
@@ -274,9 +220,9 @@ static int begin (assemble_t *self, arrival_t *arrival, const frame_t *frame,
         return fail (err, DFS_EAGAIN, "too many chunks are arriving");
     arrival->upload = grant->upload;
     arrival->settle = settle_arriving (self->config.settler, frame, grant);
-    arrival->what = describe (frame, grant);
+    arrival->what = admit_describe (frame, grant);
     if (admit_must_hash (frame, grant)) {
-        arrival->hash = hash_new (self->hasher);
+        arrival->hash = hash_new (self->hasher, frame->stored_len, arrival);
         /* To know its name is not to have it: nothing is said before all is hashed. */
         if (store_find (self->config.store, &frame->key, &there, NULL) == 1) {
             arrival->state = PROVING;
@@ -307,16 +253,9 @@ static int proved (assemble_t *self, arrival_t *arrival, dfs_error_t *err)
     return fail (err, DFS_EAGAIN, "the copy that was here has gone meanwhile");
 }
 
-/* All bytes are there. */
+/* All bytes are there, and are the right ones. */
 static int finish (assemble_t *self, arrival_t *arrival, dfs_error_t *err)
 {
-    if (arrival->hash) {
-        uint8_t sum[DIGEST_LEN];
-        hash_finish (arrival->hash, sum);
-        int rc = check_sum (sum, &arrival->key, err);
-        if (rc < 0)
-            return rc;
-    }
     if (arrival->state == PROVING)
         return proved (self, arrival, err);
     self->appends--;
@@ -334,8 +273,24 @@ static int finish (assemble_t *self, arrival_t *arrival, dfs_error_t *err)
     return DFS_OK;
 }
 
+static void hashed (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg)
+{
+    assemble_t *self = arg;
+    arrival_t *arrival = cookie;
+    const frame_t its = {
+        .session = arrival->session, .trace = arrival->trace, .key = arrival->key};
+    dfs_error_t err = {0};
+    if (admit_sum (sum, &arrival->key, &err) < 0 || finish (self, arrival, &err) < 0)
+        refuse (self, &its, arrival->upload, &err);
+    arrival_t **at =
+        &self->buckets[bucket_of (arrival->fd, arrival->session, &arrival->key)];
+    while (*at != arrival)
+        at = &(*at)->next;
+    forget (self, at);
+}
+
 static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
-                    zmq_msg_t *body, dfs_error_t *err)
+                    zmq_msg_t *body, uint64_t now, dfs_error_t *err)
 {
     if (frame->offset != arrival->position || frame->stored_len != arrival->stored_len)
         return fail (err, DFS_EPROTO, "frame at %" PRIu64 " where %" PRIu64 " is due",
@@ -348,12 +303,13 @@ static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
     if (rc < 0)
         return rc;
     if (arrival->hash)
-        hash_add (arrival->hash, body);
+        hash_add (arrival->hash, body, frame->flags & FRAME_MORE, now);
     if (arrival->keep)
         forward_item_keep (arrival->settle->item, body, frame);
     arrival->position += frame->length;
+    arrival->whole = arrival->hash && arrival->position == arrival->stored_len;
     if (arrival->position == arrival->stored_len)
-        return finish (self, arrival, err);
+        return arrival->whole ? DFS_OK : finish (self, arrival, err);
     if (frame->flags & FRAME_LAST)
         return fail (err, DFS_EPROTO, "chunk ends early");
     return DFS_OK;
@@ -396,7 +352,7 @@ static arrival_t *first_frame (assemble_t *self, const frame_t *frame,
     memset (&grant, 0, sizeof grant);
     int rc = admit_frame (&self->config.admit, frame, sender, now, &grant, err);
     if (rc == DFS_OK && frame->length == frame->stored_len) {
-        rc = small (self, frame, &grant, body, err);
+        rc = small_store (&self->config, self->digest, frame, &grant, body, err);
         if (rc < 0)
             refuse (self, frame, grant.upload, err);
         else if (frame->flags & FRAME_CREDIT)
@@ -441,7 +397,7 @@ void assemble_frame (assemble_t *self, const frame_t *frame, const sender_t *sen
     }
     arrival->deadline = now + (arrival->lost ? GRACE_NS : SILENCE_NS);
     if (arrival->state != SKIPPING) {
-        if (receive (self, arrival, frame, body, &err) < 0) {
+        if (receive (self, arrival, frame, body, now, &err) < 0) {
             refuse (self, frame, arrival->upload, &err);
             skip (self, arrival);
         }
@@ -451,8 +407,14 @@ void assemble_frame (assemble_t *self, const frame_t *frame, const sender_t *sen
     if (ends_here (frame)) {
         if (arrival->credit)
             send_credit (self, arrival);
-        forget (self, find (self, sender->fd, frame->session, &frame->key));
+        if (!arrival->whole)
+            forget (self, find (self, sender->fd, frame->session, &frame->key));
     }
+}
+
+uint64_t assemble_hash (assemble_t *self, uint64_t now)
+{
+    return hasher_run (self->hasher, now);
 }
 
 void assemble_lost (assemble_t *self, int fd, uint64_t now)
@@ -470,7 +432,7 @@ void assemble_expire (assemble_t *self, uint64_t now)
 {
     for (size_t i = 0; i < BUCKETS; i++)
         for (arrival_t **at = &self->buckets[i]; *at;) {
-            if ((*at)->deadline > now) {
+            if ((*at)->deadline > now || (*at)->whole) {
                 at = &(*at)->next;
                 continue;
             }

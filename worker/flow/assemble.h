@@ -32,6 +32,9 @@ void assemble_frame (assemble_t *self, const frame_t *frame, const sender_t *sen
                      zmq_msg_t *body, uint64_t now);
 /* Sends credits for what was consumed since the last call. */
 void assemble_flush (assemble_t *self);
+/* Chunks of clients are complete only by this. Call it after frames, and at the time
+ * that it returns (UINT64_MAX: nothing waits). */
+uint64_t assemble_hash (assemble_t *self, uint64_t now);
 /* The connection FD is gone: what it was sending is aborted unless frames that are
  * still queued complete it within a second. */
 void assemble_lost (assemble_t *self, int fd, uint64_t now);

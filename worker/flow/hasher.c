@@ -3,50 +3,98 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/queue.h>
 
-struct hasher {
-    bool two;      /* digest_two_pay */
-    size_t hashes; /* that there are */
-    hash_t *waits; /* BODY is to be hashed for it; NULL: nothing is */
+typedef struct unhashed {
+    STAILQ_ENTRY (unhashed) link;
     zmq_msg_t body;
-};
+    uint64_t came_at;
+} unhashed_t;
 
 struct hash {
+    TAILQ_ENTRY (hash) link; /* while it has frames */
+    STAILQ_HEAD (, unhashed) frames;
     hasher_t *owner;
     digest_t *digest;
+    uint64_t left; /* bytes that are not hashed */
+    void *cookie;
 };
 
-hasher_t *hasher_new (void)
+struct hasher {
+    size_t lanes;
+    hash_done_f *done;
+    void *arg;
+    TAILQ_HEAD (, hash) waiting; /* who has had frames longest is first */
+    size_t n_waiting;
+    uint64_t bytes;    /* of their frames */
+    uint64_t quiet_at; /* no frame is expected any more */
+};
+
+hasher_t *hasher_new (size_t lanes, hash_done_f *done, void *arg)
 {
     hasher_t *self = calloc (1, sizeof *self);
 
-    assert (self);
-    self->two = digest_two_pay ();
+    assert (self && lanes > 0 && lanes <= DIGEST_LANES);
+    self->lanes = lanes;
+    self->done = done;
+    self->arg = arg;
+    TAILQ_INIT (&self->waiting);
     return self;
 }
 
 void hasher_destroy (hasher_t **self_p)
 {
-    assert (!*self_p || (*self_p)->hashes == 0);
+    assert (!*self_p || (*self_p)->n_waiting == 0);
     free (*self_p);
     *self_p = NULL;
 }
 
-hash_t *hash_new (hasher_t *owner)
+hash_t *hash_new (hasher_t *owner, uint64_t length, void *cookie)
 {
     hash_t *self = calloc (1, sizeof *self);
 
     assert (self);
+    STAILQ_INIT (&self->frames);
     self->owner = owner;
     self->digest = digest_new ();
-    owner->hashes++;
+    self->left = length;
+    self->cookie = cookie;
     return self;
 }
 
-static void forget_body (hasher_t *self)
+void hash_add (hash_t *self, zmq_msg_t *body, bool more, uint64_t now)
 {
-    zmq_msg_close (&self->body);
-    self->waits = NULL;
+    hasher_t *owner = self->owner;
+    unhashed_t *frame = malloc (sizeof *frame);
+
+    assert (frame);
+    zmq_msg_init (&frame->body);
+    int rc = zmq_msg_copy (&frame->body, body);
+    assert (rc == 0);
+    frame->came_at = now;
+    owner->quiet_at = now + (more ? (owner->lanes - 1) * HASHER_MORE : HASHER_QUIET);
+    if (STAILQ_EMPTY (&self->frames)) {
+        TAILQ_INSERT_TAIL (&owner->waiting, self, link);
+        owner->n_waiting++;
+    }
+    STAILQ_INSERT_TAIL (&self->frames, frame, link);
+    owner->bytes += zmq_msg_size (body);
+}
+
+static void drop_first (hash_t *self)
+{
+    hasher_t *owner = self->owner;
+    unhashed_t *frame = STAILQ_FIRST (&self->frames);
+
+    STAILQ_REMOVE_HEAD (&self->frames, link);
+    owner->bytes -= zmq_msg_size (&frame->body);
+    self->left -= zmq_msg_size (&frame->body);
+    zmq_msg_close (&frame->body);
+    free (frame);
+    if (STAILQ_EMPTY (&self->frames)) {
+        TAILQ_REMOVE (&owner->waiting, self, link);
+        owner->n_waiting--;
+    }
 }
 
 void hash_destroy (hash_t **self_p)
@@ -55,61 +103,55 @@ void hash_destroy (hash_t **self_p)
 
     if (!self)
         return;
-    if (self->owner->waits == self)
-        forget_body (self->owner);
-    self->owner->hashes--;
+    while (!STAILQ_EMPTY (&self->frames))
+        drop_first (self);
     digest_destroy (&self->digest);
     free (self);
     *self_p = NULL;
 }
 
-/* Nobody came to go along with what waits. */
-static void hash_alone (hasher_t *self)
+/* The next frame of each of the first chunks. */
+static void hash_frames (hasher_t *self)
 {
-    if (!self->waits)
-        return;
-    digest_update (self->waits->digest, zmq_msg_data (&self->body),
-                   zmq_msg_size (&self->body));
-    forget_body (self);
-}
+    hash_t *hashes[DIGEST_LANES];
+    digest_input_t inputs[DIGEST_LANES];
+    size_t n = 0;
 
-/* BODY for SELF, beside what waits for another chunk. */
-static void hash_beside (hash_t *self, zmq_msg_t *body)
-{
-    hasher_t *owner = self->owner;
-    digest_t *other = owner->waits->digest;
-    const uint8_t *a = zmq_msg_data (&owner->body), *b = zmq_msg_data (body);
-    size_t a_len = zmq_msg_size (&owner->body), b_len = zmq_msg_size (body);
-    size_t len = a_len < b_len ? a_len : b_len;
+    for (hash_t *hash = TAILQ_FIRST (&self->waiting); hash && n < self->lanes;
+         hash = TAILQ_NEXT (hash, link), n++) {
+        zmq_msg_t *body = &STAILQ_FIRST (&hash->frames)->body;
 
-    digest_update_two (other, a, self->digest, b, len);
-    digest_update (other, a + len, a_len - len);
-    digest_update (self->digest, b + len, b_len - len);
-    forget_body (owner);
-}
-
-void hash_add (hash_t *self, zmq_msg_t *body)
-{
-    hasher_t *owner = self->owner;
-
-    if (owner->waits && owner->waits != self) {
-        hash_beside (self, body);
-        return;
+        hashes[n] = hash;
+        inputs[n] =
+            (digest_input_t){hash->digest, zmq_msg_data (body), zmq_msg_size (body)};
     }
-    hash_alone (owner);
-    if (!owner->two || owner->hashes < 2) {
-        digest_update (self->digest, zmq_msg_data (body), zmq_msg_size (body));
-        return;
+    digest_update_all (inputs, n);
+    for (size_t i = 0; i < n; i++) {
+        uint8_t sum[DIGEST_LEN];
+
+        drop_first (hashes[i]);
+        if (hashes[i]->left > 0)
+            continue;
+        digest_finish (hashes[i]->digest, sum);
+        self->done (hashes[i]->cookie, sum, self->arg);
     }
-    zmq_msg_init (&owner->body);
-    int rc = zmq_msg_copy (&owner->body, body);
-    assert (rc == 0);
-    owner->waits = self;
 }
 
-void hash_finish (hash_t *self, uint8_t out[DIGEST_LEN])
+static uint64_t due_at (const hasher_t *self)
 {
-    if (self->owner->waits == self)
-        hash_alone (self->owner);
-    digest_finish (self->digest, out);
+    const hash_t *first = TAILQ_FIRST (&self->waiting);
+
+    if (!first)
+        return UINT64_MAX;
+    if (self->n_waiting >= self->lanes || self->bytes >= HASHER_BYTES)
+        return 0;
+    uint64_t longest = STAILQ_FIRST (&first->frames)->came_at + HASHER_LONGEST;
+    return self->quiet_at < longest ? self->quiet_at : longest;
+}
+
+uint64_t hasher_run (hasher_t *self, uint64_t now)
+{
+    while (due_at (self) <= now)
+        hash_frames (self);
+    return due_at (self);
 }

@@ -39,7 +39,7 @@ struct ingest {
     senders_t *senders;
     assemble_t *assemble;
     actor_t *actor;
-    uint64_t next_expire;
+    uint64_t next_expire, next_hash;
     atomic_uint_least64_t bytes;
     atomic_uint_least64_t sealed; /* of those */
     atomic_uint_least64_t garbage;
@@ -186,7 +186,7 @@ static void read_monitor (ingest_t *self, door_t *door, uint64_t now)
 /* For ever while nobody is connected and nothing is under way. */
 static long next_wait (const ingest_t *self)
 {
-    uint64_t now = clock_mono (), next = UINT64_MAX;
+    uint64_t now = clock_mono (), next = self->next_hash;
     for (const door_t *door = self->doors; door < self->doors + DOORS; door++)
         if (door->endless && endless_next (door->endless, now) < next)
             next = endless_next (door->endless, now);
@@ -222,6 +222,7 @@ static void run (void *pipe, void *arg)
                 drain (self, door, now);
             endless_look (door->endless, door->socket, now);
         }
+        self->next_hash = assemble_hash (self->assemble, now);
         if (now >= self->next_expire) {
             assemble_expire (self->assemble, now);
             if (self->senders)

@@ -111,15 +111,13 @@ static void make_beside (void)
     beside = beside_new ();
 }
 
-static void md5_one (void *state, const uint8_t *data, size_t len)
-{
-    md5_update (state, data, len);
-}
-
-static void md5_two (void *one, const uint8_t *a, void *other, const uint8_t *b,
+static void md5_all (void *const states[], const uint8_t *const data[], size_t n,
                      size_t len)
 {
-    md5_update_two (one, a, other, b, len);
+    if (n == 2)
+        md5_update_two (states[0], data[0], states[1], data[1], len);
+    else
+        md5_update (states[0], data[0], len);
 }
 
 static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
@@ -134,7 +132,7 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
 /* Whole blocks, none being begun. */
 static void hash_beside (const checksum_t *self, const uint8_t *data, size_t len)
 {
-    static const beside_kind_t md5_kind = {md5_one, md5_two};
+    static const beside_kind_t md5_kind = {2, md5_all};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once (&once, make_beside);
     if (self->md5)

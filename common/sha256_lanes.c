@@ -19,7 +19,7 @@ const uint32_t sha256_constants[64] __attribute__ ((aligned (16))) = {
     0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7,
     0xc67178f2};
 
-static sha256_two_f *ways[SHA256_WAYS];
+static sha256_way_t ways[SHA256_WAYS];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 /* Once: in a virtual machine each question to the CPU is one to its host. */
@@ -31,25 +31,25 @@ static void ask_cpu (void)
     __builtin_cpu_init ();
     if (__builtin_cpu_supports ("sse4.1") && __get_cpuid_count (7, 0, &a, &b, &c, &d) &&
         (b & bit_SHA))
-        ways[SHA256_SHA_NI] = sha256_two_sha_ni;
+        ways[SHA256_SHA_NI] = (sha256_way_t){sha256_two_sha_ni, 2, 2};
     if (__builtin_cpu_supports ("avx512vl"))
-        ways[SHA256_AVX512] = sha256_two_avx512;
+        ways[SHA256_AVX512] = (sha256_way_t){sha256_eight_avx512, 8, 2};
     if (__builtin_cpu_supports ("avx2"))
-        ways[SHA256_AVX2] = sha256_two_avx2;
+        ways[SHA256_AVX2] = (sha256_way_t){sha256_eight_avx2, 8, 3};
 #endif
 }
 
-sha256_two_f *sha256_two_by (enum sha256_way way)
+const sha256_way_t *sha256_way_by (enum sha256_instructions instructions)
 {
     pthread_once (&once, ask_cpu);
-    return ways[way];
+    return ways[instructions].step ? &ways[instructions] : NULL;
 }
 
-sha256_two_f *sha256_two_best (void)
+const sha256_way_t *sha256_way_best (void)
 {
-    sha256_two_f *step = NULL;
+    const sha256_way_t *way = NULL;
 
-    for (enum sha256_way way = 0; way < SHA256_WAYS && !step; way++)
-        step = sha256_two_by (way);
-    return step;
+    for (enum sha256_instructions by = 0; by < SHA256_WAYS && !way; by++)
+        way = sha256_way_by (by);
+    return way;
 }
