@@ -10,11 +10,12 @@
 #include "common/units.h"
 
 #define STRETCH ((size_t)64 * 1024) /* then somebody may have joined */
-/* Who is alone with so many bytes waits a moment for others. Those come as bytes come
- * over a network: the more there are, the longer it takes. */
+/* Who has so many bytes waits a moment until there are enough others. Those come as
+ * bytes come over a network: the more there are, the longer it takes. */
 #define WORTH     ((size_t)128 * 1024)
-#define WAIT_BYTE 8   /* ns, for each of them */
-#define LONELY    255 /* times at most that nobody is waited for, as nobody came */
+#define WAIT_BYTE 32  /* ns, for each of them */
+#define ENOUGH    4   /* as many as clients commonly send at once */
+#define SCARCE    255 /* times at most that fewer are waited for, as no more came */
 
 /* What a thread wants to have hashed; on its stack. */
 typedef struct input {
@@ -32,8 +33,10 @@ struct beside {
     pthread_mutex_t lock; /* what follows */
     input_t *first;       /* those that nobody is at, in order */
     unsigned hashing;     /* threads */
-    unsigned lonely;      /* so often nobody is waited for after the next wait … */
-    unsigned left;        /* … and so often from now on */
+    unsigned inputs;      /* also those that somebody is at */
+    unsigned met;         /* so many were there when it took too long, … */
+    unsigned scarce; /* … which is so often enough after the next wait in vain … */
+    unsigned left;   /* … and so often from now on */
 };
 
 beside_t *beside_new (void)
@@ -76,8 +79,10 @@ static void hashed (beside_t *self, input_t *input, size_t len)
     if (input->len > 0) {
         input->next = self->first;
         self->first = input;
-    } else
+    } else {
+        self->inputs--;
         pthread_cond_signal (&input->changed);
+    }
 }
 
 /* With the lock, which is let go meanwhile. */
@@ -98,33 +103,28 @@ static void hash_some (beside_t *self)
     kind->all (states, data, n, len);
     pthread_mutex_lock (&self->lock);
     self->hashing--;
-    if (n > 1)
-        self->lonely = self->left = 0;
     while (n > 0)
         hashed (self, inputs[--n], len);
 }
 
-static bool is_alone (const beside_t *self, const input_t *own)
-{
-    return self->first == own && !own->next;
-}
-
-/* With the lock: somebody may come, and then does OWN beside his. */
+/* With the lock: others may come, and the last of them then does OWN beside his. */
 static void wait_for_others (beside_t *self, input_t *own)
 {
-    if (self->left > 0) {
-        self->left--;
-        return;
-    }
-    uint64_t end = clock_mono () + own->len * WAIT_BYTE;
+    const size_t len = own->len;
+    const unsigned enough = self->left > 0 ? self->met : ENOUGH;
+    uint64_t end = clock_mono () + len * WAIT_BYTE;
     const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
     int rc = 0;
-    while (rc == 0 && is_alone (self, own))
+    self->left -= self->left > 0;
+    while (rc == 0 && self->inputs < enough && own->len == len)
         rc = pthread_cond_clockwait (&own->changed, &self->lock, CLOCK_MONOTONIC,
                                      &until);
-    if (is_alone (self, own)) {
-        self->lonely = 2 * self->lonely + 1;
-        self->left = self->lonely = self->lonely < LONELY ? self->lonely : LONELY;
+    if (self->inputs >= ENOUGH)
+        self->scarce = self->left = 0;
+    else if (self->inputs < enough && own->len == len && self->hashing == 0) {
+        self->met = self->inputs;
+        self->scarce = 2 * self->scarce + 1;
+        self->left = self->scarce = self->scarce < SCARCE ? self->scarce : SCARCE;
     }
 }
 
@@ -138,7 +138,8 @@ void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
     while (*end)
         end = &(*end)->next;
     *end = &own;
-    if (len >= WORTH && is_alone (self, &own))
+    self->inputs++;
+    if (len >= WORTH)
         wait_for_others (self, &own);
     while (own.len > 0)
         if (self->first && self->hashing < self->most)

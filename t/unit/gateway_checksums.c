@@ -87,39 +87,46 @@ static void bodies_that_come_at_once_have_their_own_sums (void **state)
         assert_true (right[i]);
 }
 
-/* Whatever two contents had before, and however long they are: each has the sum that
+/* Whatever N contents had before, and however long they are: each has the sum that
  * OpenSSL finds. */
-static void md5_of_two_at_once_is_that_of_each (void **state)
+static void md5_of_so_many (size_t n, rng_t *rng)
 {
-    static uint8_t data[2][64 * MD5_BLOCK];
+    static uint8_t data[MD5_LANES][64 * MD5_BLOCK];
+    md5_t *md5[MD5_LANES];
+    const uint8_t *next[MD5_LANES];
+    uint8_t sum[MD5_BYTES], due[MD5_BYTES];
+    for (size_t i = 0; i < n; i++) {
+        size_t before = rng_below (rng, 20) * MD5_BLOCK;
+        for (size_t k = 0; k < sizeof data[i]; k++)
+            data[i][k] = (uint8_t)rng_next (rng);
+        md5[i] = md5_new ();
+        md5_update (md5[i], data[i], before);
+        next[i] = data[i] + before;
+    }
+    for (uint64_t steps = rng_below (rng, 4); steps > 0; steps--) {
+        size_t len = rng_below (rng, 14) * MD5_BLOCK;
+        md5_update_all (md5, next, n, len);
+        for (size_t i = 0; i < n; i++)
+            next[i] += len;
+    }
+    for (size_t i = 0; i < n; i++) {
+        size_t rest = rng_below (rng, 2 * MD5_BLOCK);
+        md5_update (md5[i], next[i], rest);
+        md5_finish (md5[i], sum);
+        EVP_Digest (data[i], (size_t)(next[i] - data[i]) + rest, due, NULL, EVP_md5 (),
+                    NULL);
+        assert_memory_equal (sum, due, sizeof due);
+        md5_destroy (&md5[i]);
+    }
+}
+
+static void md5_of_several_at_once_is_that_of_each (void **state)
+{
     rng_t rng;
     (void)state;
     rng_seed (&rng, 1321);
-    for (size_t i = 0; i < sizeof data; i++)
-        data[i / sizeof data[0]][i % sizeof data[0]] = (uint8_t)rng_next (&rng);
-    for (int round = 0; round < 500; round++) {
-        md5_t *md5[2] = {md5_new (), md5_new ()};
-        size_t at[2];
-        uint8_t sum[MD5_BYTES], due[MD5_BYTES];
-        for (int i = 0; i < 2; i++) {
-            at[i] = rng_below (&rng, 20) * MD5_BLOCK;
-            md5_update (md5[i], data[i], at[i]);
-        }
-        for (uint64_t steps = rng_below (&rng, 4); steps > 0; steps--) {
-            size_t len = rng_below (&rng, 14) * MD5_BLOCK;
-            md5_update_two (md5[0], data[0] + at[0], md5[1], data[1] + at[1], len);
-            at[0] += len;
-            at[1] += len;
-        }
-        for (int i = 0; i < 2; i++) {
-            size_t rest = rng_below (&rng, 2 * MD5_BLOCK);
-            md5_update (md5[i], data[i] + at[i], rest);
-            md5_finish (md5[i], sum);
-            EVP_Digest (data[i], at[i] + rest, due, NULL, EVP_md5 (), NULL);
-            assert_memory_equal (sum, due, sizeof due);
-            md5_destroy (&md5[i]);
-        }
-    }
+    for (size_t round = 0; round < 500; round++)
+        md5_of_so_many (1 + round % MD5_LANES, &rng);
 }
 
 int main (void)
@@ -127,7 +134,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (checksums_are_those_that_all_compute),
         cmocka_unit_test (bodies_that_come_at_once_have_their_own_sums),
-        cmocka_unit_test (md5_of_two_at_once_is_that_of_each),
+        cmocka_unit_test (md5_of_several_at_once_is_that_of_each),
     };
     return cmocka_run_group_tests_name ("gateway_checksums", tests, NULL, NULL);
 }

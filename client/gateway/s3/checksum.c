@@ -114,10 +114,10 @@ static void make_beside (void)
 static void md5_all (void *const states[], const uint8_t *const data[], size_t n,
                      size_t len)
 {
-    if (n == 2)
-        md5_update_two (states[0], data[0], states[1], data[1], len);
-    else
-        md5_update (states[0], data[0], len);
+    md5_t *hashes[MD5_LANES];
+    for (size_t i = 0; i < n; i++)
+        hashes[i] = states[i];
+    md5_update_all (hashes, data, n, len);
 }
 
 static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
@@ -132,7 +132,7 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
 /* Whole blocks, none being begun. */
 static void hash_beside (const checksum_t *self, const uint8_t *data, size_t len)
 {
-    static const beside_kind_t md5_kind = {2, md5_all};
+    static const beside_kind_t md5_kind = {MD5_LANES, md5_all};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once (&once, make_beside);
     if (self->md5)

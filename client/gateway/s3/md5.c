@@ -40,7 +40,7 @@ void md5_finish (md5_t *self, uint8_t out[MD5_BYTES])
     MD5_Final (out, &self->ctx);
 }
 
-/* --- two at once: a step waits for the one before it, so their steps take turns --- */
+/* --- several at once: each in a lane of a vector --- */
 
 /* Constants of MD5 (RFC 1321, 3.4). */
 static const uint32_t constants[64] = {
@@ -55,77 +55,103 @@ static const uint32_t constants[64] = {
     0x6fa87e4f, 0xfe2ce6e0, 0xa3014314, 0x4e0811a1, 0xf7537e82, 0xbd3af235, 0x2ad7d2bb,
     0xeb86d391};
 
-/* One content: its state, and the block that is next. */
-typedef struct lane {
-    uint32_t a, b, c, d;
-    const uint8_t *block;
-} lane_t;
+/* By round: the word of its first step, how far the next step's is, and the rotations.
+ */
+static const struct {
+    unsigned word, next, shifts[4];
+} rounds[4] = {{0, 1, {7, 12, 17, 22}},
+               {1, 5, {5, 9, 14, 20}},
+               {5, 3, {4, 11, 16, 23}},
+               {0, 7, {6, 10, 15, 21}}};
 
-/* The functions of the four rounds. What the second one adds has no bit in common: its
- * first half need not wait for X. */
-#define F(x, y, z) ((z) ^ ((x) & ((y) ^ (z))))
-#define G(x, y, z) (((y) & ~(z)) + ((x) & (z)))
-#define H(x, y, z) ((x) ^ ((y) ^ (z)))
-#define I(x, y, z) ((y) ^ ((x) | ~(z)))
+/* The same word of all contents. */
+typedef uint32_t md5_words_t __attribute__ ((vector_size (4 * MD5_LANES)));
 
-#define STEP(lane, f, p, q, r, s, word, shift, i)                                      \
-    lane.p += get_le32 (lane.block + (ptrdiff_t)4 * ((word) % 16)) + constants[i];     \
-    lane.p += f (lane.q, lane.r, lane.s);                                              \
-    lane.p = (lane.p << (shift) | lane.p >> (32 - (shift))) + lane.q
-#define BOTH(f, p, q, r, s, word, shift, i)                                            \
-    STEP (x, f, p, q, r, s, word, shift, i);                                           \
-    STEP (y, f, p, q, r, s, word, shift, i)
-/* Steps I to I + 3, whose words are WORD, WORD + NEXT … */
-#define FOUR(f, i, word, next, s1, s2, s3, s4)                                         \
-    BOTH (f, a, b, c, d, word, s1, i);                                                 \
-    BOTH (f, d, a, b, c, (word) + (next), s2, (i) + 1);                                \
-    BOTH (f, c, d, a, b, (word) + 2 * (next), s3, (i) + 2);                            \
-    BOTH (f, b, c, d, a, (word) + 3 * (next), s4, (i) + 3)
-#define ROUND(f, i, word, next, s1, s2, s3, s4)                                        \
-    FOUR (f, i, word, next, s1, s2, s3, s4);                                           \
-    FOUR (f, (i) + 4, (word) + 4 * (next), next, s1, s2, s3, s4);                      \
-    FOUR (f, (i) + 8, (word) + 8 * (next), next, s1, s2, s3, s4);                      \
-    FOUR (f, (i) + 12, (word) + 12 * (next), next, s1, s2, s3, s4)
+/* It gets the instructions of its caller. */
+#define INLINE static inline __attribute__ ((always_inline))
 
-static lane_t load (const MD5_CTX *ctx, const void *data)
+/* F, G, H or I. */
+INLINE md5_words_t mix (unsigned round, md5_words_t x, md5_words_t y, md5_words_t z)
 {
-    return (lane_t){ctx->A, ctx->B, ctx->C, ctx->D, data};
-}
-
-/* LEN more bytes are in the state of LANE. */
-static void store (MD5_CTX *ctx, const lane_t *lane, size_t len)
-{
-    uint64_t bits = ((uint64_t)ctx->Nh << 32 | ctx->Nl) + 8 * (uint64_t)len;
-    ctx->A = lane->a;
-    ctx->B = lane->b;
-    ctx->C = lane->c;
-    ctx->D = lane->d;
-    ctx->Nh = (MD5_LONG)(bits >> 32);
-    ctx->Nl = (MD5_LONG)bits;
-}
-
-static void add (lane_t *lane, const lane_t *before)
-{
-    lane->a += before->a;
-    lane->b += before->b;
-    lane->c += before->c;
-    lane->d += before->d;
-    lane->block += MD5_BLOCK;
-}
-
-void md5_update_two (md5_t *one, const void *a, md5_t *other, const void *b, size_t len)
-{
-    lane_t x = load (&one->ctx, a), y = load (&other->ctx, b);
-    assert (len % MD5_BLOCK == 0 && one->ctx.num == 0 && other->ctx.num == 0);
-    for (size_t at = 0; at < len; at += MD5_BLOCK) {
-        const lane_t x_before = x, y_before = y;
-        ROUND (F, 0, 0, 1, 7, 12, 17, 22);
-        ROUND (G, 16, 1, 5, 5, 9, 14, 20);
-        ROUND (H, 32, 5, 3, 4, 11, 16, 23);
-        ROUND (I, 48, 0, 7, 6, 10, 15, 21);
-        add (&x, &x_before);
-        add (&y, &y_before);
+    switch (round) {
+    case 0:
+        return z ^ (x & (y ^ z));
+    case 1:
+        return y ^ (z & (x ^ y));
+    case 2:
+        return x ^ (y ^ z);
+    default:
+        return y ^ (x | ~z);
     }
-    store (&one->ctx, &x, len);
-    store (&other->ctx, &y, len);
+}
+
+/* LEN bytes of each of DATA into STATE. */
+INLINE void add_blocks (md5_words_t state[4], const uint8_t *const data[], size_t len)
+{
+    for (size_t at = 0; at < len; at += MD5_BLOCK) {
+        md5_words_t a = state[0], b = state[1], c = state[2], d = state[3], words[16];
+#pragma GCC unroll 16
+        for (size_t i = 0; i < 16; i++)
+            words[i] = (md5_words_t){
+                get_le32 (data[0] + at + 4 * i), get_le32 (data[1] + at + 4 * i),
+                get_le32 (data[2] + at + 4 * i), get_le32 (data[3] + at + 4 * i)};
+#pragma GCC unroll 64
+        for (unsigned i = 0; i < 64; i++) {
+            const unsigned round = i / 16, shift = rounds[round].shifts[i % 4];
+            md5_words_t sum = a + constants[i] +
+                              words[(rounds[round].word + i * rounds[round].next) % 16];
+            sum += mix (round, b, c, d);
+            a = d, d = c, c = b;
+            b += sum << shift | sum >> (32 - shift);
+        }
+        state[0] += a, state[1] += b, state[2] += c, state[3] += d;
+    }
+}
+
+#if defined __x86_64__
+/* It rotates, and mixes three words, by one instruction. */
+__attribute__ ((target ("avx512vl"))) static void
+add_by_avx512 (md5_words_t state[4], const uint8_t *const data[], size_t len)
+{
+    add_blocks (state, data, len);
+}
+#endif
+
+static void add_by_best (md5_words_t state[4], const uint8_t *const data[], size_t len)
+{
+#if defined __x86_64__
+    if (__builtin_cpu_supports ("avx512vl")) {
+        add_by_avx512 (state, data, len);
+        return;
+    }
+#endif
+    add_blocks (state, data, len);
+}
+
+void md5_update_all (md5_t *const hashes[], const uint8_t *const data[], size_t n,
+                     size_t len)
+{
+    const uint8_t *lanes[MD5_LANES];
+    md5_words_t state[4] = {0};
+    assert (n > 0 && n <= MD5_LANES && len % MD5_BLOCK == 0);
+    if (n == 1) {
+        md5_update (hashes[0], data[0], len);
+        return;
+    }
+    for (size_t i = 0; i < MD5_LANES; i++) {
+        const MD5_CTX *ctx = &hashes[i % n]->ctx;
+        assert (ctx->num == 0);
+        state[0][i] = ctx->A, state[1][i] = ctx->B, state[2][i] = ctx->C,
+        state[3][i] = ctx->D;
+        lanes[i] = data[i % n];
+    }
+    add_by_best (state, lanes, len);
+    for (size_t i = 0; i < n; i++) {
+        MD5_CTX *ctx = &hashes[i]->ctx;
+        uint64_t bits = ((uint64_t)ctx->Nh << 32 | ctx->Nl) + 8 * (uint64_t)len;
+        ctx->A = state[0][i], ctx->B = state[1][i], ctx->C = state[2][i],
+        ctx->D = state[3][i];
+        ctx->Nh = (MD5_LONG)(bits >> 32);
+        ctx->Nl = (MD5_LONG)bits;
+    }
 }
