@@ -34,3 +34,10 @@ uint64_t job_batch_turn (job_batch_t *self, pool_t *pool, uint64_t now)
         job_batch_submit (self, pool);
     return self->n > 0 ? self->due : UINT64_MAX;
 }
+
+void job_batch_hurry (job_batch_t *self, const pool_t *pool, uint64_t patience)
+{
+    uint64_t due = clock_mono () + (pool_lanes (pool) - 1) * patience;
+
+    self->due = due < self->due ? due : self->due;
+}

@@ -22,6 +22,8 @@ void job_batch_add (job_batch_t *self, pool_t *pool, job_t *job, uint64_t bytes,
                     uint64_t patience);
 /* What there is goes now: no others are to be expected. */
 void job_batch_submit (job_batch_t *self, pool_t *pool);
+/* They wait no longer from now on than PATIENCE for each other lane. */
+void job_batch_hurry (job_batch_t *self, const pool_t *pool, uint64_t patience);
 /* The same if their time is up. Returns when it is, UINT64_MAX when none waits. */
 uint64_t job_batch_turn (job_batch_t *self, pool_t *pool, uint64_t now);
 

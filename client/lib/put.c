@@ -17,6 +17,7 @@
 #define PAGES_MAX   8          /* of one file, not yet staged */
 #define GREEDY_COST (16 * MIB) /* chunks from here on take memory as it comes */
 #define BESIDE_NS   (20 * MS)  /* that a chunk waits for each other one, to be hashed */
+#define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
 
 void put_submit (put_t *put, job_t *job)
 {
@@ -37,12 +38,12 @@ static void flush_jobs (put_t *put)
     pool_submit (put->dfs->pool, put->jobs);
     put->jobs = NULL;
     put->jobs_tail = &put->jobs;
-    /* It has no more that they could wait for. */
-    if (put->batched && (put->aborting ||
-                         (put->next_item == put->n_items && TAILQ_EMPTY (&put->big)))) {
-        job_batch_submit (&put->dfs->reads, put->dfs->pool);
-        put->batched = false;
-    }
+    bool more = put->next_item < put->n_items || !TAILQ_EMPTY (&put->big);
+    if (!put->batched || (more && !put->aborting))
+        return;
+    job_batch_hurry (&put->dfs->reads, put->dfs->pool,
+                     put->dfs->puts > 1 ? LAST_NS : 0);
+    put->batched = false;
 }
 
 void put_file_failed (put_file_t *file, int code, const char *text)

@@ -48,14 +48,33 @@ void put_send_start (put_chunk_t *chunk)
         put_chunk_move (chunk, chunk->held ? CHUNK_SEND : CHUNK_MEMORY);
 }
 
-/* Other chunks than CHUNK, which is in a lane, are to be sent soon: of PUT, or of
- * other puts where it takes long to hash. */
-static bool others_follow (const put_t *put, const put_chunk_t *chunk)
+/* PUT has chunks but CHUNK that are about to be sent, perhaps to the same worker. */
+static bool has_next (put_t *put, const put_chunk_t *chunk)
 {
-    return TAILQ_NEXT (chunk, link) || put->next_item < put->n_items ||
-           put->working > 0 || !TAILQ_EMPTY (&put->queues[CHUNK_PLACE]) ||
-           !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]) ||
-           (chunk->n_slices > 1 && (!TAILQ_EMPTY (&put->big) || put->dfs->puts > 1));
+    const struct chunk_queue *lane = lane_of (put, chunk->targets[0]);
+
+    return (lane && !TAILQ_EMPTY (lane) && TAILQ_LAST (lane, chunk_queue) != chunk) ||
+           !TAILQ_EMPTY (&put->queues[CHUNK_PLACE]) ||
+           !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]);
+}
+
+/* Others than CHUNK, which is in a lane, are to be sent soon. What a stream has not
+ * given yet may take long; what was hashed beside a large one, for any put, does not.
+ */
+static bool others_follow (const put_chunk_t *chunk)
+{
+    put_t *put = chunk->put;
+    op_t *op;
+
+    if (has_next (put, chunk) || put->next_item < put->n_items ||
+        (!chunk->file->source.stream && (put->working > 0 || !TAILQ_EMPTY (&put->big))))
+        return true;
+    if (chunk->n_slices == 1)
+        return false;
+    TAILQ_FOREACH (op, &put->dfs->ops, link)
+    if (op->kind == put->op.kind && has_next ((put_t *)op, chunk))
+        return true;
+    return false;
 }
 
 /* Sends the next frame of CHUNK; 1 sent, 0 not now, negative: the worker is gone. */
@@ -87,7 +106,7 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         frame.flags |= FRAME_CREDIT;
     if (chunk->n_slices == 1)
         frame.flags |= FRAME_SMALL;
-    if (others_follow (put, chunk))
+    if (others_follow (chunk))
         frame.flags |= FRAME_MORE;
     if (op_hops (&put->op))
         frame.flags |= FRAME_TRACED;

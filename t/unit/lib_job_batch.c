@@ -137,6 +137,18 @@ static void they_go_when_their_time_is_up (void **state)
     assert_int_equal (world->jobs[0].among, 1);
 }
 
+static void they_can_be_hurried_but_not_held_back (void **state)
+{
+    world_t *world = *state;
+
+    add_job (world, 0, MIB);
+    job_batch_hurry (&world->batch, world->pool, 0);
+    job_batch_hurry (&world->batch, world->pool, PATIENCE);
+    assert_int_equal (job_batch_turn (&world->batch, world->pool, clock_mono ()),
+                      UINT64_MAX);
+    await_first (world, 1);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +158,8 @@ int main (void)
         cmocka_unit_test_setup_teardown (they_go_when_they_keep_too_much, set_up,
                                          tear_down),
         cmocka_unit_test_setup_teardown (they_go_when_their_time_is_up, set_up,
+                                         tear_down),
+        cmocka_unit_test_setup_teardown (they_can_be_hurried_but_not_held_back, set_up,
                                          tear_down),
     };
 
