@@ -12,13 +12,14 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BUDGET     (64 * MIB)
-#define WINDOW_MIN (1 * MIB)
-#define WINDOW_MAX (16 * MIB)
-#define PIECE_MAX  (4 * MIB)  /* pieces end at its multiples, as chunks mostly do */
-#define SLACK      (4 * MIB)  /* reads of several threads come a little out of order */
-#define QUEUED_MAX (100 * MS) /* a piece that no thread takes on is not waited for */
-#define LOOK_AGAIN (20 * MS)
+#define BUDGET      (64 * MIB)
+#define WINDOW_MIN  (1 * MIB)
+#define WINDOW_MAX  (16 * MIB)
+#define WINDOW_WIDE (48 * MIB) /* where many chunks are hashed side by side */
+#define PIECE_MAX   (4 * MIB)  /* pieces end at its multiples, as chunks mostly do */
+#define SLACK       (4 * MIB)  /* reads of several threads come a little out of order */
+#define QUEUED_MAX  (100 * MS) /* a piece that no thread takes on is not waited for */
+#define LOOK_AGAIN  (20 * MS)
 
 enum load_state { LOAD_QUEUED, LOAD_RUNNING, LOAD_READY, LOAD_FAILED };
 
@@ -197,12 +198,18 @@ static uint64_t end_of (const dfs_file_t *file)
     return end > file->ahead.next ? end : file->ahead.next;
 }
 
-/* As much as was read in order so far, within limits. */
-static uint64_t window_of (const ahead_t *self)
+/* As much as was read in order so far, within limits; a wide one for who is alone. */
+static uint64_t window_of (const dfs_file_t *file)
 {
-    uint64_t window = self->next - self->began;
+    uint64_t window = file->ahead.next - file->ahead.began, own = 0;
+    const piece_t *piece;
 
-    return window < WINDOW_MIN ? WINDOW_MIN : window > WINDOW_MAX ? WINDOW_MAX : window;
+    TAILQ_FOREACH (piece, &file->ahead.pieces, link)
+    own += piece->len;
+    bool wide =
+        digest_lanes () > 2 && atomic_load (&file->dfs->ahead) <= own + PIECE_MAX;
+    uint64_t most = wide ? WINDOW_WIDE : WINDOW_MAX;
+    return window < WINDOW_MIN ? WINDOW_MIN : window > most ? most : window;
 }
 
 void ahead_note (dfs_file_t *file, uint64_t offset, size_t len)
@@ -221,7 +228,10 @@ void ahead_note (dfs_file_t *file, uint64_t offset, size_t len)
         drop (file, first);
     if (self->in_order == 1 || file->inode == 0) /* dfs_file_close says why */
         return;
-    uint64_t window = window_of (self), until = self->next + window;
+    uint64_t window = window_of (file), until = self->next + window;
+    /* A wide one is filled by halves: what is asked for together is hashed together. */
+    if (window > WINDOW_MAX && end_of (file) > until - window / 2)
+        return;
     for (uint64_t end; (end = end_of (file)) < until && end < file->attr.size;) {
         uint64_t piece = PIECE_MAX - end % PIECE_MAX, left = file->attr.size - end;
         piece = piece < window ? piece : window;
