@@ -33,6 +33,7 @@ struct beside {
     pthread_mutex_t lock; /* what follows */
     input_t *first;       /* those that nobody is at, in order */
     unsigned hashing;     /* threads */
+    unsigned entered;     /* threads */
     unsigned inputs;      /* also those that somebody is at */
     unsigned met;         /* so many were there when it took too long, … */
     unsigned scarce; /* … which is so often enough after the next wait in vain … */
@@ -58,6 +59,22 @@ void beside_destroy (beside_t **self_p)
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
+}
+
+void beside_enter (beside_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->entered++;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void beside_leave (beside_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->entered--;
+    if (self->first)
+        pthread_cond_signal (&self->first->changed);
+    pthread_mutex_unlock (&self->lock);
 }
 
 /* The first of KIND. */
@@ -107,6 +124,12 @@ static void hash_some (beside_t *self)
         hashed (self, inputs[--n], len);
 }
 
+/* There are MOST inputs, or those of all who have entered. */
+static bool have_come (const beside_t *self, unsigned most)
+{
+    return self->inputs >= most || self->inputs >= self->entered;
+}
+
 /* With the lock: others may come, and the last of them then does OWN beside his. */
 static void wait_for_others (beside_t *self, input_t *own)
 {
@@ -116,12 +139,12 @@ static void wait_for_others (beside_t *self, input_t *own)
     const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
     int rc = 0;
     self->left -= self->left > 0;
-    while (rc == 0 && self->inputs < enough && own->len == len)
+    while (rc == 0 && !have_come (self, enough) && own->len == len)
         rc = pthread_cond_clockwait (&own->changed, &self->lock, CLOCK_MONOTONIC,
                                      &until);
-    if (self->inputs >= ENOUGH)
+    if (have_come (self, ENOUGH))
         self->scarce = self->left = 0;
-    else if (self->inputs < enough && own->len == len && self->hashing == 0) {
+    else if (!have_come (self, enough) && own->len == len && self->hashing == 0) {
         self->met = self->inputs;
         self->scarce = 2 * self->scarce + 1;
         self->left = self->scarce = self->scarce < SCARCE ? self->scarce : SCARCE;

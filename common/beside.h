@@ -13,6 +13,11 @@ beside_t *beside_new (void);
 /* Nobody uses it any more. */
 void beside_destroy (beside_t **self_p);
 
+/* The calling thread will bring bytes again and again, until it leaves: only such ones
+ * are waited for. */
+void beside_enter (beside_t *self);
+void beside_leave (beside_t *self);
+
 /* A way to hash LEN bytes of each of N contents; N is at most LANES. */
 typedef struct beside_kind {
     size_t lanes; /* up to DIGEST_LANES */

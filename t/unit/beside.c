@@ -111,12 +111,14 @@ static void *add_until_two (void *arg)
     self->right = data != NULL;
     if (data)
         memset (data, (int)self->number, LEN);
+    beside_enter (self->beside);
     while (self->right && pairs == 0) {
         size_t len = LEN - self->number;
         beside_update (self->beside, &kind, &sum, data, len);
         add (&due, data, len);
         self->right = sum == due;
     }
+    beside_leave (self->beside);
     free (data);
     return NULL;
 }

@@ -30,6 +30,7 @@ static const char *const elements[CHECKSUM_KINDS] = {
 };
 
 struct checksum {
+    bool entered; /* others wait for its bytes */
     enum checksum_kind kind;
     EVP_MD_CTX *sha1;
     md5_t *md5;
@@ -130,15 +131,27 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
 }
 
 /* Whole blocks, none being begun. */
-static void hash_beside (const checksum_t *self, const uint8_t *data, size_t len)
+static void hash_beside (checksum_t *self, const uint8_t *data, size_t len)
 {
     static const beside_kind_t md5_kind = {MD5_LANES, md5_all};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once (&once, make_beside);
+    /* A content has one MD5, whatever else it has. */
+    if (self->md5 && !self->entered) {
+        beside_enter (beside);
+        self->entered = true;
+    }
     if (self->md5)
         beside_update (beside, &md5_kind, self->md5, data, len);
     else
         beside_digest (beside, self->sha256, data, len);
+}
+
+static void no_more_bytes (checksum_t *self)
+{
+    if (self->entered)
+        beside_leave (beside);
+    self->entered = false;
 }
 
 static void hash (checksum_t *self, const uint8_t *data, size_t len)
@@ -178,6 +191,7 @@ void checksum_destroy (checksum_t **self_p)
     checksum_t *self = *self_p;
     if (!self)
         return;
+    no_more_bytes (self);
     EVP_MD_CTX_free (self->sha1);
     md5_destroy (&self->md5);
     digest_destroy (&self->sha256);
@@ -211,6 +225,7 @@ static unsigned write_crc (enum checksum_kind kind, uint64_t crc, uint8_t *out)
 size_t checksum_finish (checksum_t *self, uint8_t out[CHECKSUM_MAX])
 {
     unsigned len = 0;
+    no_more_bytes (self);
     if (self->md5) {
         md5_finish (self->md5, out);
         return MD5_BYTES;
