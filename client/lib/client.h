@@ -74,11 +74,10 @@ struct dfs {
     bool stale;
     leads_t *leads;
     routes_t *routes;
-    unsigned
-        far; /* clusters that the program's own handle is away; 0: this is that one */
+    unsigned far; /* clusters that the program's own handle is away; 0: this is that one */
     uint64_t tag; /* in the numbers of inodes that are told of a cluster that is */
-    atomic_bool confined;    /* dfs_confine */
-    atomic_bool distant;     /* behind a line that may be slow: late is later */
+    atomic_bool confined; /* dfs_confine */
+    atomic_bool distant;  /* behind a line that may be slow: late is later */
     atomic_uint_fast64_t at; /* version that is read; 0: now */
     void (*log) (int level, const char *line, void *arg);
     void *log_arg;
@@ -91,9 +90,9 @@ struct dfs {
     atomic_bool holds; /* client_hold */
 
     atomic_ullong most_read; /* dfs_limit_reads; 0: nobody has said */
-    atomic_ullong written;   /* bytes in memory that are not committed */
-    atomic_ullong ahead;     /* bytes that were read ahead, or are being */
-    pthread_mutex_t lock; /* of what follows, and of what calls and operations share */
+    atomic_ullong written; /* bytes in memory that are not committed */
+    atomic_ullong ahead;   /* bytes that were read ahead, or are being */
+    pthread_mutex_t lock;  /* of what follows, and of what calls and operations share */
     struct call_list calls;
     conn_facts_t facts;
     log_line_t *lines, **last_line;
@@ -130,11 +129,9 @@ struct dfs {
     uint64_t last_piece;
     uint64_t frames_queued; /* bytes of frames that wait for a job */
     uint64_t pieces_flight; /* bytes of pieces on their way */
-    /* Jobs of all gets, submitted together at the end of a turn: chunks of files that
-     * are read by themselves are hashed side by side, too. */
-    job_t *jobs, **jobs_tail;
-    size_t pieces_beside;      /* of them: not yet checked, and hashed beside others */
+    job_t *jobs, **jobs_tail;  /* of all gets, submitted at the end of a turn */
     job_batch_t checks, reads; /* jobs of gets and of puts that wait for each other */
+    size_t pieces_beside;      /* in flight, and yet to be hashed beside others */
     /* Chunks that are on their way to workers, by key: no two are sent at once. */
     struct put_chunk *chunks[CLIENT_CHUNKS];
     uint64_t frames_sent;
@@ -198,8 +195,8 @@ void client_ask_leads (dfs_t *dfs);
 void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 
-/* people.c: a change with the new key of user NAME has failed, as ERR says. The key
- * goes, unless the change is UNSURE, when ERR says that, too. */
+/* people.c: a change with the new key of user NAME has failed, as ERR says. The key goes,
+ * unless the change is UNSURE, when ERR says that, too. */
 void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
 

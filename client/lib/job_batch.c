@@ -4,8 +4,8 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define KEPT_MAX                                                                       \
-    (30 * MIB) /* about half of a handle's memory: the rest is on its way */
+/* About half of a handle's memory: the rest is on its way. */
+#define KEPT_MAX (30 * MIB)
 
 void job_batch_add (job_batch_t *self, pool_t *pool, job_t *job, uint64_t bytes,
                     uint64_t patience)
