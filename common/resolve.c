@@ -113,7 +113,6 @@ int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
         lookup_release (l);
         return fail (err, DFS_ESYS, "%s: cannot start a thread to look it up", host);
     }
-    pthread_detach (thread);
 
     struct timespec until;
     clock_gettime (CLOCK_MONOTONIC, &until);
@@ -133,8 +132,12 @@ int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
     memcpy (address, l->address, sizeof address);
     pthread_mutex_unlock (&l->lock);
     lookup_release (l);
-    if (!answered)
+    if (!answered) {
+        pthread_detach (thread);
         return fail (err, DFS_ETIMEOUT, "%s: no answer from the name server", host);
+    }
+    /* It frees the resolver's state as it ends: the program must not end before. */
+    pthread_join (thread, NULL);
     if (rc != 0)
         return fail (err, DFS_EUNAVAIL, "%s: %s", host, gai_strerror (rc));
     if (snprintf (out, cap, "%s", address) >= (int)cap)

@@ -8,5 +8,6 @@
 
 extern atomic_uint lookups_done;
 extern atomic_bool lookups_masked; /* the last one: no signal comes to its thread */
+extern atomic_uint lookups_ended;  /* their threads, which are slow to end */
 
 #endif

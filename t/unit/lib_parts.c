@@ -451,7 +451,8 @@ static void test_extents (void **state)
 }
 
 /* Workers say often where their streams are: names are looked up for new ones, and no
- * handler of the program's signals runs on the thread that does it. */
+ * handler of the program's signals runs on the thread that does it, which is over
+ * with the answer. */
 static void test_streams_by_name (void **state)
 {
     void *ctx = zmq_ctx_new ();
@@ -471,6 +472,7 @@ static void test_streams_by_name (void **state)
         assert_int_equal (streams_open (streams, &ready, &err), 0);
     assert_int_equal (lookups_done, 1);
     assert_true (lookups_masked);
+    assert_int_equal (lookups_ended, 1);
     worker.port = 2;
     assert_int_equal (streams_open (streams, &ready, &err), 0);
     assert_int_equal (lookups_done, 2);
