@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Containers: the image runs a cluster, and no lost disk is ever taken for a new one"
 . "${srcdir:-.}/t/lib/cluster.sh"
+unset RES_OPTIONS
 
 # Its image has the packages.
 if test "$(id -u)" -ne 0; then

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Packages: made by one command, used on a bare machine, upgraded while nodes run"
 . "${srcdir:-.}/t/lib/cluster.sh"
+unset RES_OPTIONS
 
 # It takes minutes, and installs what packaging needs.
 if test "$(id -u)" -ne 0; then

@@ -7,6 +7,8 @@
 : "${srcdir:=$(cd "$(dirname "$0")/.." && pwd)}"
 PATH=$builddir/client:$builddir/broker:$builddir/worker:$PATH
 export PATH
+# No question goes to the machine's name server. Who installs packages, or has a name server of its own, unsets it.
+export RES_OPTIONS=attempts:0
 # Trash directories stand beside the build, not beside the source.
 SHARNESS_TEST_DIRECTORY=${TMPDIR:-/tmp}/dfs-t-$$
 mkdir -p "$SHARNESS_TEST_DIRECTORY"
