@@ -165,6 +165,7 @@ struct get {
     uint64_t written;
     size_t n_pieces;
     uint64_t flight;          /* bytes of pieces in flight */
+    bool full;                /* the last piece found no room */
     size_t working;           /* jobs that have not ended */
     size_t n_open;            /* temporary files of several pieces */
     size_t opening, fetching; /* questions out */

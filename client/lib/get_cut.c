@@ -100,6 +100,15 @@ uint64_t get_window (const dfs_t *dfs)
     return bytes > FLIGHT_MIN ? bytes : FLIGHT_MIN;
 }
 
+/* A slow reader makes room for one piece at a time, and each would be hashed alone. So
+ * a stream that was full waits until there is room for a piece in every lane. */
+static bool lanes_fit (const get_t *get)
+{
+    uint64_t lanes = pool_lanes (get->dfs->pool) * FLIGHT_LANE / 2;
+
+    return get->flight + lanes <= get_window (get->dfs);
+}
+
 /* Room for a piece of LENGTH bytes? One may always be on its way, whatever other gets
  * of the handle have; two, so that one is written while the next comes, if nobody else
  * has any; for a stream only as much as can be kept. */
@@ -112,6 +121,8 @@ static bool room (const get_t *get, const get_file_t *file, uint64_t length)
         return false;
     if (get->n_pieces == 0)
         return true;
+    if (get->full && file->target.kind == TARGET_STREAM && !lanes_fit (get))
+        return false;
     if (others + get->flight + length > all && others > 0)
         return false;
     if (get->flight + length <= all && get->flight + length <= get_window (get->dfs))
@@ -230,7 +241,8 @@ static bool cut_one (get_file_t *file)
         file->get->progress.bytes += length;
         return true;
     }
-    if (!room (file->get, file, hole ? 0 : length + 2 * DIGEST_BLOCK))
+    file->get->full = !room (file->get, file, hole ? 0 : length + 2 * DIGEST_BLOCK);
+    if (file->get->full)
         return false;
     bool alone = file->next == file->begin && file->next + length == file->end;
     if (too_many_open (file, alone))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* get and listings of libdfs against a cluster that misbehaves on purpose. */
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -223,6 +224,32 @@ static void test_get_streams_in_order (void **state)
     free (all);
 }
 
+/* Takes a millisecond, and what *ARG points at. */
+static int take_slowly (const void *data, size_t len, void *arg)
+{
+    const uint8_t **expected = arg;
+
+    poll (NULL, 0, 1);
+    *expected += len;
+    return memcmp (data, *expected - len, len);
+}
+
+/* The room that a slow reader makes is used for many pieces at once, not for each. */
+static void test_get_for_slow_reader (void **state)
+{
+    enum { PIECE = 262144, PIECES = 512, LEN = PIECES * PIECE };
+    world_t *world = *state;
+    uint8_t *data = store (world, "/f", LEN);
+    const uint8_t *expected = data;
+    dfs_file_t *file = dfs_file_open (world->dfs, "/f", NULL);
+
+    assert_int_equal (dfs_file_pass (file, LEN, 0, take_slowly, &expected, NULL), LEN);
+    assert_ptr_equal (expected, data + LEN);
+    assert_in_range (world->fake->counts.fetches, 2, PIECES / 8);
+    dfs_file_close (&file);
+    free (data);
+}
+
 static void test_names (void **state)
 {
     world_t *world = *state;
@@ -295,6 +322,7 @@ int main (void)
         CASE (test_get_to_fd_in_order),
         CASE (test_get_names_and_failures),
         CASE (test_get_streams_in_order),
+        CASE (test_get_for_slow_reader),
         CASE (test_names),
         CASE (test_list),
     };
