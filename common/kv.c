@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "bytes.h"
 #include "kv.h"
 
 #define MAX_TABLES  64
@@ -145,6 +146,17 @@ static unsigned reader_flags (const char *dir)
 
 /* --- environments --- */
 
+/* LMDB's own order, in which all tables are stored. Most keys begin with a number or a
+ * hash, and differ there: that takes no call of memcmp. */
+static int compare_keys (const MDB_val *a, const MDB_val *b)
+{
+    size_t len = a->mv_size < b->mv_size ? a->mv_size : b->mv_size;
+    if (len >= 8 && get_be64 (a->mv_data) != get_be64 (b->mv_data))
+        return get_be64 (a->mv_data) < get_be64 (b->mv_data) ? -1 : 1;
+    int order = memcmp (a->mv_data, b->mv_data, len);
+    return order ? order : (a->mv_size > len) - (b->mv_size > len);
+}
+
 kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
                int flags, dfs_error_t *err)
 {
@@ -181,6 +193,8 @@ kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t ma
     for (size_t i = 0; rc == 0 && i < n; i++) {
         rc = mdb_dbi_open (txn, tables[i], flags & KV_READONLY ? 0 : MDB_CREATE,
                            &self->dbi[i]);
+        if (rc == 0)
+            rc = mdb_set_compare (txn, self->dbi[i], compare_keys);
         if (rc == MDB_NOTFOUND && flags & KV_READONLY) {
             self->dbi[i] = MISSING;
             rc = 0;

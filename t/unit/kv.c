@@ -16,6 +16,7 @@
 #include <cmocka.h>
 
 #include "common/kv.h"
+#include "common/rng.h"
 #include "common/units.h"
 
 #define MAP GIB
@@ -218,6 +219,41 @@ static void room_ahead_is_kept (void **state)
     end_small (dir);
 }
 
+/* Tables are stored in LMDB's own order, whichever release has made them. */
+static void keys_sort_as_lmdb_sorts_them (void **state)
+{
+    static const uint8_t letters[] = {0, 0x7f, 0x80, 0xff};
+    char dir[] = "/tmp/dfs-kv-XXXXXX";
+    dfs_error_t err = {0};
+    MDB_dbi plain;
+    rng_t rng;
+    (void)state;
+    assert_non_null (mkdtemp (dir));
+    kv_t *kv = kv_open (dir, tables, 1, MAP, 0, &err);
+    assert_non_null (kv);
+    MDB_txn *txn = kv_begin (kv, false, &err);
+    assert_int_equal (mdb_dbi_open (txn, NULL, 0, &plain), 0);
+    rng_seed (&rng, 1);
+    for (int i = 0; i < 100000; i++) {
+        uint8_t one[20], other[sizeof one];
+        size_t same = rng_below (&rng, sizeof one + 1);
+        for (size_t k = 0; k < sizeof one; k++) {
+            one[k] = letters[rng_below (&rng, sizeof letters)];
+            other[k] = k < same ? one[k] : letters[rng_below (&rng, sizeof letters)];
+        }
+        const MDB_val a = {1 + rng_below (&rng, sizeof one), one};
+        const MDB_val b = {1 + rng_below (&rng, sizeof one), other};
+        int ours = mdb_cmp (txn, kv_dbi (kv, 0), &a, &b);
+        int theirs = mdb_cmp (txn, plain, &a, &b);
+        assert_int_equal (ours < 0, theirs < 0);
+        assert_int_equal (ours > 0, theirs > 0);
+    }
+    kv_abort (&txn);
+    kv_close (&kv);
+    clean (dir);
+    assert_int_equal (rmdir (dir), 0);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +261,7 @@ int main (void)
         cmocka_unit_test (a_killed_reader_keeps_nothing),
         cmocka_unit_test (a_full_disk_is_no_broken_one),
         cmocka_unit_test (room_ahead_is_kept),
+        cmocka_unit_test (keys_sort_as_lmdb_sorts_them),
     };
     /* A mount of our own goes with us, whatever happens. */
     own_mounts = unshare (CLONE_NEWNS) == 0 &&
