@@ -26,6 +26,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/frame_link.c msgs/frame_link.h \
 	msgs/bundle.c msgs/bundle.h \
 	msgs/row.c msgs/row.h \
+	msgs/unpack.c msgs/unpack.h \
 	msgs/frame_send.c msgs/frame_send.h \
 	msgs/grant.c msgs/grant.h \
 	msgs/handle.c msgs/handle.h \
@@ -62,19 +63,26 @@ t_unit_sockets_SOURCES = t/unit/sockets.c t/unit/broker_tcp.c
 t_unit_sockets_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_unit_sock_poll_SOURCES = t/unit/sock_poll.c t/unit/broker_tcp.c
 t_unit_sock_poll_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/aead t/fuzz/frame t/fuzz/invitation
+UNIT_TESTS += t/unit/aead t/fuzz/frame t/fuzz/invitation t/fuzz/unpack
 t_unit_aead_SOURCES = t/unit/aead.c
 t_unit_aead_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_fuzz_frame_SOURCES = t/fuzz/frame.c
 t_fuzz_frame_LDADD = msgs/libmsgs.la
 t_fuzz_invitation_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_LDADD = msgs/libmsgs.la
+t_fuzz_unpack_SOURCES = t/fuzz/unpack.c
+t_fuzz_unpack_LDADD = msgs/libmsgs.la
 if FUZZ
 noinst_PROGRAMS += t/fuzz/invitation_search
 t_fuzz_invitation_search_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_invitation_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
 t_fuzz_invitation_search_LDADD = msgs/libmsgs.la
+noinst_PROGRAMS += t/fuzz/unpack_search
+t_fuzz_unpack_search_SOURCES = t/fuzz/unpack.c
+t_fuzz_unpack_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_unpack_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_unpack_search_LDADD = msgs/libmsgs.la
 noinst_PROGRAMS += t/fuzz/frame_search
 t_fuzz_frame_search_SOURCES = t/fuzz/frame.c
 t_fuzz_frame_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER

@@ -7,6 +7,7 @@
 #include "broker/namespace/inode.h"
 #include "broker/namespace/past.h"
 #include "broker/namespace/tables.h"
+#include "msgs/unpack.h"
 
 int refuse (dfs_error_t *err, int code)
 {
@@ -16,7 +17,7 @@ int refuse (dfs_error_t *err, int code)
 static int unpack (view_t *view, arena_t *arena, uint64_t parent, const void *value,
                    size_t len, Dfs__RecDentry **out, dfs_error_t *err)
 {
-    *out = dfs__rec_dentry__unpack (arena_allocator (arena), len, value);
+    *out = unpack_record (&dfs__rec_dentry__descriptor, arena, value, len);
     if (!*out)
         return broken (view, err, DFS_EDAMAGED, "dentry does not unpack", parent);
     return 1;

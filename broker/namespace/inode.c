@@ -7,11 +7,12 @@
 #include "broker/namespace/programs.h"
 #include "broker/namespace/tables.h"
 #include "broker/namespace/usage.h"
+#include "msgs/unpack.h"
 
 static int unpack (view_t *view, arena_t *arena, uint64_t id, const void *value,
                    size_t len, Dfs__RecInode **out, dfs_error_t *err)
 {
-    *out = dfs__rec_inode__unpack (arena_allocator (arena), len, value);
+    *out = unpack_record (&dfs__rec_inode__descriptor, arena, value, len);
     if (!*out)
         return broken (view, err, DFS_EDAMAGED, "inode does not unpack", id);
     return 1;

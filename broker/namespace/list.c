@@ -15,6 +15,7 @@
 #include "broker/namespace/tables.h"
 #include "broker/namespace/xattrs.h"
 #include "msgs/row.h"
+#include "msgs/unpack.h"
 
 static bool matches (const lister_t *l, const char *name, size_t len)
 {
@@ -124,8 +125,8 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     if (k->mv_size <= 8 || n > NAME_MAX_LEN)
         return broken (l->view, l->err, DFS_EDAMAGED, "malformed name", level->dir);
     arena_reset (l->scratch);
-    Dfs__RecDentry *dentry =
-        dfs__rec_dentry__unpack (arena_allocator (l->scratch), v->mv_size, v->mv_data);
+    Dfs__RecDentry *dentry = unpack_record (&dfs__rec_dentry__descriptor, l->scratch,
+                                            v->mv_data, v->mv_size);
     if (!dentry)
         return broken (l->view, l->err, DFS_EDAMAGED, "dentry does not unpack",
                        level->dir);

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/unpack.h"
+
+#include <stdbool.h>
+
+#include "common/bytes.h"
+
+#define TAG(id, wire) ((uint64_t)(id) << 3 | PROTOBUF_C_WIRE_TYPE_##wire)
+
+typedef struct input {
+    const uint8_t *at, *end;
+} input_t;
+
+/* False also for one that is longer than it need be. */
+static inline bool take_varint (input_t *in, uint64_t *out)
+{
+    uint64_t value = 0;
+
+    if (in->at < in->end && *in->at < 0x80) { /* most are */
+        *out = *in->at++;
+        return true;
+    }
+    for (unsigned shift = 0; shift < 64 && in->at < in->end; shift += 7) {
+        uint8_t byte = *in->at++;
+
+        value |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            *out = value;
+            return byte != 0 && (shift < 63 || byte == 1);
+        }
+    }
+    return false;
+}
+
+/* Bytes that have their length in front. */
+static inline bool take_span (input_t *in, input_t *span)
+{
+    uint64_t len;
+
+    if (!take_varint (in, &len) || len > (uint64_t)(in->end - in->at))
+        return false;
+    *span = (input_t){in->at, in->at + len};
+    in->at = span->end;
+    return true;
+}
+
+static bool take_bytes (input_t *in, arena_t *arena, ProtobufCBinaryData *to)
+{
+    input_t span;
+
+    if (!take_span (in, &span))
+        return false;
+    to->len = (size_t)(span.end - span.at);
+    to->data = to->len ? arena_dup (arena, span.at, to->len) : NULL;
+    return to->data || !to->len;
+}
+
+/* The value behind TAG, of a FIELD that has at most one. */
+static bool take_value (input_t *in, uint64_t tag,
+                        const ProtobufCFieldDescriptor *field, arena_t *arena, void *to)
+{
+    uint64_t number;
+
+    if (field->type == PROTOBUF_C_TYPE_BYTES)
+        return tag == TAG (field->id, LENGTH_PREFIXED) && take_bytes (in, arena, to);
+    if (field->type == PROTOBUF_C_TYPE_FIXED64) {
+        if (tag != TAG (field->id, 64BIT) || in->end - in->at < 8)
+            return false;
+        *(uint64_t *)to = get_le64 (in->at);
+        in->at += 8;
+        return true;
+    }
+    if (tag != TAG (field->id, VARINT) || !take_varint (in, &number))
+        return false;
+    if (field->type == PROTOBUF_C_TYPE_UINT64)
+        *(uint64_t *)to = number;
+    else if (field->type == PROTOBUF_C_TYPE_UINT32 ||
+             field->type == PROTOBUF_C_TYPE_ENUM)
+        *(uint32_t *)to = (uint32_t)number;
+    else if (field->type == PROTOBUF_C_TYPE_BOOL)
+        *(protobuf_c_boolean *)to = number != 0;
+    else
+        return false;
+    return true;
+}
+
+/* Whether TAG comes next; then it is taken. */
+static inline bool take_tag (input_t *in, uint64_t tag)
+{
+    input_t behind = *in;
+    uint64_t next;
+
+    if (!take_varint (&behind, &next) || next != tag)
+        return false;
+    *in = behind;
+    return true;
+}
+
+/* The messages of a repeated FIELD, of which the first is behind TAG. */
+static bool take_messages (input_t *in, uint64_t tag,
+                           const ProtobufCFieldDescriptor *field, arena_t *arena,
+                           void *message)
+{
+    input_t ahead = *in, span;
+    size_t n = 0;
+
+    if (field->type != PROTOBUF_C_TYPE_MESSAGE ||
+        tag != TAG (field->id, LENGTH_PREFIXED))
+        return false;
+    do {
+        if (!take_span (&ahead, &span))
+            return false;
+        n++;
+    } while (take_tag (&ahead, tag));
+    void **all = arena_alloc (arena, n * sizeof *all);
+    if (!all)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        take_span (in, &span);
+        all[i] = unpack_in_order (field->descriptor, arena, span.at,
+                                  (size_t)(span.end - span.at));
+        if (!all[i])
+            return false;
+        take_tag (in, tag);
+    }
+    *(void ***)((char *)message + field->offset) = all;
+    *(size_t *)((char *)message + field->quantifier_offset) = n;
+    return true;
+}
+
+static bool take_field (input_t *in, uint64_t tag,
+                        const ProtobufCFieldDescriptor *field, arena_t *arena,
+                        void *message)
+{
+    if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF)
+        return false;
+    if (field->label == PROTOBUF_C_LABEL_REPEATED)
+        return take_messages (in, tag, field, arena, message);
+    if (!take_value (in, tag, field, arena, (char *)message + field->offset))
+        return false;
+    if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
+        *(protobuf_c_boolean *)((char *)message + field->quantifier_offset) = true;
+    return true;
+}
+
+void *unpack_in_order (const ProtobufCMessageDescriptor *type, arena_t *arena,
+                       const void *data, size_t len)
+{
+    const ProtobufCFieldDescriptor *field = type->fields, *end = field + type->n_fields;
+    ProtobufCMessage *message = arena_alloc (arena, type->sizeof_message);
+    input_t in = {data, (const uint8_t *)data + len};
+    uint64_t tag;
+
+    if (!message)
+        return NULL;
+    type->message_init (message);
+    for (; in.at < in.end; field++) {
+        if (!take_varint (&in, &tag))
+            return NULL;
+        while (field < end && field->id < tag >> 3 &&
+               field->label != PROTOBUF_C_LABEL_REQUIRED)
+            field++;
+        if (field == end || !take_field (&in, tag, field, arena, message))
+            return NULL;
+    }
+    for (; field < end; field++)
+        if (field->label == PROTOBUF_C_LABEL_REQUIRED)
+            return NULL;
+    return message;
+}
+
+void *unpack_record (const ProtobufCMessageDescriptor *type, arena_t *arena,
+                     const void *data, size_t len)
+{
+    void *message = unpack_in_order (type, arena, data, len);
+
+    return message
+               ? message
+               : protobuf_c_message_unpack (type, arena_allocator (arena), len, data);
+}
