@@ -210,16 +210,22 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
     return op->code < 0 ? fail (err, op->code, "%s", op->err.text) : 0;
 }
 
-int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err)
+/* Its first operation tells the number of CALL. Returns whether it is interrupted. */
+static bool call_use (call_t *call)
 {
     pthread_mutex_lock (&call->dfs->lock);
     bool interrupted = call->interrupted, first = !call->used;
     call->used = true;
     pthread_mutex_unlock (&call->dfs->lock);
-    if (interrupted)
-        return fail (err, DFS_ECANCELED, "canceled");
-    if (first)
+    if (first && !interrupted)
         client_log (call->dfs, LOG_DEBUG, "operation req=%016" PRIx64, call->number);
+    return interrupted;
+}
+
+int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err)
+{
+    if (call_use (call))
+        return fail (err, DFS_ECANCELED, "canceled");
     op_start (op, kind, call->dfs, call);
     return call_wait (call, op, err);
 }
@@ -275,6 +281,7 @@ int call_ask (call_t *call, Dfs__Envelope *env, uint64_t retry_ns, ask_use_f *us
 
 void call_ask_start (call_t *call, ask_t *ask)
 {
+    call_use (call); /* call_wait ends it if it is interrupted */
     op_start (&ask->op, &ask_kind, call->dfs, call);
 }
 

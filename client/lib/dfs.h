@@ -290,6 +290,10 @@ typedef struct dfs_dir_options {
     /* Of the attributes no more than inode, type and permissions, size, version, mtime
      * and ctime is wanted: that is faster. The others may be missing. */
     bool basic;
+    /* The first page is asked for at once, and comes while the thread does other
+     * things. That thread must be the one that reads the first entry, or closes it
+     * before. */
+    bool ahead;
     uint64_t reserved[5]; /* 0 */
 } dfs_dir_options_t;
 /* Made by the library; later ones may have more at their end. */

@@ -13,10 +13,20 @@
 
 #define PAGE_ENTRIES 4096
 
+/* For a page. */
+typedef struct question {
+    bool out;
+    call_t call;
+    ask_t ask;
+    Dfs__Envelope env;
+    Dfs__List body;
+} question_t;
+
 struct dfs_dir {
     dfs_t *dfs;
     dfs_at_t at;
     dfs_dir_options_t options;
+    question_t question;
     arena_t *arena; /* of the page */
     Dfs__Listing *page;
     size_t next;    /* of its entries, or in its rows */
@@ -38,6 +48,74 @@ static char *copy_of (const char *text)
     return copy;
 }
 
+static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+{
+    dfs_dir_t *self = arg;
+
+    if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
+        return fail (err, DFS_EPROTO, "broker answered another question");
+    self->page = env->listing;
+    listing_keep (self->dfs, self->arena);
+    return 0;
+}
+
+static void word_question (const dfs_dir_t *self, Dfs__List *body)
+{
+    dfs__list__init (body);
+    AT_PUT (*body, path, self->at);
+    body->has_recursive = body->has_xattrs = body->has_limit = true;
+    body->recursive = self->options.recursive;
+    body->has_keys = body->keys = self->options.keys; /* older brokers know no keys */
+    body->xattrs = self->options.xattrs;
+    body->has_xattr = self->options.xattr != NULL;
+    if (body->has_xattr)
+        body->xattr = at_path ((dfs_at_t){0, self->options.xattr});
+    body->has_basic = body->basic = self->options.basic;
+    body->has_self = body->self = !self->told;
+    body->limit = self->options.page > 0 && self->options.page < PAGE_ENTRIES
+                      ? (uint32_t)self->options.page
+                      : PAGE_ENTRIES;
+    body->has_prefix = self->options.prefix != NULL;
+    if (body->has_prefix)
+        body->prefix = at_path ((dfs_at_t){0, self->options.prefix});
+    body->has_cursor = self->cursor != NULL;
+    if (body->has_cursor)
+        body->cursor = at_path ((dfs_at_t){0, self->cursor});
+    body->has_index = self->index != 0;
+    body->index = self->index;
+}
+
+static int ask_page (dfs_dir_t *self, dfs_error_t *err)
+{
+    question_t *question = &self->question;
+    int rc = call_begin (&question->call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    word_question (self, &question->body);
+    dfs__envelope__init (&question->env);
+    question->env.body_case = DFS__ENVELOPE__BODY_LIST;
+    question->env.list = &question->body;
+    question->ask = (ask_t){.env = &question->env, .use = take_page, .arg = self};
+    question->out = true;
+    call_ask_start (&question->call, &question->ask);
+    return 0;
+}
+
+/* Waits for the page that is asked for already, or for the next. */
+static int await_page (dfs_dir_t *self, dfs_error_t *err)
+{
+    question_t *question = &self->question;
+    int rc = question->out ? client_check (self->dfs, err) : ask_page (self, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_wait (&question->call, &question->ask.op, err);
+    call_end (&question->call);
+    question->out = false;
+    return rc;
+}
+
 dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *options,
                          dfs_error_t *err)
 {
@@ -53,6 +131,8 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
     self->options.xattr = copy_of (self->options.xattr);
     self->cursor = copy_of (self->options.after);
     self->arena = arena_new (MESSAGE_ARENA);
+    if (self->options.ahead)
+        ask_page (self, NULL); /* or who reads it does, and is told why not */
     return self;
 }
 
@@ -62,6 +142,10 @@ void dfs_dir_close (dfs_dir_t **self_p)
 
     if (!self)
         return;
+    if (self->question.out && client_check (self->dfs, NULL) == 0) {
+        op_cancel (&self->question.ask.op);
+        await_page (self, NULL);
+    }
     arena_destroy (&self->arena);
     free ((char *)(uintptr_t)self->at.path);
     free ((char *)(uintptr_t)self->options.prefix);
@@ -71,62 +155,14 @@ void dfs_dir_close (dfs_dir_t **self_p)
     *self_p = NULL;
 }
 
-static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
-{
-    dfs_dir_t *self = arg;
-
-    if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
-        return fail (err, DFS_EPROTO, "broker answered another question");
-    self->page = env->listing;
-    listing_keep (self->dfs, self->arena);
-    return 0;
-}
-
-static int ask_page (dfs_dir_t *self, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__List body = DFS__LIST__INIT;
-    call_t call;
-    int rc = call_begin (&call, self->dfs, err);
-
-    if (rc < 0)
-        return rc;
-    AT_PUT (body, path, self->at);
-    body.has_recursive = body.has_xattrs = body.has_limit = true;
-    body.recursive = self->options.recursive;
-    body.has_keys = body.keys = self->options.keys; /* older brokers know no keys */
-    body.xattrs = self->options.xattrs;
-    body.has_xattr = self->options.xattr != NULL;
-    if (body.has_xattr)
-        body.xattr = at_path ((dfs_at_t){0, self->options.xattr});
-    body.has_basic = body.basic = self->options.basic;
-    body.has_self = body.self = !self->told;
-    body.limit = self->options.page > 0 && self->options.page < PAGE_ENTRIES
-                     ? (uint32_t)self->options.page
-                     : PAGE_ENTRIES;
-    body.has_prefix = self->options.prefix != NULL;
-    if (body.has_prefix)
-        body.prefix = at_path ((dfs_at_t){0, self->options.prefix});
-    body.has_cursor = self->cursor != NULL;
-    if (body.has_cursor)
-        body.cursor = at_path ((dfs_at_t){0, self->cursor});
-    body.has_index = self->index != 0;
-    body.index = self->index;
-    env.body_case = DFS__ENVELOPE__BODY_LIST;
-    env.list = &body;
-    rc = call_ask (&call, &env, 0, take_page, self, err);
-    call_end (&call);
-    return rc;
-}
-
 /* The next page, of the same moment as long as that is kept. */
 static int next_page (dfs_dir_t *self, dfs_error_t *err)
 {
-    int rc = ask_page (self, err);
+    int rc = await_page (self, err);
 
     if (rc == DFS_ESTALE && self->index != 0) {
         self->index = 0;
-        rc = ask_page (self, err);
+        rc = await_page (self, err);
     }
     if (rc < 0)
         return rc;
@@ -168,8 +204,8 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 {
     int rc = 0;
 
-    while (!self->page || page_is_read (self)) {
-        if (self->page && self->ended)
+    while (self->question.out || !self->page || page_is_read (self)) {
+        if (self->ended)
             return 0;
         rc = next_page (self, err);
         if (rc < 0)
@@ -195,7 +231,7 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 
 int dfs_dir_stat (dfs_dir_t *self, dfs_attr_t *attr, dfs_error_t *err)
 {
-    int rc = self->page ? 0 : next_page (self, err);
+    int rc = !self->question.out && self->page ? 0 : next_page (self, err);
 
     if (rc == 0 && !self->told) { /* older brokers do not tell */
         rc = dfs_at_stat (self->dfs, self->at, true, &self->self, err);

@@ -95,7 +95,7 @@ typedef struct fake_counts {
     atomic_uint places, placed_items, changes, requests, applied, stages, fetches,
         opens, frames_in, hellos, resumed, credit_violations, cancels, seconds;
     atomic_uint not_avoided; /* late chunks asked for without avoiding who had them */
-    atomic_uint writes, released, xattrs, stats;
+    atomic_uint writes, released, xattrs, stats, lists;
     atomic_uint outdated; /* commits that were placed under another policy */
     atomic_uint ahead;    /* the farthest number beyond one that had no answer */
     atomic_uint more;     /* frames that announced other chunks */

@@ -209,6 +209,7 @@ void fake_list (fake_t *self, const Dfs__Envelope *asked)
     unsigned at = 0;
     bool first = !ask->has_cursor;
 
+    self->counts.lists++;
     if (!first) { /* behind a name */
         memcpy (cursor, ask->cursor.data, ask->cursor.len);
         cursor[ask->cursor.len] = 0;

@@ -554,6 +554,38 @@ static void test_dir (void **state)
     }
 }
 
+/* Its first page is asked for before anybody reads, and once; it need not be read. */
+static void test_dir_ahead (void **state)
+{
+    world_t *world = *state;
+    const dfs_dir_options_t ahead = {.ahead = true};
+    const dfs_at_t root = {0, "/"};
+    const dfs_entry_t *entry;
+    dfs_attr_t attr;
+    unsigned n = 1;
+
+    dfs_dir_t *dir = dfs_dir_open (world->dfs, root, &ahead, NULL);
+    /* The fake answers in order. */
+    assert_int_equal (dfs_at_stat (world->dfs, (dfs_at_t){0, "/no"}, true, &attr, NULL),
+                      DFS_ENOENT);
+    assert_int_equal (world->fake->counts.lists, 1);
+    assert_int_equal (dfs_dir_read (dir, &entry, NULL), 1);
+    assert_string_equal (entry->path, "f00");
+    assert_int_equal (world->fake->counts.lists, 1);
+    while (dfs_dir_read (dir, &entry, NULL) == 1)
+        n++;
+    assert_int_equal (n, 12);
+    dfs_dir_close (&dir);
+    for (int i = 0; i < 200; i++) {
+        dir = dfs_dir_open (world->dfs, root, &ahead, NULL);
+        if (i % 2) {
+            assert_int_equal (dfs_dir_read (dir, &entry, NULL), 1);
+            assert_string_equal (entry->path, "f00");
+        }
+        dfs_dir_close (&dir);
+    }
+}
+
 typedef struct seen {
     fake_t *fake;
     unsigned calls;
@@ -605,6 +637,7 @@ int main (void)
         CASE (test_appenders),
         CASE (test_attributes),
         CASE (test_dir),
+        CASE (test_dir_ahead),
         CASE (test_watch),
         CASE (test_copy_version),
         CASE (test_object_clone_version),

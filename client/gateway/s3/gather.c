@@ -141,17 +141,20 @@ static int take_name (sink_t *sink, const char *name, bool is_file,
     return 0;
 }
 
-/* Takes the names of PATH that OPTIONS let through; of them it is told what a list
- * needs.
- */
-static int read_names (dfs_t *dfs, const char *path, dfs_dir_options_t options,
-                       sink_t *sink, dfs_error_t *err)
+/* The names of PATH that OPTIONS let through, with what a list needs of them. */
+static dfs_dir_t *open_names (dfs_t *dfs, const char *path, dfs_dir_options_t options,
+                              dfs_error_t *err)
+{
+    options.xattrs = options.basic = options.ahead = true;
+    options.xattr = CONTENT_XATTR;
+    return dfs_dir_open (dfs, (dfs_at_t){0, path}, &options, err);
+}
+
+/* Takes NAMES, and closes them. NULL: ERR says why they did not open. */
+static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
 {
     const dfs_entry_t *entry;
     dfs_attr_t self;
-    options.xattrs = options.basic = true;
-    options.xattr = CONTENT_XATTR;
-    dfs_dir_t *names = dfs_dir_open (dfs, (dfs_at_t){0, path}, &options, err);
     int rc = names ? dfs_dir_stat (names, &self, err) : err->code;
     if (rc == 0 && !*sink->way)
         sink->to->self = gather_entry (&self, NULL, 0);
@@ -213,22 +216,30 @@ static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
     size_t len = strcspn (part, "/");
     char after[NAME_BYTES + 1];
     dfs_dir_options_t options = {.page = to->limit + 1};
-    int rc = 0;
-    if (len > 0 || *prefix) {
-        sink->special = true;
-        rc = read_names (dfs, path, (dfs_dir_options_t){.prefix = "%"}, sink, err);
-        sink->special = false;
-        sink->plain = true;
-        options.prefix = *prefix && strlen (prefix) <= NAME_BYTES ? prefix : NULL;
-    }
-    if (rc == 0 && len > 0) {
-        rc = read_passed (dfs, path, part, len, sink, err);
+    if (*prefix && strlen (prefix) <= NAME_BYTES)
+        options.prefix = prefix;
+    if (len > 0) {
         /* Behind a directory: so are names that go on with less than a slash. */
         snprintf (after, sizeof after, "%.*s%s", (int)len, part,
                   part[len] ? ".\xff\xff\xff\xff" : "");
         options.after = after;
     }
-    return rc < 0 ? rc : read_names (dfs, path, options, sink, err);
+    /* They come while the few others are looked for. */
+    dfs_dir_t *names = open_names (dfs, path, options, err);
+    int rc = names ? 0 : err->code;
+    if (rc == 0 && (len > 0 || *prefix)) {
+        sink->special = true;
+        rc = read_names (
+            open_names (dfs, path, (dfs_dir_options_t){.prefix = "%"}, err), sink, err);
+        sink->special = false;
+        sink->plain = true;
+    }
+    if (rc == 0 && len > 0)
+        rc = read_passed (dfs, path, part, len, sink, err);
+    if (rc == 0)
+        return read_names (names, sink, err);
+    dfs_dir_close (&names);
+    return rc;
 }
 
 /* Lists DIR/WAY; the rests of long parts are in directories of their own. */
@@ -241,7 +252,8 @@ static int list (dfs_t *dfs, const char *dir, gather_t *to, const char *way,
     char *path = keys_join (dir, *way ? "/" : "", way);
     if (*way)
         path[strlen (path) - 1] = 0;
-    int rc = *way ? read_names (dfs, path, (dfs_dir_options_t){0}, sink, err)
+    int rc = *way ? read_names (open_names (dfs, path, (dfs_dir_options_t){0}, err),
+                                sink, err)
                   : read_some (dfs, path, sink, err);
     if (sink->cut_at)
         *cut_at = sink->cut_at;
