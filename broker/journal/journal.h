@@ -91,7 +91,7 @@ typedef struct journal_peers {
 typedef struct journal_config {
     const char *dir;  /* marked data directory; the log is in DIR/journal */
     uint64_t applied; /* durable applied index of the namespace: replay starts behind */
-    uint64_t segment_size;  /* 0: 64 MiB */
+    uint64_t segment_size;  /* the largest; 0: 64 MiB */
     uint64_t trailing;      /* entries kept behind the trim point; 0: 16384 */
     uint64_t log_bytes;     /* of disk for what is kept, about; 0: 2 GiB */
     bool memory_durability; /* no fsync: only when asked for */

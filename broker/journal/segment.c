@@ -16,6 +16,16 @@
 /* Zeros go to the disk in pieces, so that the writer's own small syncs do not have to
  * wait for 64 MiB. */
 #define FILL_SYNC (8 * FILL)
+#define FIRST_SIZE (4u * 1024 * 1024)
+
+_Static_assert (FIRST_SIZE >= SEGMENT_HEADER + RECORD_HEADER + RECORD_MAX_DATA,
+                "every segment must hold the largest record");
+
+uint64_t segment_next_size (uint64_t previous, uint64_t max)
+{
+    uint64_t size = 2 * previous > FIRST_SIZE ? 2 * previous : FIRST_SIZE;
+    return size < max ? size : max;
+}
 
 void segment_path (const char *dir, uint64_t seq, char *out, size_t cap)
 {

@@ -25,6 +25,10 @@ void segment_path (const char *dir, uint64_t seq, char *out, size_t cap);
 /* The number in a file name, 0 when it is no segment's (numbers start at 1). */
 uint64_t segment_seq (const char *name);
 
+/* Size of the segment that follows one of PREVIOUS bytes (0 for the first segment).
+ * Sizes double up to MAX. The smallest segment holds the largest record, if MAX does. */
+uint64_t segment_next_size (uint64_t previous, uint64_t max);
+
 /* Makes segment SEQ of SIZE bytes. On failure nothing is left. Returns owned. */
 segment_t *segment_create (const char *dir, uint64_t seq, uint64_t size,
                            dfs_error_t *err);

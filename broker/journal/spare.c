@@ -24,8 +24,8 @@ typedef struct doomed {
 
 struct spare {
     char dir[PATH_MAX];
-    uint64_t segment_size;
-    uint64_t seq; /* of the next one to make */
+    uint64_t max_size;
+    segment_header_t last; /* of the newest segment */
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t work;    /* for the thread */
@@ -48,20 +48,32 @@ static void remove_segment (spare_t *self, segment_t *segment)
         log_warn ("journal_segment_stays", "path=%s err=%s", path, err.text);
 }
 
+/* A trimmed segment frees less space than a larger one needs. Without the fallback to
+ * the smallest size, a log on a full disk could never continue. */
+static segment_t *create_next (const spare_t *self, dfs_error_t *err)
+{
+    uint64_t seq = self->last.seq + 1;
+    uint64_t size = segment_next_size (self->last.size, self->max_size);
+    uint64_t smallest = segment_next_size (0, self->max_size);
+    segment_t *segment = segment_create (self->dir, seq, size, err);
+    if (!segment && error_full (err->code) && size > smallest)
+        segment = segment_create (self->dir, seq, smallest, err);
+    return segment;
+}
+
 /* Called and returns with the lock held. */
 static void make (spare_t *self)
 {
     enum spare_state before = self->state;
     pthread_mutex_unlock (&self->lock);
     dfs_error_t err;
-    segment_t *segment =
-        segment_create (self->dir, self->seq, self->segment_size, &err);
+    segment_t *segment = create_next (self, &err);
     if (!segment && !(before == NO_ROOM && error_passes (err.code)))
         log_error ("journal_no_segment", "err=%s", err.text);
     pthread_mutex_lock (&self->lock);
     if (segment) {
         self->ready = segment;
-        self->seq++;
+        self->last = segment->header;
         self->state = READY;
     } else {
         self->error = err;
@@ -113,15 +125,15 @@ static void *run (void *arg)
     return NULL;
 }
 
-spare_t *spare_new (const char *dir, uint64_t segment_size, uint64_t seq,
+spare_t *spare_new (const char *dir, uint64_t max_size, const segment_header_t *last,
                     segment_t *ready)
 {
     spare_t *self = calloc (1, sizeof *self);
     if (!self)
         abort ();
     snprintf (self->dir, sizeof self->dir, "%s", dir);
-    self->segment_size = segment_size;
-    self->seq = seq;
+    self->max_size = max_size;
+    self->last = *last;
     self->ready = ready;
     self->state = ready ? READY : WANTED;
     self->doomed_end = &self->doomed;

@@ -15,8 +15,9 @@
 
 typedef struct spare spare_t;
 
-/* Next segment to be made is SEQ; READY (taken, may be NULL) is one that exists. */
-spare_t *spare_new (const char *dir, uint64_t segment_size, uint64_t seq,
+/* New segments follow LAST and have at most MAX_SIZE bytes. READY (taken, may be NULL)
+ * is one that exists. */
+spare_t *spare_new (const char *dir, uint64_t max_size, const segment_header_t *last,
                     segment_t *ready);
 /* Finishes removals, closes a segment that was not taken. */
 void spare_destroy (spare_t **self_p);

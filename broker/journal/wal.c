@@ -102,7 +102,7 @@ static int make_room (wal_t *self, size_t size, dfs_error_t *err)
     uint64_t left = wal_current (self)->header.size - self->end;
     if (left >= size)
         return DFS_OK;
-    if (size > self->segment_size - SEGMENT_HEADER)
+    if (size > segment_next_size (0, self->segment_size) - SEGMENT_HEADER)
         return fail (err, DFS_ETOOBIG, "journal entry of %zu bytes", size);
     segment_t *segment = spare_take (self->spare, err);
     if (!segment)

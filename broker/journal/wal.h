@@ -20,7 +20,7 @@ typedef struct wal wal_t;
 
 typedef struct wal_config {
     const char *dir;       /* exists */
-    uint64_t segment_size; /* of new segments, a multiple of 4096, at least 8192 */
+    uint64_t segment_size; /* the largest: a multiple of 4096, at least 8192 */
     bool unsynced;         /* no fdatasync of groups: only when asked for */
     bool exists;           /* there must be one already */
 } wal_config_t;

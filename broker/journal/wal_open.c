@@ -148,7 +148,8 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
         if (exists)
             return fail (err, DFS_EDAMAGED,
                          "%s: the segments of the journal are missing", self->dir);
-        segment_t *segment = segment_create (self->dir, 1, self->segment_size, err);
+        uint64_t size = segment_next_size (0, self->segment_size);
+        segment_t *segment = segment_create (self->dir, 1, size, err);
         if (!segment)
             return err->code;
         wal_push_segment (self, segment);
@@ -162,7 +163,7 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
     self->end = end.offset;
     self->epoch = end.epoch + 1;
     segment_t *ready = leave_spare (self, end.segment + 1);
-    uint64_t next = (ready ? ready : wal_current (self))->header.seq + 1;
-    self->spare = spare_new (self->dir, self->segment_size, next, ready);
+    const segment_t *last = ready ? ready : wal_current (self);
+    self->spare = spare_new (self->dir, self->segment_size, &last->header, ready);
     return DFS_OK;
 }

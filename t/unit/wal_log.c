@@ -9,11 +9,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "broker/journal/segment.h"
 #include "broker/journal/wal.h"
 #include "common/io.h"
 #include "common/rng.h"
+#include "common/units.h"
 
 #include "journal_dir.h"
 
@@ -506,6 +509,53 @@ static void test_no_fallocate (void **state)
     io_set_hook (NULL);
 }
 
+static uint64_t segment_mib (const char *dir, uint64_t seq)
+{
+    char path[512];
+    struct stat st;
+    segment_path (dir, seq, path, sizeof path);
+    assert_int_equal (stat (path, &st), 0);
+    return (uint64_t)st.st_size / MIB;
+}
+
+/* Growth continues after a restart, and the first segment holds the largest entry. */
+static void test_segments_grow (void **state)
+{
+    const wal_config_t config = {.dir = *state, .segment_size = 12 * MIB};
+    wal_t *wal = wal_open (&config, NULL);
+    assert_int_equal (add (wal, 1, 1, RECORD_MAX_DATA, NULL), DFS_OK);
+    assert_int_equal (wal_bytes (wal) / MIB, 4);
+    wal_close (&wal);
+    wal = wal_open (&config, NULL);
+    assert_int_equal (add (wal, 22, 1, MIB, NULL), DFS_OK);
+    wal_close (&wal);
+    const uint64_t expected[] = {4, 8, 12, 12};
+    for (uint64_t seq = 1; seq <= 4; seq++)
+        assert_int_equal (segment_mib (*state, seq), expected[seq - 1]);
+    wal = wal_open (&config, NULL);
+    expect (wal, 1, 23, 1);
+    wal_close (&wal);
+}
+
+static int refuse_over_5_mib (enum io_op op, int fd, const char *path,
+                              const char *path2, uint64_t offset, uint64_t len,
+                              const struct iovec *iov, int n, void *arg)
+{
+    (void)fd, (void)path, (void)path2, (void)offset, (void)iov, (void)n, (void)arg;
+    return op == IO_FALLOCATE && len > 5 * MIB ? ENOSPC : 0;
+}
+
+static void test_small_segment_on_full_disk (void **state)
+{
+    io_set_hook (&(io_hook_t){.before = refuse_over_5_mib});
+    wal_t *wal = wal_open (&(wal_config_t){.dir = *state, .segment_size = 64 * MIB}, NULL);
+    assert_int_equal (add (wal, 7, 1, MIB, NULL), DFS_OK);
+    expect (wal, 1, 7, 1);
+    wal_close (&wal);
+    io_set_hook (NULL);
+    assert_int_equal (segment_mib (*state, 3), 4);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -524,6 +574,9 @@ int main (void)
         cmocka_unit_test_setup_teardown (test_fail_write, dir_setup, dir_teardown),
         cmocka_unit_test_setup_teardown (test_no_space, dir_setup, dir_teardown),
         cmocka_unit_test_setup_teardown (test_no_fallocate, dir_setup, dir_teardown),
+        cmocka_unit_test_setup_teardown (test_segments_grow, dir_setup, dir_teardown),
+        cmocka_unit_test_setup_teardown (test_small_segment_on_full_disk, dir_setup,
+                                         dir_teardown),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("wal_log", tests, NULL, NULL);
