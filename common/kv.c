@@ -62,7 +62,7 @@ static int file_of (const kv_t *self)
     return fd;
 }
 
-static uint64_t last_page_end (const kv_t *self)
+uint64_t kv_size (const kv_t *self)
 {
     MDB_envinfo info;
     MDB_stat stat;
@@ -94,7 +94,7 @@ uint64_t kv_ahead (kv_t *self, uint64_t want)
 {
     struct statvfs st;
     int fd = file_of (self);
-    uint64_t end = last_page_end (self);
+    uint64_t end = kv_size (self);
     if (!self->given) /* what an earlier process was given is still there */
         self->given = held_by (fd);
     uint64_t left = self->given > end ? self->given - end : 0;
@@ -110,7 +110,7 @@ uint64_t kv_ahead (kv_t *self, uint64_t want)
 int kv_fail_write (const kv_t *self, dfs_error_t *err, int rc, const char *what)
 {
     if (rc == EIO) {
-        int why = give (file_of (self), last_page_end (self), PROBE);
+        int why = give (file_of (self), kv_size (self), PROBE);
         if (why == ENOSPC || why == EDQUOT)
             rc = why;
     }

@@ -38,6 +38,8 @@ void kv_abort (MDB_txn **txn_p);
  * to have WANT of them: as much can be written by commits, whatever others do to the
  * disk. Asks the kernel only when half of it is gone. */
 uint64_t kv_ahead (kv_t *self, uint64_t want);
+/* Bytes of the file up to the last committed page. */
+uint64_t kv_size (const kv_t *self);
 /* Makes NOSYNC commits durable. */
 int kv_sync (kv_t *self, dfs_error_t *err);
 

@@ -16,8 +16,8 @@
 
 enum { CLEAR_AT_COMMIT = 2000 };
 
-#define ROOM_AHEAD (8 * MIB) /* in its file, before commits need it */
-#define ROOM_LEAST MIB       /* … with less nothing is committed */
+#define ROOM_AHEAD (8 * MIB) /* the largest reserve; it grows with the table */
+#define ROOM_LEAST MIB       /* with a smaller reserve nothing is committed */
 
 /* RC of something that was asked of LMDB: what fails there fails again. */
 static int asked (locations_t *self, int rc)
@@ -246,7 +246,8 @@ int locations_commit (locations_t *self, dfs_error_t *err)
 {
     if (self->bad)
         return fail (err, DFS_EDAMAGED, "locations failed before");
-    if (kv_ahead (self->kv, ROOM_AHEAD) < ROOM_LEAST)
+    uint64_t ahead = 2 * ROOM_LEAST + kv_size (self->kv);
+    if (kv_ahead (self->kv, ahead < ROOM_AHEAD ? ahead : ROOM_AHEAD) < ROOM_LEAST)
         return 0;
     int rc = disks_clear (self, CLEAR_AT_COMMIT, err);
     if (rc >= 0)

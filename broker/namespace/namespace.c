@@ -195,6 +195,11 @@ uint64_t namespace_ahead (namespace_t *self, uint64_t want)
     return kv_ahead (self->view.kv, want);
 }
 
+uint64_t namespace_size (const namespace_t *self)
+{
+    return kv_size (self->view.kv);
+}
+
 uint64_t namespace_applied (const namespace_t *self)
 {
     return self->applied;

@@ -69,6 +69,8 @@ int namespace_apply (namespace_t *self, uint64_t index, uint64_t term, const voi
 int namespace_commit (namespace_t *self, dfs_error_t *err);
 /* As kv_ahead: bytes by which commits may still grow its file. */
 uint64_t namespace_ahead (namespace_t *self, uint64_t want);
+/* As kv_size. */
+uint64_t namespace_size (const namespace_t *self);
 /* True when there is something to commit. */
 bool namespace_dirty (const namespace_t *self);
 /* Sum over all records, 16 bytes. */

@@ -13,13 +13,14 @@
 #include "common/units.h"
 
 #define AHEAD_SHARE 256 /* of the file system */
+#define AHEAD_START (8 * MIB)
 #define AHEAD_MIN   (16 * MIB)
 #define AHEAD_MAX   (256 * MIB)
 #define PAGES       (8 * KIB) /* written anew for an entry */
 #define RETRY_EVERY (200 * MS)
 #define ARENA       (64 * MIB) /* results that nobody waits for */
 
-static uint64_t ahead_of (const char *dir)
+static uint64_t ahead_limit (const char *dir)
 {
     struct statvfs st;
 
@@ -58,10 +59,36 @@ uint64_t storage_window (const storage_t *self)
     return atomic_load_explicit (&self->left, memory_order_relaxed) / 4;
 }
 
+/* Doubles the reserve, if its limit and the free space allow that. */
+static bool double_reserve (storage_t *self)
+{
+    uint64_t want = 2 * self->ahead;
+
+    want = want < self->ahead_limit ? want : self->ahead_limit;
+    if (want == self->ahead || namespace_ahead (self->tables.ns, want) < want / 2)
+        return false;
+    self->ahead = want;
+    return true;
+}
+
+/* The reserve starts small. It grows with the size of the namespace, and when it limits
+ * the rate of changes. */
+static void adapt_reserve (storage_t *self)
+{
+    if (!self->ahead) {
+        self->ahead = AHEAD_START;
+        self->ahead_limit = ahead_limit (self->config.dir);
+    }
+    if (self->window_filled)
+        double_reserve (self);
+    self->window_filled = false;
+    while (self->ahead < namespace_size (self->tables.ns) && double_reserve (self))
+        continue;
+}
+
 void storage_look_for_room (storage_t *self)
 {
-    if (!self->ahead)
-        self->ahead = ahead_of (self->config.dir);
+    adapt_reserve (self);
     uint64_t left = namespace_ahead (self->tables.ns, self->ahead);
     atomic_store (&self->left, left);
     say (self, left >= self->ahead / 2   ? STORAGE_ROOM
