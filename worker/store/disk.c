@@ -295,7 +295,6 @@ static int open_all (disk_t *self, dfs_error_t *err)
     self->lock_fd = io_lock (path, err);
     if (self->lock_fd < 0)
         return self->lock_fd;
-    spare_look (self);
     rc = load_incarnation (self, err);
     if (rc == 0)
         rc = volume_load_all (self, err);

@@ -99,7 +99,6 @@ typedef struct disk {
     entry_table_t *leaving;  /* keys with a drop or damage record under way */
     entry_table_t *renewing; /* keys with a newer birth under way: a drop must see it;
                               * or on their way back out of quarantine */
-    atomic_bool spare;       /* there is one: see spare.c */
     bool rebuilding;
     bool missing;    /* volumes that entries name are not there or too short */
     bool index_lost; /* its file cannot be read any more */
@@ -278,7 +277,6 @@ static inline int volume_sync (const disk_t *self, const volume_t *vol,
 
 /* --- spare.c --- */
 
-void spare_look (disk_t *self); /* at the open */
 /* There is no space left: true when there is now. Locked or not. */
 bool spare_give (disk_t *self);
 /* Has one when there is room for it. NOT locked. */
