@@ -19,7 +19,8 @@ none () {
 test_expect_success 'each file says its licence' '
     { sources; find t etc scripts quickstart .ci -type f \( -name "*.c" -o -name "*.h" -o -name "*.sh" -o -name "*.t" \
         -o -name quickstart -o -name run -o -path "scripts/*" \) 2>/dev/null; } |
-        while read -r f; do head -n 3 "$f" | grep -q SPDX-License-Identifier || echo "$f"; done | none
+        xargs perl -e "for my \$f (@ARGV) { open my \$h, q(<), \$f or die;
+            print qq(\$f\n) unless grep /SPDX-License-Identifier/, (<\$h>)[0 .. 2] }" 2>&1 | none
 '
 
 test_expect_success 'layers: nothing includes upwards or sideways' '

@@ -9,11 +9,6 @@ test "$(git rev-parse --show-toplevel 2>/dev/null)" = "$(pwd -P)" || {
     skip_all="only in a checkout"
     test_done
 }
-# Once is enough.
-grep -q "^MODE_CFLAGS = .*sanitize" "$builddir/Makefile" && {
-    skip_all="only in the ordinary build"
-    test_done
-}
 git ls-files | LC_ALL=C sort | LC_ALL=C comm -23 - t/lint/old >"$found/new"
 for tool in shellcheck clang-tidy flake8 mypy; do
     command -v $tool >/dev/null && test_set_prereq "$(echo $tool | tr a-z- A-Z_)"
@@ -41,7 +36,7 @@ test_expect_success CLANG_TIDY,VERSION_14 'C' '
     env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -C "$builddir" -f "$found/flags.mk" flags >"$found/flags" &&
     flags=$(tail -n 1 "$found/flags") &&
     (cd "$builddir" && sed -n "s,.*[.]c$,$srcdir/&,p" "$found/new" |
-        xargs -r -n 8 -P 2 sh -c "for f; do
+        xargs -r -n 8 -P "$(nproc)" sh -c "for f; do
             $(command -v ccache) \"$srcdir/t/lint/tidy\" $flags -I\"$srcdir/client/lib\" -w -c -o \"$found/clean.\$\$\" \"\$f\" || bad=1
         done; test -z \"\$bad\"" tidy)
 '
@@ -55,6 +50,12 @@ eslint=build-tools/node_modules/eslint/bin/eslint.js
 test -f $eslint && command -v node >/dev/null && test_set_prereq ESLINT
 test_expect_success ESLINT 'JavaScript' '
     grep "[.]m\{0,1\}js$" "$found/new" | grep -v "^t/lint/" | xargs node $eslint --max-warnings 0 -c t/lint/eslint.config.mjs
+'
+
+tsc=build-tools/node_modules/typescript/bin/tsc
+test -f $tsc && command -v node >/dev/null && test_set_prereq TSC
+test_expect_success TSC 'the web interface passes the type checker' '
+    node $tsc -p t/web/tsconfig.json
 '
 
 test_done

@@ -25,4 +25,47 @@ test_expect_success 'a case that cmocka skips is ok; one that fails is not, nor 
     printf "%s\n" "ok 1 - one # SKIP" "not ok 2 - two" >due && test_cmp due out
 '
 
+supervise=$builddir/t/lib/supervise
+
+test_expect_success 'the supervisor passes the exit status on, and kills the daemons that a test leaves' '
+    test_expect_code 3 "$supervise" sh -c "setsid tail -f /dev/null & echo \$! >daemon; exit 3" >out &&
+    test ! -e "/proc/$(cat daemon)" && grep "^# time: [0-9.]* s elapsed, [0-9.]* s CPU$" out &&
+    test_expect_code 2 env DFS_TEST_TIMEOUT=soon "$supervise" true 2>err && grep DFS_TEST_TIMEOUT err
+'
+
+test_expect_success 'a program that hangs is ended at the time limit, and its processes are listed' '
+    test_expect_code 124 env DFS_TEST_TIMEOUT=1 "$supervise" tail -f /dev/null >out && cat out &&
+    grep "^# TIMEOUT: .* 1 s$" out && grep "^# .* tail -f /dev/null" out
+'
+
+cat >hanging.t <<'EOF'
+test_description="hangs"
+. "$srcdir/t/lib/cluster.sh"
+test_expect_success 'starts a cluster' 'cluster_up c --workers 1 --replicas 1 && cluster_pid c b1 >"$OUT/broker"'
+test_expect_success 'hangs' 'sh -c "echo $$ >\"\$OUT/shell\"; exec tail -f /dev/null" >/dev/null'
+test_done
+EOF
+# The case calls report-hang itself, because a busy machine could reach a short time limit
+# before the test hangs. The directory /nonexistent turns the slow stack dumps off.
+test_expect_success 'a shell test that hangs prints the case, its trace, the logs and the cluster status' '
+    { OUT=$PWD DFS_TEST_TRACES= "$supervise" bash hanging.t >out & supervisor=$!; } && wait_until 30 test -s shell &&
+    builddir=/nonexistent "$srcdir/t/lib/report-hang" "$(cat shell)" >processes && ! wait $supervisor && cat out &&
+    grep "^not ok 2 - .*time limit" out && grep "^# +.*exec tail" out && grep "^# --- c/logs/b1.log" out &&
+    grep "^# cluster c: " out && test ! -e "/proc/$(cat broker)"
+'
+
+test_expect_success 'the summary has the ten slowest files, slowest first, and each reason for a skip' '
+    for i in $(seq 12); do echo "# time: $i.0 s elapsed, 0.5 s CPU" >t$i.log || return 1; done &&
+    printf "%s\n" "ok 1 # skip a (missing LONG of LONG,ROOT)" "ok 2 # skip b (missing STRESS_NG)" >>t1.log &&
+    printf "%s\n" "# skipped because io_uring is off" "ok 1 - c # SKIP" "ok 2 # skip d (missing LONG)" >>t2.log &&
+    echo "1..0 # SKIP only as root" >>t3.log && "$srcdir/scripts/test-summary" t*.log >out && cat out &&
+    test "$(sed -n "s/.* s CPU  //p" out | xargs)" = "t12 t11 t10 t9 t8 t7 t6 t5 t4 t3" &&
+    grep -x "  2 skipped: these run only in make check-long" out && grep -x "  1 skipped: io_uring is off" out &&
+    grep -x "  1 skipped: the program stress-ng is not installed" out && grep -x "  1 skipped: only as root" out
+'
+
+test_expect_success 't/outside refuses a suite that is not built' '
+    mkdir -p suite/tests && test_expect_code 2 "$srcdir/t/outside" pjdfstest suite 2>err && grep "build the suite first" err
+'
+
 test_done

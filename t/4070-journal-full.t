@@ -4,7 +4,7 @@ test_description="The disk of a broker's log is full: refused and said where nob
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 test -n "$DFS_LONG" || {
-    skip_all="only with DFS_LONG"
+    skip_all="these run only in make check-long"
     test_done
 }
 mounts_prereq

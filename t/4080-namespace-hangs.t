@@ -3,7 +3,7 @@
 test_description="The disk of a namespace hangs while that of the log goes on: the broker says so, hands the lead on, and answers what needs no disk"
 . "${srcdir:-.}/t/lib/cluster.sh"
 test -n "$DFS_LONG" || {
-    skip_all="only with DFS_LONG"
+    skip_all="these run only in make check-long"
     test_done
 }
 preload=$builddir/t/lib/.libs/baddisk.so

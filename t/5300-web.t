@@ -6,14 +6,9 @@ test_description="The web page, in a browser: files, servers, keys, and the line
 
 CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
     test_set_prereq BROWSER
-tsc=$srcdir/build-tools/node_modules/typescript/bin/tsc
-test -f "$tsc" && command -v node >/dev/null && test_set_prereq TSC
+command -v node >/dev/null && test_set_prereq NODE
 
-test_expect_success TSC 'the types of its modules fit' '
-    node "$tsc" -p "$srcdir/t/web/tsconfig.json" >out; code=$?; cat out; test $code = 0
-'
-
-test_expect_success TSC 'of a server that fell silent just now nobody says that its copies are made anew' '
+test_expect_success NODE 'of a server that fell silent just now nobody says that its copies are made anew' '
     mkdir page && cp "$srcdir"/client/gateway/web/*.js page/ && echo "{\"type\": \"module\"}" >page/package.json &&
     cat >page/try.js <<-EOF && node page/try.js
 	import assert from "node:assert/strict";

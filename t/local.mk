@@ -1,24 +1,29 @@
 # Every test speaks TAP; automake's driver and prove run the same list.
 check_PROGRAMS += $(UNIT_TESTS)
-TESTS += $(LONGEST_TESTS) $(UNIT_TESTS) $(SHELL_TESTS)
+TESTS += $(LONGEST_TESTS) $(SHELL_TESTS) $(UNIT_TESTS)
 TEST_EXTENSIONS = .t
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
-LOG_COMPILER = $(top_srcdir)/t/lib/unit
+LOG_COMPILER = t/lib/supervise $(top_srcdir)/t/lib/unit
 T_LOG_DRIVER = $(LOG_DRIVER)
-T_LOG_COMPILER = $(SHELL)
+# Under bash, a failed case prints a trace of its commands.
+T_LOG_COMPILER = t/lib/supervise bash
 AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; \
+	TEST_SHELL_PATH=bash; export TEST_SHELL_PATH; \
 	srcdir='$(abs_top_srcdir)'; export srcdir; \
 	builddir='$(abs_top_builddir)'; export builddir;
-# What takes longest begins first, so that nothing is waited for at the end.
+# The files that wait longest for timers start first, so that the others run meanwhile.
 LONGEST_TESTS = \
-	t/3180-all-full.t t/5030-files.t t/3300-repair.t t/3000-restart.t t/0009-lint-new.t \
-	t/7000-release-1.t t/6000-hosts.t t/2000-replicas.t t/3400-reclaim.t t/6260-break.t \
-	t/6250-mid-round.t t/4010-brokers.t t/4040-partition.t t/3100-full.t t/7010-upgrade.t \
-	t/8010-flood.t t/8020-million.t
-# These make Debian packages, and the image of them: make check-packages.
+	t/6210-follow.t t/6240-line.t t/6280-three-sites.t \
+	t/6250-mid-round.t t/3400-reclaim.t t/6550-room.t
+# make lint
+LINT_TESTS = t/0009-lint-new.t t/0001-lint.t
+# make check-packages: these build the Debian packages and the container image.
 PACKAGE_TESTS = t/0008-packages.t t/0007-containers.t
+# make check-core runs these end-to-end tests, which cover every program.
+CORE_SHELL_TESTS = \
+	t/1000-files.t t/3140-kills.t t/4020-chaos.t t/4320-keys.t t/5140-promises.t \
+	t/6225-attributes.t t/6500-past.t
 SHELL_TESTS += \
-	t/0001-lint.t \
 	t/0002-programs.t \
 	t/0003-install.t \
 	t/0004-hosts.t \
@@ -32,9 +37,12 @@ SHELL_TESTS += \
 	t/1050-collisions.t \
 	t/1060-changing.t \
 	t/1070-habits.t \
+	t/2000-replicas.t \
+	t/3000-restart.t \
 	t/3010-damage.t \
 	t/3020-scrub.t \
 	t/3030-disks.t \
+	t/3100-full.t \
 	t/3110-readonly.t \
 	t/3120-failing.t \
 	t/3130-disk-loss.t \
@@ -42,20 +50,24 @@ SHELL_TESTS += \
 	t/3150-quiet-scrub.t \
 	t/3160-offline.t \
 	t/3170-slow.t \
+	t/3180-all-full.t \
 	t/3190-refusals.t \
+	t/3300-repair.t \
 	t/3310-drain.t \
 	t/3320-policy.t \
 	t/3330-monitor.t \
 	t/3340-domains.t \
-	t/3370-listing.t \
 	t/3360-ten.t \
+	t/3370-listing.t \
 	t/3380-cut.t \
 	t/3410-rebalance.t \
 	t/3420-trim.t \
 	t/3600-resurrect.t \
 	t/4000-strangers.t \
+	t/4010-brokers.t \
 	t/4020-chaos.t \
 	t/4030-replace.t \
+	t/4040-partition.t \
 	t/4050-agree.t \
 	t/4060-five.t \
 	t/4070-journal-full.t \
@@ -68,11 +80,13 @@ SHELL_TESTS += \
 	t/4330-shut-out.t \
 	t/5000-json.t \
 	t/5010-library.t \
+	t/5030-files.t \
 	t/5100-mount.t \
 	t/5110-programs.t \
 	t/5120-mount-faults.t \
 	t/5130-quota.t \
 	t/5140-promises.t \
+	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \
 	t/6030-operating.t \
@@ -81,23 +95,25 @@ SHELL_TESTS += \
 	t/6060-systemd.t \
 	t/6070-racks.t \
 	t/6200-clusters.t \
-	t/6210-follow.t \
 	t/6220-take.t \
 	t/6225-attributes.t \
 	t/6230-many.t \
-	t/6240-line.t \
+	t/6260-break.t \
 	t/6270-link-host.t \
-	t/6280-three-sites.t \
 	t/6290-users.t \
 	t/6500-past.t \
 	t/6510-restore.t \
 	t/6520-snapshots.t \
 	t/6530-backup.t \
 	t/6540-erase.t \
-	t/6550-room.t \
-	t/8000-large.t
-EXTRA_DIST += $(SHELL_TESTS) $(LONGEST_TESTS) $(PACKAGE_TESTS) t/lint t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/hostenter t/lib/nsssh t/lib/release-1.sh t/lib/wait.sh t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
-EXTRA_DIST += t/lib/unit t/lib/remove_tree.h t/lib/two_clusters.sh
+	t/7000-release-1.t \
+	t/7010-upgrade.t \
+	t/8000-large.t \
+	t/8010-flood.t \
+	t/8020-million.t \
+	t/8030-footprint.t
+EXTRA_DIST += $(SHELL_TESTS) $(LONGEST_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/lint t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/hostenter t/lib/nsssh t/lib/release-1.sh t/lib/wait.sh t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
+EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/skip.h t/lib/remove_tree.h t/lib/two_clusters.sh
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
 
 # Programs that tests drive.
@@ -117,6 +133,13 @@ t_lib_json_SOURCES = t/lib/json.c
 t_lib_json_CFLAGS = $(WARN_CFLAGS) $(JANSSON_CFLAGS)
 t_lib_json_LDFLAGS =
 t_lib_json_LDADD = $(JANSSON_LIBS)
+noinst_PROGRAMS += t/lib/random t/lib/supervise
+t_lib_random_SOURCES = t/lib/random.c common/rng.c
+t_lib_random_CFLAGS = $(WARN_CFLAGS)
+t_lib_random_LDFLAGS =
+t_lib_supervise_SOURCES = t/lib/supervise.c
+t_lib_supervise_CFLAGS = $(WARN_CFLAGS)
+t_lib_supervise_LDFLAGS =
 check_PROGRAMS += t/lib/alter
 t_lib_alter_SOURCES = t/lib/alter.c
 t_lib_alter_LDADD = $(namespace_libs)
@@ -126,10 +149,30 @@ t_lib_ledger_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_raise_SOURCES = t/lib/raise.c
 t_lib_raise_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 
-# The same tests with their full counts: hundreds of kills, thousands of seeds.
-.PHONY: check-long check-packages
+# Replaces automake's rule, so that the summary also follows a run with failures. Most tests
+# wait more than they compute, so several run per processor unless -j says otherwise.
+TEST_JOBS = $$((3 * $$(nproc) + 4))
+check-TESTS:
+	@rm -f $(RECHECK_LOGS) $(RECHECK_LOGS:.log=.trs) $(TEST_SUITE_LOG)
+	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
+	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status
+
+.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-long
+lint: all
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
+check-core:
+	$(MAKE) $(AM_MAKEFLAGS) check TESTS='$$(CORE_SHELL_TESTS) $$(UNIT_TESTS)'
+
+# The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
+	@status=0; for part in check-full-counts check-sanitizers check-packages; do \
+		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
+	done; exit $$status
+# Hundreds of kills, thousands of seeds, long outages and a million files.
+check-full-counts:
 	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check
-	$(MAKE) $(AM_MAKEFLAGS) check-packages
+check-sanitizers:
+	env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
+		$(top_srcdir)/quickstart check --enable-sanitizers CFLAGS='-O1 -g1'
 check-packages:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PACKAGE_TESTS)' TEST_SUITE_LOG=packages.log

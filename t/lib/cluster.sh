@@ -16,8 +16,8 @@ export SHARNESS_TEST_DIRECTORY
 SHARNESS_BUILD_DIRECTORY=$builddir/broker # or programs that lie in TMPDIR come first
 : "${SHARNESS:=/usr/share/sharness/sharness.sh}"
 . "$SHARNESS"
-. "$srcdir/t/lib/diagnose.sh"
 . "$srcdir/t/lib/wait.sh"
+. "$srcdir/t/lib/diagnose.sh"
 
 # Whatever was started is ended by its pid from the ready files, also when a test fails.
 cluster_kill_all () {
@@ -49,6 +49,7 @@ cluster_end () {
     die
 }
 trap cluster_end EXIT
+trap 'test_failure=1; exit 1' HUP INT TERM
 
 # cluster_up NAME [init options]: makes and starts ./NAME, which is patient, and points DFS_CONFIG at it.
 cluster_up () {
@@ -171,8 +172,7 @@ flip_bits () {
 
 # random_file PATH BYTES SEED: the same bytes for the same seed, quickly.
 random_file () {
-    openssl enc -aes-128-ctr -nosalt -pass "pass:$3" -pbkdf2 -iter 1 -in /dev/zero 2>/dev/null |
-        head -c "$2" >"$1"
+    "$builddir/t/lib/random" "$2" "$3" >"$1"
 }
 
 # --- several brokers ---

@@ -4,7 +4,8 @@
 # each node's log. Sourced by cluster.sh, after sharness.
 
 diagnose_reports='Sanitizer|runtime error:|Assertion'
-diagnose_cases=$SHARNESS_TEST_DIRECTORY/cases
+# DFS_TEST_TRACES names a directory that keeps the traces, for profiling.
+diagnose_cases=${DFS_TEST_TRACES:-$SHARNESS_TEST_DIRECTORY}/${0##*/}.trace
 
 # Without -v sharness throws away what cases print; it is kept until the case has passed.
 if test -z "$verbose"; then
@@ -12,6 +13,7 @@ if test -z "$verbose"; then
     if test -n "$BASH_VERSION"; then
         diagnose_trace=t
         BASH_XTRACEFD=4
+        PS4='+ \t.${EPOCHREALTIME: -6:3} '
     fi
 fi
 
@@ -23,6 +25,30 @@ test_eval_ () {
     } 4>/dev/null
     return $diagnose_code
 }
+# The log shows the duration of each case.
+test_ok_ () {
+    test_success=$((test_success + 1))
+    say_color "" "ok $test_count - $*"
+    diagnose_duration
+}
+diagnose_duration () {
+    wait_clock
+    say_color "" "# $(((wait_now - diagnose_since) / 100)).$(((wait_now - diagnose_since) / 10 % 10)) s"
+    diagnose_since=$wait_now
+}
+wait_clock
+diagnose_since=$wait_now
+
+# t/lib/report-hang sends SIGALRM at the time limit. The shell may be inside a redirection then.
+diagnose_timeout () {
+    set +x
+    exec >&5
+    test_failure_ "this case was still running at the time limit"
+    EXIT_OK=t
+    exit 1
+}
+trap diagnose_timeout ALRM
+
 # A function of its own: a case may return.
 diagnose_eval () {
     if test -n "$diagnose_trace" && test "$*" != :; then
@@ -44,6 +70,7 @@ test_failure_ () {
     say_color error "not ok $test_count - $1"
     shift
     echo "$@" | sed -e 's/^/#	/'
+    diagnose_duration
     test -z "$immediate" || {
         EXIT_OK=t
         exit 1

@@ -35,9 +35,11 @@ wait_for () { # MOST TRACED SECONDS COMMAND…
             wait_last "$@"
             return
         fi
-        # At first it looks often, later less so. Looking takes time from what is waited for: a quarter at most.
-        wait_least=$((wait_now < $1 + 100 ? 5 : 15))
-        wait_pause=$((wait_pause < wait_least ? wait_least : wait_pause > 200 ? 200 : wait_pause))
+        # Polling competes with the cluster for the CPU. So a pause is at least three times as long as
+        # the last check and an eighth of the time waited so far, from 0.05 s to 2 s.
+        wait_least=$(((wait_now - $1) / 8 + 5))
+        wait_pause=$((wait_pause < wait_least ? wait_least : wait_pause))
+        wait_pause=$((wait_pause > 200 ? 200 : wait_pause))
         wait_cents=$((wait_pause % 100 + 100))
         sleep $((wait_pause / 100)).${wait_cents#1}
     done

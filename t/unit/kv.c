@@ -18,6 +18,7 @@
 #include "common/kv.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "t/lib/skip.h"
 
 #define MAP GIB
 
@@ -151,7 +152,7 @@ static void small (char dir[64])
     assert_non_null (mkdtemp (dir));
     if (!own_mounts || mount ("tmpfs", dir, "tmpfs", 0, "size=32m") < 0) {
         rmdir (dir);
-        skip (); /* not root */
+        skip_because ("mounting a tmpfs needs root");
     }
 }
 

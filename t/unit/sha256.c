@@ -11,6 +11,7 @@
 #include "common/digest.h"
 #include "common/rng.h"
 #include "common/sha256_lanes.h"
+#include "t/lib/skip.h"
 
 /* In memory of just that size, and at an odd address. */
 static uint8_t *message (size_t len, rng_t *rng)
@@ -30,7 +31,7 @@ static void agrees (enum sha256_instructions instructions)
     rng_t rng;
 
     if (!way) {
-        skip ();
+        skip_because ("this CPU lacks the instructions of a SHA-256 variant");
         return;
     }
     assert_in_range (way->lanes, way->least, DIGEST_LANES);

@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/sock.h"
+#include "t/lib/skip.h"
 
 #define PATIENCE_MS 60000 /* for what must come */
 
@@ -156,7 +157,7 @@ static void test_poll_many (void **state)
     (void)state;
     assert_int_equal (getrlimit (RLIMIT_NOFILE, &files), 0);
     if (files.rlim_max < N) /* poll takes no more */
-        skip ();
+        skip_because ("the limit on open files is too low");
     files.rlim_cur = files.rlim_max;
     assert_int_equal (setrlimit (RLIMIT_NOFILE, &files), 0);
     assert_int_equal (pipe (fds), 0);

@@ -23,6 +23,7 @@
 #include "common/io.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"
+#include "t/lib/skip.h"
 #include "t/lib/storetest.h"
 
 #define KIB 1024
@@ -346,7 +347,7 @@ static void a_small_chunk_is_verified_on_the_disk (void **state)
     }
     storetest_end (&t);
     if (!counted)
-        skip (); /* a file system in memory */
+        skip_because ("TMPDIR is a file system in memory");
 }
 
 /* Bytes that are not what their CRCs say get no chunk, by whichever way they go to the
@@ -432,7 +433,7 @@ static void a_write_that_the_kernel_refuses_is_made (void **state)
     atomic_store (&refuse_every, 0);
     storetest_end (&t);
     if (!used)
-        skip (); /* this machine has no io_uring */
+        skip_because ("io_uring is not available");
 }
 #endif
 
