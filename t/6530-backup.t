@@ -32,8 +32,11 @@ test_expect_success 'one that follows has what came a moment ago' '
 
 test_expect_success 'the broker loses its disk: names come back from the file, and with them all content' '
     random_file newer 200000 77 && dfs-client put -q newer /newer && dfs-cluster kill c b1 KILL && rm -rf c/data/b1 && dfs-cluster mark --new c b1 &&
-    for t in 0.01 0.02 0.05 0.1; do timeout --foreground -s KILL $t dfs-broker --config c/cluster.cfg --node b1 --restore names; done;
-    rm -rf c/data/b1/namespace && dfs-broker --config c/cluster.cfg --node b1 --restore names >out && cat out && grep "names as of .*, 11 files" out &&
+    for t in 0.01 0.02 0.05 0.1; do
+        timeout --foreground -s KILL $t dfs-broker --config c/cluster.cfg --node b1 --restore names
+        # The namespace appears last. If this run got that far, the next one needs a new disk.
+        test ! -e c/data/b1/namespace || { rm -rf c/data/b1 && dfs-cluster mark --new c b1; } || return 1
+    done && dfs-broker --config c/cluster.cfg --node b1 --restore names >out && cat out && grep "names as of .*, 11 files" out &&
     test_expect_code 4 dfs-broker --config c/cluster.cfg --node b1 --restore names 2>err && grep "already" err &&
     dfs-cluster start c b1 && wait_until 60 health_is ok && dfs-client get -q -r /tree back && diff -r tree back &&
     test_expect_code 3 dfs-client stat /newer && all_verified
