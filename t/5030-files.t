@@ -18,8 +18,10 @@ test_expect_success 'files at random are what plain arrays are' '
     dfs-client cp /r0 /copy && dfs-client get /copy copy && cmp got copy
 '
 
-test_expect_success 'a file of a million extents takes a write in its middle as any other' '
-    "$files" many /many 1000000 >out && cat out && dfs-client rm /many
+extents=100000
+test -z "${DFS_LONG-}" || extents=1000000
+test_expect_success "a file of $extents extents takes a write in its middle as any other" '
+    "$files" many /many $extents >out && cat out && dfs-client rm /many
 '
 
 is_stopped () { # PID

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from email.header import decode_header, make_header
 import hashlib
 import io
+import os
 import random
 import sys
 import traceback
@@ -183,7 +184,7 @@ def case_lists_are_those_of_a_model(s3, bucket):
     with ThreadPoolExecutor(8) as threads:
         list(threads.map(lambda key: s3.put_object(Bucket=bucket, Key=key, Body=b""), keys))
     keys = sorted(keys)
-    for _ in range(60):
+    for _ in range(60 if os.environ.get("DFS_LONG") else 20):
         some = rng.choice(keys)
         prefix = some[: rng.randint(0, len(some))]
         delimiter = rng.choice(["", "/", "/", "/", "a", "b/"])

@@ -14,7 +14,7 @@
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
-#define SEEDS 20000
+#define SEEDS (getenv ("DFS_LONG") ? 20000u : 4000u)
 
 static void a_copy_becomes_like_its_source (void **state)
 {

@@ -17,7 +17,7 @@
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
-#define SEEDS 6000
+#define SEEDS (getenv ("DFS_LONG") ? 6000u : 2000u)
 
 static uint64_t last_content;
 
