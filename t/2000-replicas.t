@@ -50,10 +50,13 @@ test_expect_success 'it returns and counts again' '
     dfs-cluster start "$PWD/c" w1 && wait_until 15 worker_is w1 up
 '
 
+stored_above () {
+    dfs-client status --json >s.json && test "$(json bytes_stored s.json)" -gt "$1"
+}
 test_expect_success 'killed in the middle of a put: the put goes on' '
     random_file mid 200000000 mid &&
     { dfs-client put mid /mid & put=$!; } &&
-    wait_until 20 sh -c "test \$(dfs-client status --json | perl -MJSON::PP -e \"local \\\$/; print JSON::PP->new->decode(<STDIN>)->{bytes_stored}\") -gt 330000000" ;
+    wait_until 20 stored_above 330000000;
     dfs-cluster kill "$PWD/c" w2 KILL &&
     wait $put &&
     dfs-client get /mid mid.back && cmp mid mid.back

@@ -11,8 +11,8 @@ start () {
     LD_PRELOAD=$builddir/t/lib/.libs/baddisk.so ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster start "$PWD/c"
 }
 
-test_expect_success MOUNTS 'a cluster on a disk of 640 MiB' '
-    truncate -s 640M img && mounts_loop "$PWD/img" "$PWD/c" && rmdir c/lost+found &&
+test_expect_success MOUNTS 'a cluster on a disk of 224 MiB' '
+    truncate -s 224M img && mounts_loop "$PWD/img" "$PWD/c" && rmdir c/lost+found &&
     dfs-cluster init "$PWD/c" --base-port 0 --workers 1 --replicas 1 --chunk-size 1MiB &&
     perl -pi -e "s{history = .*}{history = 1s\n    upload-timeout = 3s\n    reclaim-grace = 3s}" c/cluster.cfg &&
     DFS_CONFIG=$PWD/c/cluster.cfg && export DFS_CONFIG && patient && start && wait_until 60 health_is ok
@@ -82,7 +82,7 @@ test_expect_success MOUNTS 'others take the very last byte: reads and removals g
 # Small files lie in the namespace: it takes them for as long as it has room of its own.
 # put_tree N: 500 files; says so in `trees` when they are stored.
 put_tree () {
-    mkdir -p many/$1 && perl -e "for (1..500) { open F, q(>), qq(many/$1/\$_) or die; print F map { chr rand 256 } 1..4000 }" &&
+    mkdir -p many/$1 && random_file many/$1.all 2000000 $1 && split -b 4000 many/$1.all many/$1/ &&
     dfs-client put --timeout 20 -r many/$1 /many$1 2>err$1 && echo $1 >>trees
 }
 many () {
@@ -100,7 +100,7 @@ many_are_there () {
 }
 
 test_expect_success MOUNTS 'small files are taken until the broker has no room for more, and says so, when it is slow, too' '
-    : >trees && echo sync EAGAIN >says && many && rm says && wait_until 60 refused && many_are_there && all_there &&
+    : >trees && echo sync EAGAIN >says && many && rm says && wait_until 60 refused && grep namespace_full c/logs/b1.log && many_are_there && all_there &&
     wait_until 30 eval "dfs-client status >text; grep \"broker b1: the disk of the .* is full\" text"
 '
 

@@ -18,8 +18,7 @@ all_there () {
     for i in $(cat there); do rm -f back && dfs-client get /f$i back && cmp f$i back || return 1; done
 }
 worker_says () {
-    dfs-client status --json >status.json && perl -MJSON::PP -e "
-        local \$/; my \$s = decode_json(<STDIN>); exit(\$s->{workers}[0]{condition} ne q($1))" <status.json
+    dfs-client status --json >status.json && test "$(json workers.0.condition status.json)" = "$1"
 }
 
 test_expect_success 'a cluster with one copy of all, on a disk that does what it is told' '

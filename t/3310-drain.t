@@ -5,9 +5,7 @@ test_description="A worker is emptied in full service, taken back, and removed"
 
 # drained NODE: it may be removed.
 drained () {
-    dfs-client status --json >status.json && perl -MJSON::PP -e '
-        local $/; my $s = JSON::PP->new->utf8->decode(<STDIN>);
-        for (@{$s->{workers}}) { exit !$_->{drained} if $_->{name} eq $ARGV[0] } exit 1' "$1" <status.json
+    dfs-client status --json >status.json && test "$(json "workers.$1.drained" status.json)" = true
 }
 # health: ok, with copies of all.
 healthy () {

@@ -38,9 +38,8 @@ health_is () {
 }
 # copies_below N: that the workers have, all together.
 copies_below () {
-    dfs-client status --json >status.json && perl -MJSON::PP -e '
-        local $/; my $s = JSON::PP->new->utf8->decode(<STDIN>); my $n = 0;
-        $n += $_->{chunks} for @{$s->{workers}}; exit !($n < $ARGV[0])' "$1" <status.json
+    dfs-client status --json >status.json && json workers status.json chunks >counts &&
+        awk -v limit="$1" '{ n += $1 } END { exit !(n < limit) }' counts
 }
 test_expect_success 'three workers, two copies, short times' '
     dfs-cluster init "$PWD/c" --base-port 0 --workers 3 --replicas 2 --chunk-size 256KiB && short c 1s &&

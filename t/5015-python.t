@@ -5,7 +5,7 @@ test_description="The Python module works as users install it: a wheel, and a gi
 
 # Debian's modules belong to Debian's Python.
 python=/usr/bin/python3
-for module in venv wheel setuptools pytest fsspec; do
+for module in venv pip wheel setuptools pytest fsspec; do
     $python -c "import $module" 2>/dev/null || {
         skip_all="no Python module $module"
         test_done
@@ -17,12 +17,12 @@ asan=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 export DFS_LIBRARY
 # pip of a virtual environment, without a look at any registry.
 installs () {
-    venv/bin/pip install --quiet --no-build-isolation --no-deps --no-index --force-reinstall "$@"
+    venv/bin/python -m pip install --quiet --no-build-isolation --no-deps --no-index --force-reinstall "$@"
 }
 
 test_expect_success 'a wheel is built from a copy and installed' '
-    cp -r "$srcdir/client/python" source && $python -m venv --system-site-packages venv &&
-    venv/bin/pip wheel --quiet --no-build-isolation --no-deps --no-index -w . ./source && installs dfs-*.whl
+    cp -r "$srcdir/client/python" source && $python -m venv --system-site-packages --without-pip venv &&
+    venv/bin/python -m pip wheel --quiet --no-build-isolation --no-deps --no-index -w . ./source && installs dfs-*.whl
 '
 
 test_expect_success 'outside the checkout it passes its tests' '

@@ -96,16 +96,6 @@ test_expect_success 'a body that breaks off leaves nothing behind' '
     dfs-client ls -R /photos >left && cat left && test_must_fail grep -e broken -e deep left
 '
 
-workers_are () {
-    worker_is w1 "$1" && worker_is w2 "$1"
-}
-test_expect_success 'an object of which no byte can be had gets an error, not a reply that breaks off' '
-    kill -STOP $(cluster_pid c w1) $(cluster_pid c w2) && wait_until 60 workers_are dead &&
-    test "$(s3_status "$s3/photos/other")" = 500 && { s3_curl "$s3/photos/other" >text; test $? = 22; } &&
-    grep "<Code>InternalError<.*No good copy" text && kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
-    wait_until 60 workers_are up && s3_curl "$s3/photos/other" | cmp - f
-'
-
 test_expect_success 'a thousand idle connections and slow readers hold nobody up' '
     ulimit -n 4096 && mkfifo hold && { perl "$srcdir/t/s3/idle.pl" "${s3##*:}" 1000 <hold >idle & } && exec 9>hold &&
     wait_until 60 grep ready idle &&
@@ -114,6 +104,17 @@ test_expect_success 'a thousand idle connections and slow readers hold nobody up
     done && s3_curl --max-time 300 "$s3/photos/x" && dfs-client put f /photos/g &&
     s3_curl --max-time 300 -o g "$s3/photos/g" && cmp f g && exec 9>&- &&
     rss=$(awk "/VmRSS/ { print \$2 }" /proc/$(cluster_pid c g1)/status) && echo "$rss KiB" && test $rss -lt 400000
+'
+
+workers_are () {
+    worker_is w1 "$1" && worker_is w2 "$1"
+}
+test_expect_success 'an object of which no byte can be had gets an error, not a reply that breaks off' '
+    cluster_down c && silence 10s && dfs-cluster start "$PWD/c" && s3=http://127.0.0.1:$(gateway_port c g1 s3) &&
+    wait_until 30 s3_curl -I "$s3/photos/other" && kill -STOP $(cluster_pid c w1) $(cluster_pid c w2) && wait_until 60 workers_are dead &&
+    test "$(s3_status "$s3/photos/other")" = 500 && { s3_curl "$s3/photos/other" >text; test $? = 22; } &&
+    grep "<Code>InternalError<.*No good copy" text && kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
+    wait_until 60 workers_are up && s3_curl "$s3/photos/other" | cmp - f
 '
 
 test_expect_success 'it stops' 'cluster_down c'

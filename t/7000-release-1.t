@@ -115,10 +115,10 @@ test_expect_success OLD 'clients of release 1 work on: programs linked to its li
 '
 
 test_expect_success OLD 'programs of release 1 do not start on its disks, say why, and touch nothing' '
-    cluster_down c && find c/data -type f ! -name "*lock*" -exec sha256sum {} + | sort -k 2 >before &&
+    cluster_down c && find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >before &&
     test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -q "format 2" err &&
     test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -q "format 2" err &&
-    find c/data -type f ! -name "*lock*" -exec sha256sum {} + | sort -k 2 >after && diff before after
+    find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >after && diff before after
 '
 
 test_done

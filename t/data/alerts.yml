@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 # promtool test rules: each alert comes when it should, and not before.
 rule_files: [dfs.rules.yml]
-evaluation_interval: 15s
+evaluation_interval: 1m
 tests:
   - name: a healthy cluster is quiet
     interval: 1m

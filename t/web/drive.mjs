@@ -15,7 +15,7 @@ const run = (...command) => execFileSync(command[0], command.slice(1), {encoding
 /* In the C locale it cannot open files whose names are not ASCII. */
 const env = {...process.env, LANG: "C.UTF-8", LC_ALL: "C.UTF-8"};
 /* Nor shall it ask anything of the world outside. */
-const args = ["--no-sandbox", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
+const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
 const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args, env, timeout: 600000});
 const context = await browser.newContext({viewport: {width: 1200, height: 800}, acceptDownloads: true});
 context.setDefaultTimeout(600000);
@@ -38,7 +38,7 @@ async function step(name, what) {
         console.log(`not ok - ${name}\n${error.stack}\n${await page.locator("body").innerText().catch(() => "")}`);
         process.exit(1);
     }
-    console.log(`ok - ${name}`);
+    console.log(`ok - ${name} (${process.uptime().toFixed(1)} s)`);
 }
 const safety = page.locator("#safety");
 const row = (name) => page.locator("tr", {has: page.getByRole("link", {name, exact: true})});
@@ -229,21 +229,23 @@ await step("who goes on before a folder is there sees where they went", async ()
 });
 await step("a folder with thousands of names can be used at once", async () => {
     const last = "z\\last"; /* with a backslash that is a part of the name */
+    /* A search by role takes about a second on a page of this size. */
+    const entry = (name) => page.locator("tbody a").and(page.getByText(name, {exact: true}));
     mkdirSync("many");
     for (const name of [...Array(2000).keys(), last])
         writeFileSync(path.join("many", String(name)), "");
     run("dfs-client", "put", "-r", "many", "/");
     await page.goto(`${page.url().split("#")[0]}#/files/many`);
-    await row("0").waitFor();
+    await entry("0").waitFor();
     assert.ok(await page.locator("tbody tr").count() < 1000);
     await page.getByRole("searchbox").fill("1999");
-    await row("1999").waitFor();
+    await entry("1999").waitFor();
     await page.getByRole("searchbox").fill("");
-    for (let i = 0; i < 3000 && await row(last).count() === 0; i++) {
+    for (let i = 0; i < 3000 && await entry(last).count() === 0; i++) {
         await page.mouse.wheel(0, 10000);
         await page.waitForTimeout(100);
     }
-    await row(last).waitFor();
+    await entry(last).waitFor();
     run("dfs-client", "rm", "-r", "/many");
     await page.getByRole("link", {name: "All files"}).click();
 });
