@@ -7,18 +7,16 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 
 #include "common/bytes.h"
-#include "common/clock.h"
 #include "common/rng.h"
 #include "msgs/keys.h"
 
 #define KEY_MAGIC   0xd5f2
 #define KEY_VERSION 1
 
-#define NONCE  12
-#define SAMPLE (16 * 1024)
-#define ROUNDS 4
+#define NONCE 12
 
 enum part { PART_HEADER, PART_BODY };
 
@@ -85,40 +83,28 @@ static bool verify (EVP_CIPHER_CTX *ctx, const uint8_t tag[AEAD_TAG])
 
 /* --- which cipher --- */
 
-static uint64_t measure (uint8_t cipher, uint8_t *bytes)
+/* With these instructions AES-GCM is about as fast as ChaCha20-Poly1305, or faster;
+ * without them it is far slower. */
+static bool has_aes_instructions (void)
 {
-    const aead_key_t key = {.cipher = cipher};
-    EVP_CIPHER_CTX *ctx = context_new (&key);
-    uint64_t least = UINT64_MAX;
-    uint8_t tag[AEAD_TAG];
-
-    for (uint64_t i = 0; i < ROUNDS; i++) {
-        uint64_t from = clock_mono ();
-        start (ctx, PART_BODY, i, true);
-        update (ctx, bytes, bytes, SAMPLE);
-        finish (ctx, tag);
-        uint64_t took = clock_mono () - from;
-        least = took < least ? took : least;
-    }
-    EVP_CIPHER_CTX_free (ctx);
-    return least;
+#if defined __x86_64__ || defined __i386__
+    return __builtin_cpu_supports ("aes") && __builtin_cpu_supports ("pclmul");
+#elif defined __aarch64__
+    const unsigned long needed = HWCAP_AES | HWCAP_PMULL;
+    return (getauxval (AT_HWCAP) & needed) == needed;
+#else
+    return false;
+#endif
 }
 
 static void prepare (void)
 {
-    uint8_t *bytes = calloc (1, SAMPLE);
-
     ciphers[AEAD_AES_256_GCM] = EVP_CIPHER_fetch (NULL, "AES-256-GCM", NULL);
     ciphers[AEAD_CHACHA20_POLY1305] =
         EVP_CIPHER_fetch (NULL, "ChaCha20-Poly1305", NULL);
-    assert (bytes);
     /* A library without one of them (FIPS has no ChaCha20) has nothing to offer. */
     if (ciphers[AEAD_AES_256_GCM] && ciphers[AEAD_CHACHA20_POLY1305])
-        best =
-            measure (AEAD_AES_256_GCM, bytes) <= measure (AEAD_CHACHA20_POLY1305, bytes)
-                ? AEAD_AES_256_GCM
-                : AEAD_CHACHA20_POLY1305;
-    free (bytes);
+        best = has_aes_instructions () ? AEAD_AES_256_GCM : AEAD_CHACHA20_POLY1305;
 }
 
 enum aead_cipher aead_best (void)

@@ -27,7 +27,7 @@ typedef struct aead_key {
     uint8_t secret[32];
 } aead_key_t;
 
-/* The cipher that is the fastest here: measured once, in less than a millisecond. */
+/* The preferred cipher of this machine: AES-GCM if the CPU has instructions for it. */
 enum aead_cipher aead_best (void);
 /* Which one two programs use that offer A and B, each its best. */
 enum aead_cipher aead_choose (uint32_t a, uint32_t b);
