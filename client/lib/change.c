@@ -332,8 +332,11 @@ static bool transient (int code)
     return code == DFS_EAGAIN || code == DFS_ENOTLEADER;
 }
 
+/* The delay doubles once per attempt, however many of its changes were refused. */
 static void wait_a_little (changes_t *self, uint64_t now)
 {
+    if (now < self->not_before)
+        return;
     self->not_before = now + self->busy;
     self->busy = self->busy * 2 < BUSY_MAX ? self->busy * 2 : BUSY_MAX;
 }
