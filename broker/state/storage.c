@@ -380,8 +380,8 @@ void storage_stop_reader (storage_t *self)
 /* What has waited long enough, or is much, goes to the disk. */
 static void commit_in_time (storage_t *self)
 {
-    self->window_filled = self->growth >= storage_window (self);
-    if (self->uncommitted >= COMMIT_ENTRIES || self->window_filled ||
+    self->burst = self->growth > storage_window (self) / 2;
+    if (self->uncommitted >= COMMIT_ENTRIES || self->growth >= storage_window (self) ||
         is_due (self->dirty_since, COMMIT_INTERVAL))
         commit (self);
     if (is_due (self->tables.locations_since, LOCATIONS_EVERY))

@@ -47,7 +47,7 @@ struct storage {
     uint64_t told_effects;   /* the core heard of entries up to here */
     uint64_t ahead;          /* room that the namespace should have in its file */
     uint64_t ahead_limit;    /* AHEAD grows up to this */
-    bool window_filled;      /* the last commit was forced by storage_window */
+    bool burst;              /* recent entries took half of storage_window */
     atomic_int room;         /* enum storage_room */
     atomic_uint_fast64_t left; /* of AHEAD, after the last commit */
     uint64_t room_at;          /* when that was last looked at */

@@ -71,18 +71,16 @@ static bool double_reserve (storage_t *self)
     return true;
 }
 
-/* The reserve starts small. It grows with the size of the namespace, and when it limits
- * the rate of changes. */
+/* The reserve starts small and grows with the namespace. It also bounds the changes in
+ * flight (storage_window), so a burst of changes raises it to its limit. */
 static void adapt_reserve (storage_t *self)
 {
     if (!self->ahead) {
         self->ahead = AHEAD_START;
         self->ahead_limit = ahead_limit (self->config.dir);
     }
-    if (self->window_filled)
-        double_reserve (self);
-    self->window_filled = false;
-    while (self->ahead < namespace_size (self->tables.ns) && double_reserve (self))
+    uint64_t wanted = self->burst ? self->ahead_limit : namespace_size (self->tables.ns);
+    while (self->ahead < wanted && double_reserve (self))
         continue;
 }
 
