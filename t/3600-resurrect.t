@@ -29,6 +29,19 @@ test_expect_success 'all brokers are lost, with their disks, at work' '
     test_must_fail dfs-cluster start c 2>err && cat err && grep "dfs-cluster resurrect" err
 '
 
+# The helper that restores a broker outlives a killed resurrect. Here the first helper pauses just before its
+# broker reads the backup, while a second helper has received only the start of it.
+test_expect_success 'a second resurrect does not truncate the backup that the first one is restoring' '
+    mkdir paused o2 && cp "$builddir/client/dfs-cluster" paused/ && cp -R c/cluster.cfg c/keys o2 && mkdir o2/run &&
+    printf "#!/bin/sh\n: >arrived; read -r _ <proceed; exec \"%s\" \"\$@\"\n" "$builddir/broker/dfs-broker" >paused/dfs-broker &&
+    chmod +x paused/dfs-broker && mkfifo proceed input && index=$(kept) &&
+    cp c/data/$(dfs-cluster resurrect --look c | awk "\$3 == $index { print \$1; exit }")/names backup &&
+    { paused/dfs-cluster resurrect --write $index --here o2 b1 <backup >first 2>&1 & first=$!; } && wait_until 30 test -e arrived &&
+    { dfs-cluster resurrect --write $index --here o2 b1 <input & second=$!; } && exec 8>input && head -c 70000 backup >&8 &&
+    echo >proceed && { wait $first; code=$?; exec 8>&-; cat first; test $code -eq 0; } && ! wait $second &&
+    dfs-broker --config o2/cluster.cfg --node b1 --dump >dump && grep -q marker dump && test "$(ls o2/run)" = b1.marks
+'
+
 # One that was killed when it had just ended has left nothing to do.
 resurrected () { dfs-cluster resurrect --go c 2>err || grep "its names are there" err; }
 test_expect_success 'the command brings it back, also when it is killed at any point' '

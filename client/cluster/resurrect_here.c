@@ -186,16 +186,21 @@ int resurrect_write (const nodes_t *nodes, uint64_t index)
         return TOOL_EXIT_FAILED;
     if (seed_marks (nodes->cluster, node->role, node->config, true, &err) < 0)
         return tool_fail (node->config->name, &err);
-    char *file = node_path (nodes->cluster->run_dir, node->config->name, ".names");
-    int fd = io_open (file, O_WRONLY | O_CREAT | O_TRUNC, 0600, &err);
-    int rc = fd < 0 ? fd : copy (STDIN_FILENO, fd, &err);
-    if (fd >= 0)
-        io_close (fd);
+    /* The helper of an interrupted resurrect may still be running. A file without a name
+     * keeps two helpers from overwriting each other's input. */
+    char *name = node_path (nodes->cluster->run_dir, node->config->name, ".XXXXXX");
+    char file[64];
+    int fd = mkostemp (name, O_CLOEXEC);
+    int rc = fd < 0 ? fail_errno (&err, "create %s", name) : io_unlink (name, &err);
+    snprintf (file, sizeof file, "/proc/%d/fd/%d", (int)getpid (), fd);
+    if (rc == 0)
+        rc = copy (STDIN_FILENO, fd, &err);
     if (rc == 0 && index_of (file) != index)
         rc = fail (&err, DFS_EIO, "the names did not come whole: try again");
     int status =
         rc < 0 ? tool_fail (node->config->name, &err) : restore (nodes, node, file);
-    io_unlink (file, NULL);
-    free (file);
+    if (fd >= 0)
+        close (fd);
+    free (name);
     return status;
 }
