@@ -24,15 +24,26 @@ typedef struct explainer {
     uint64_t crowded[LEVELS];  /* those that do not meet the rule of a level */
 } explainer_t;
 
+static bool is_there (const char *state)
+{
+    return strcmp (state, "dead") != 0 && strcmp (state, "removed") != 0;
+}
+
+/* A row without a state is a replica that the broker has recorded as damaged or dropped,
+ * or stands for a chunk without any. It counts only if its worker has confirmed it. */
+static bool is_usable (const dfs_replica_t *r)
+{
+    if (!*r->state)
+        return r->code == DFS_OK;
+    return is_there (r->state) && r->code != DFS_ENOENT && r->code != DFS_EDAMAGED;
+}
+
 /* No worker has it that serves, or may be back at any moment. */
 static bool is_lost (const dfs_chunk_info_t *chunk)
 {
-    for (size_t i = 0; i < chunk->n_replicas; i++) {
-        const dfs_replica_t *r = &chunk->replicas[i];
-        bool away = strcmp (r->state, "dead") == 0 || strcmp (r->state, "removed") == 0;
-        if (!away && r->code != DFS_ENOENT && r->code != DFS_EDAMAGED)
+    for (size_t i = 0; i < chunk->n_replicas; i++)
+        if (is_usable (&chunk->replicas[i]))
             return false;
-    }
     return !chunk->inlined;
 }
 
@@ -64,18 +75,13 @@ static size_t domains (const char *const *locations, size_t n, size_t level)
     return found;
 }
 
-static bool is_there (const char *state)
-{
-    return strcmp (state, "dead") != 0 && strcmp (state, "removed") != 0;
-}
-
 /* Copies that count, and where they are (LOCATIONS has room for all). */
 static size_t copies_of (const dfs_chunk_info_t *chunk, const char **locations)
 {
     size_t n = 0;
     for (size_t i = 0; i < chunk->n_replicas; i++) {
         const dfs_replica_t *r = &chunk->replicas[i];
-        if (is_there (r->state) && r->code != DFS_ENOENT && r->code != DFS_EDAMAGED)
+        if (is_usable (r))
             locations[n++] = r->location;
     }
     return n;

@@ -174,6 +174,10 @@ static int chunks (const char *path, bool verify, dfs_chunk_f *each, void *arg,
         replicas[0].code = replicas[1].code = DFS_EDAMAGED;
     if (strstr (path, "lonely"))
         replicas[1].code = DFS_EUNAVAIL;
+    if (strstr (path, "stranded")) {
+        replicas[0] = (dfs_replica_t){.name = "w1", .state = "dead", .code = DFS_EUNAVAIL};
+        replicas[1] = (dfs_replica_t){.name = "w2", .code = DFS_EUNAVAIL};
+    }
     return each (&chunk, arg);
 }
 

@@ -428,6 +428,17 @@ static void verify_counts_and_judges (void **state)
     assert_non_null (strstr (err, "/v/same/: not a directory\n"));
 }
 
+/* The only replica on a worker that is not known as dead is a damaged or dropped one. */
+static void explain_counts_only_usable_replicas (void **state)
+{
+    (void)state;
+    shell ("mkdir cluster/e && echo x >cluster/e/stranded && echo x >cluster/e/lonely");
+    assert_int_equal (client ("explain --json /e/stranded"), 0);
+    assert_non_null (strstr (out, "\"lost\": true"));
+    assert_int_equal (client ("explain --json /e/lonely"), 0);
+    assert_non_null (strstr (out, "\"lost\": false"));
+}
+
 static void text_is_for_people (void **state)
 {
     (void)state;
@@ -612,6 +623,7 @@ int main (void)
         cmocka_unit_test (room_is_for_copies_on_different_workers),
         cmocka_unit_test (json_has_the_keys_promised),
         cmocka_unit_test (verify_counts_and_judges),
+        cmocka_unit_test (explain_counts_only_usable_replicas),
         cmocka_unit_test (text_is_for_people),
         cmocka_unit_test (an_operator_is_understood),
         cmocka_unit_test (an_upgrade_names_who_keeps_it),
