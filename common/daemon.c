@@ -152,7 +152,7 @@ static void remove_ready (const char *path, const struct stat *mine)
     struct stat st;
 
     if (stat (path, &st) == 0 && st.st_ino == mine->st_ino && st.st_dev == mine->st_dev)
-        unlink (path);
+        io_retire (path);
 }
 
 int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fatal_fd,

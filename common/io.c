@@ -335,11 +335,17 @@ static int write_over (const char *path, const void *data, size_t len, dfs_error
 static int write_beside (const char *tmp, const char *path, const void *data,
                          size_t len, mode_t mode, dfs_error_t *err)
 {
-    int fd = io_open (tmp, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, mode, err);
+    uint64_t size = 0;
+    /* Not truncated first: a file that io_retire left has disk space already. */
+    int fd = io_open (tmp, O_WRONLY | O_CREAT | O_NOFOLLOW, mode, err);
     if (fd < 0)
         return fd;
     give_to_owner (fd, path);
-    int rc = io_pwrite (fd, data, len, 0, err);
+    int rc = io_size (fd, &size, err);
+    if (rc == 0)
+        rc = io_pwrite (fd, data, len, 0, err);
+    if (rc == 0 && size > len)
+        rc = io_ftruncate (fd, len, err);
     if (rc == 0)
         rc = io_fsync (fd, err);
     io_close (fd);
@@ -362,6 +368,14 @@ int io_replace (const char *path, const void *data, size_t len, mode_t mode,
     if (error_full (rc) && access (path, F_OK) == 0)
         rc = write_over (path, data, len, err);
     return rc < 0 ? wrap (err, "save %s", path) : DFS_OK;
+}
+
+void io_retire (const char *path)
+{
+    char tmp[PATH_MAX];
+    if (snprintf (tmp, sizeof tmp, "%s.new", path) >= (int)sizeof tmp ||
+        renameat2 (AT_FDCWD, path, AT_FDCWD, tmp, RENAME_NOREPLACE) < 0)
+        unlink (path);
 }
 
 int io_slurp (const char *path, size_t max, void **data, size_t *len, dfs_error_t *err)

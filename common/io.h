@@ -56,6 +56,9 @@ int io_size (int fd, uint64_t *size, dfs_error_t *err);
  * does whole or not at all. */
 int io_replace (const char *path, const void *data, size_t len, mode_t mode,
                 dfs_error_t *err);
+/* Removes PATH, but keeps its disk space as PATH.new for the next io_replace, which
+ * then succeeds even if the disk has filled up. */
+void io_retire (const char *path);
 /* Reads a whole file of at most MAX bytes; *DATA is returned owned (free), with a NUL
  * behind it. */
 int io_slurp (const char *path, size_t max, void **data, size_t *len, dfs_error_t *err);

@@ -20,7 +20,7 @@ test_expect_success HOSTS 'its blocks marked run, in order' '
 '
 
 test_expect_success HOSTS 'nothing is left running, nothing was complained about' '
-    for i in 1 2 3; do cluster_clean h$i && test -z "$(ls h$i/run | grep ready)" || return 1; done
+    for i in 1 2 3; do cluster_clean h$i && test -z "$(ls h$i/run | grep "ready$")" || return 1; done
 '
 
 test_done

@@ -209,7 +209,7 @@ void process_forget (const cluster_t *cluster, const node_t *node)
     static const char *const suffixes[] = {".ready", ".pid", ".refused"};
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         char *path = node_path (cluster->run_dir, node->config->name, suffixes[i]);
-        unlink (path);
+        io_retire (path);
         free (path);
     }
 }
