@@ -25,6 +25,8 @@ says () {
 redundant='$s->{chunks_under_replicated} == 0 && $s->{chunks_lost} == 0 && $s->{repair}{queued} + $s->{repair}{active} == 0'
 copying='$s->{repair}{bytes_per_second} > 0'
 reclaimed='$s->{reclaim}{chunks_free} + $s->{reclaim}{chunks_condemned} == 0'
+# A put is measured in replicas, because bytes_stored falls while quarantined chunks expire.
+replicas='eval { my $n = 0; $n += $_->{chunks} for values %w; $n }'
 # Those that are there have what is needed, and nothing else.
 exact='eval { my $n = 0; $n += $_->{chunks} for grep { $_->{state} ne "dead" } values %w; $n == 3 * $s->{chunks} }'
 # All is well and nothing is going on.
@@ -121,8 +123,8 @@ feed () {
 }
 put_begins () {
     random_file file.$n $((4 * part * 65536)) $n && rm -f fifo && mkfifo fifo && wait_until 60 says 1 &&
-    put_before=$(json bytes_stored s.json) && { client put - /put-$n <fifo 2>put.err & putting=$!; } &&
-    exec 9>fifo 7<file.$n && feed 1 && wait_until 60 says "\$s->{bytes_stored} > $put_before + $((part * 65536))"
+    put_before=$(json workers s.json chunks | awk '{ n += $1 } END { print n }') && { client put - /put-$n <fifo 2>put.err & putting=$!; } &&
+    exec 9>fifo 7<file.$n && feed 1 && wait_until 60 says "$replicas > $put_before + $((part / 4))"
 }
 put_early () {
     feed 1

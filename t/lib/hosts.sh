@@ -49,8 +49,8 @@ host_hush () {
     hush_i=$1
     shift
     for hush_j in "$@"; do
-        host_run "$hush_i" ip neigh replace "10.88.0.$hush_j" lladdr 02:00:00:00:00:99 dev eth0 nud permanent || return 1
-    done
+        echo "neigh replace 10.88.0.$hush_j lladdr 02:00:00:00:00:99 dev eth0 nud permanent"
+    done | ip -n "$hosts_prefix-$hush_i" -batch -
 }
 host_hear () {
     hush_i=$1
