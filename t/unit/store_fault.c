@@ -474,10 +474,12 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_failing_disk_serves_what_it_has),
         cmocka_unit_test (io_errors_lose_nothing),
-        cmocka_unit_test (lack_of_space_loses_nothing),
         cmocka_unit_test (power_loss_loses_nothing),
         cmocka_unit_test (what_a_restart_shows_is_durable),
         cmocka_unit_test (each_sync_is_needed),
+        /* Last: it meets a sync that only a full disk reaches. each_sync_is_needed
+         * removes every sync met so far, and its rounds have no full disk. */
+        cmocka_unit_test (lack_of_space_loses_nothing),
     };
     storetest_quiet ();
     if (!getenv ("TMPDIR") && access ("/dev/shm", W_OK) == 0)
