@@ -74,10 +74,10 @@ static void hang_up (wire_t *wire)
     sock_close (&wire->sealed);
 }
 
-static void open_wire (rig_t *rig, wire_t *wire)
+/* Sends a new key over wire->curve, and opens a sealed connection with it. */
+static void use_new_key (rig_t *rig, wire_t *wire)
 {
     uint8_t message[AEAD_KEY_MESSAGE];
-    wire->curve = rig_push (rig, &rig->client, 0);
     aead_new_key (AEAD_AES_256_GCM, &wire->key);
     aead_key_pack (&wire->key, message);
     assert_int_equal (zmq_send (wire->curve, message, sizeof message, 0),
@@ -85,10 +85,17 @@ static void open_wire (rig_t *rig, wire_t *wire)
     wire->aead = aead_new (&wire->key);
     dial (rig, wire);
     while (handshake (wire) != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+        assert_null (strstr (garbage, "a key"));
         hang_up (wire); /* it came before its key */
         usleep (5000);
         dial (rig, wire);
     }
+}
+
+static void open_wire (rig_t *rig, wire_t *wire)
+{
+    wire->curve = rig_push (rig, &rig->client, 0);
+    use_new_key (rig, wire);
 }
 
 static void close_wire (rig_t *rig, wire_t *wire)
@@ -340,6 +347,24 @@ static void a_token_lets_in_once (void **state)
     close_wire (rig, &wire);
 }
 
+/* The worker may read the key of a killed client after its disconnect. The next client
+ * gets the same descriptor, which to the worker looks like this second key. */
+static void a_descriptor_with_a_stale_key (void **state)
+{
+    rig_t *rig = *state;
+    wire_t wire;
+    open_wire (rig, &wire);
+    for (unsigned i = 0; i < 12; i++) {
+        hang_up (&wire);
+        aead_destroy (&wire.aead);
+        use_new_key (rig, &wire);
+    }
+    packed_t *p = pack (rig, &wire, 45);
+    send_packed (&wire, p, LEN);
+    is_stored (rig, p);
+    close_wire (rig, &wire);
+}
+
 /* A frame in the clear is none at the sealed door, nor is a key. */
 static void in_the_clear (void **state)
 {
@@ -486,11 +511,17 @@ static int listen_to_log (void **state)
 int main (void)
 {
     const struct CMUnitTest tests[] = {
-        HEARD (by_the_link),       HEARD (by_curve_when_the_port_is_shut),
-        HEARD (repeated),          HEARD (cut),
-        HEARD (of_another_stream), HEARD (a_token_lets_in_once),
-        HEARD (in_the_clear),      HEARD (streams_are_sealed),
-        HEARD (in_a_bundle),       HEARD (streams_have_bundles),
+        HEARD (by_the_link),
+        HEARD (by_curve_when_the_port_is_shut),
+        HEARD (repeated),
+        HEARD (cut),
+        HEARD (of_another_stream),
+        HEARD (a_token_lets_in_once),
+        HEARD (in_the_clear),
+        HEARD (streams_are_sealed),
+        HEARD (in_a_bundle),
+        HEARD (streams_have_bundles),
+        HEARD (a_descriptor_with_a_stale_key),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     log_set_sink (keep_garbage, NULL);

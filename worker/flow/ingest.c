@@ -146,29 +146,6 @@ static void take_key (ingest_t *self, const door_t *door, zmq_msg_t *msg)
         note_garbage (self, msg, err.text);
 }
 
-static void drain (ingest_t *self, door_t *door, uint64_t now)
-{
-    size_t bytes = 0;
-    for (int i = 0; i < BURST && bytes < BURST_BYTES; i++) {
-        zmq_msg_t header;
-        zmq_msg_init (&header);
-        if (zmq_msg_recv (&header, door->socket, ZMQ_DONTWAIT) < 0) {
-            zmq_msg_close (&header);
-            break;
-        }
-        endless_heard (door->endless, zmq_msg_get (&header, ZMQ_SRCFD));
-        if (zmq_msg_more (&header))
-            take_message (self, door, &header, &bytes, now);
-        else
-            take_key (self, door, &header);
-        zmq_msg_close (&header);
-    }
-    atomic_fetch_add (&self->bytes, bytes);
-    if (door == &self->doors[DOOR_SEALED])
-        atomic_fetch_add (&self->sealed, bytes);
-    assemble_flush (self->assemble);
-}
-
 static void read_monitor (ingest_t *self, door_t *door, uint64_t now)
 {
     sock_event_t event;
@@ -181,6 +158,31 @@ static void read_monitor (ingest_t *self, door_t *door, uint64_t now)
         if (self->senders && door == &self->doors[DOOR_CURVE])
             senders_lost (self->senders, event.value, now);
     }
+}
+
+static void drain (ingest_t *self, door_t *door, uint64_t now)
+{
+    size_t bytes = 0;
+    for (int i = 0; i < BURST && bytes < BURST_BYTES; i++) {
+        zmq_msg_t header;
+        zmq_msg_init (&header);
+        if (zmq_msg_recv (&header, door->socket, ZMQ_DONTWAIT) < 0) {
+            zmq_msg_close (&header);
+            break;
+        }
+        /* The disconnect of an earlier connection with this descriptor comes first. */
+        read_monitor (self, door, now);
+        endless_heard (door->endless, zmq_msg_get (&header, ZMQ_SRCFD));
+        if (zmq_msg_more (&header))
+            take_message (self, door, &header, &bytes, now);
+        else
+            take_key (self, door, &header);
+        zmq_msg_close (&header);
+    }
+    atomic_fetch_add (&self->bytes, bytes);
+    if (door == &self->doors[DOOR_SEALED])
+        atomic_fetch_add (&self->sealed, bytes);
+    assemble_flush (self->assemble);
 }
 
 /* For ever while nobody is connected and nothing is under way. */

@@ -11,19 +11,24 @@
 #include "msgs/sock.h"
 
 #define SENDERS_MAX 16384
+#define KEYS_PER_FD 8
 #define GRACE_NS    (10 * SEC)
 
 typedef struct sender_key {
     aead_t *aead;
     sender_t sender; /* on the connection that brought it */
     uint8_t token[32];
-    uint64_t gone_at; /* 0: that one lasts */
+    uint64_t gone_at;         /* 0: that one lasts */
+    struct sender_key *older; /* that arrived under the same descriptor */
 } sender_key_t;
 
 struct senders {
     zap_t *zap;
     map_t *by_stream;
-    map_t *by_fd; /* of connections that last */
+    /* The newest key of each descriptor. A key can be read after the event that its
+     * connection has closed, and the kernel reuses the descriptor: so a descriptor can
+     * have several keys, in any order. All of them end with its next disconnect. */
+    map_t *by_fd;
 };
 
 senders_t *senders_new (zap_t *zap)
@@ -63,6 +68,16 @@ void senders_destroy (senders_t **self_p)
     *self_p = NULL;
 }
 
+/* KEY is the newest of its descriptor. Drops the oldest one beyond the limit. */
+static void limit_keys (senders_t *self, sender_key_t *key)
+{
+    for (int n = 1; n < KEYS_PER_FD && key->older; n++)
+        key = key->older;
+    if (key->older)
+        drop (self, key->older);
+    key->older = NULL;
+}
+
 int senders_add (senders_t *self, const void *message, size_t len,
                  const sender_t *sender, dfs_error_t *err)
 {
@@ -71,7 +86,7 @@ int senders_add (senders_t *self, const void *message, size_t len,
 
     if (rc < 0)
         return rc;
-    if (!sender->has_key || map_get (self->by_fd, (uint64_t)sender->fd))
+    if (!sender->has_key)
         return fail (err, DFS_EPROTO, "a key that is not due");
     if (map_count (self->by_stream) >= SENDERS_MAX)
         return fail (err, DFS_EAGAIN, "too many keys");
@@ -86,7 +101,9 @@ int senders_add (senders_t *self, const void *message, size_t len,
         return fail (err, DFS_EPROTO, "a key that is there");
     }
     map_put (self->by_stream, aead_stream (key->aead), key);
+    key->older = map_remove (self->by_fd, (uint64_t)sender->fd);
     map_put (self->by_fd, (uint64_t)sender->fd, key);
+    limit_keys (self, key);
     zap_allow_once (self->zap, sock_domain (SOCK_SEALED_INGEST), key->token);
     return DFS_OK;
 }
@@ -105,9 +122,8 @@ int senders_open (senders_t *self, const void *header, size_t len, sender_t *sen
 
 void senders_lost (senders_t *self, int fd, uint64_t now)
 {
-    sender_key_t *key = map_remove (self->by_fd, (uint64_t)fd);
-
-    if (key)
+    for (sender_key_t *key = map_remove (self->by_fd, (uint64_t)fd); key;
+         key = key->older)
         key->gone_at = now;
 }
 

@@ -15,7 +15,7 @@ typedef struct senders senders_t;
 senders_t *senders_new (zap_t *zap);
 void senders_destroy (senders_t **self_p);
 
-/* MESSAGE came over CURVE from SENDER. DFS_EPROTO: it is no key, or not its first;
+/* MESSAGE came over CURVE from SENDER. DFS_EPROTO: it is no key, or a known one;
  * DFS_EAGAIN: there are too many. */
 int senders_add (senders_t *self, const void *message, size_t len,
                  const sender_t *sender, dfs_error_t *err);
