@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 AC_PREREQ([2.69])
-AC_INIT([dfs], [0.2.0], [], [dfs])
+AC_INIT([dfs], [0.3.0], [], [dfs])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_SRCDIR([common/error.c])
@@ -46,7 +46,7 @@ AS_IF([test "x$with_uring" != xno],
      [AC_MSG_WARN([liburing was not found: chunks will be written without io_uring])])])
 AC_SUBST([URING_LIBS])
 
-PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.12], [have_fuse=yes],
+PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.13], [have_fuse=yes],
   [have_fuse=no
    AC_MSG_WARN([libfuse3 was not found: dfs-mount will not be built])])
 AM_CONDITIONAL([FUSE], [test "x$have_fuse" = xyes])

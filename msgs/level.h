@@ -16,7 +16,7 @@
 
 enum {
     LEVEL_FIRST = 1, /* of release 1, whose programs know no levels */
-    LEVEL_MAX = 2,   /* the highest that this program knows */
+    LEVEL_MAX = 3,   /* the highest that this program knows */
     /* With a level, in a row: no matter which one is in force, but only for programs
      * that know this one; an older one would pass over it, and must not. */
     LEVEL_PROGRAM = 0x100,

@@ -196,6 +196,18 @@ const level_field_t level_fields[] = {
     {&dfs__rec_past__descriptor, "running_ns", 2},
     {&dfs__rec_past__descriptor, "bytes", 2},
     {&dfs__rec_past__descriptor, "other", 2},
+
+    /* Open files that other clients replace, remove or merge; holes. An older broker
+     * skips Open.generations and opens the current version. Below level 3 no broker
+     * checks expected_generation, so clients need not know the level. */
+    {&dfs__open__descriptor, "generations", LEVEL_FIRST},
+    {&dfs__op_write__descriptor, "expected_generation", LEVEL_FIRST},
+    {&dfs__op_write__descriptor, "min_size", 3},
+    {&dfs__op_write__descriptor, "merge", 3},
+    {&dfs__rec_inode__descriptor, "generation", 3},
+    {&dfs__rec_inode__descriptor, "layout", 3},
+    {&dfs__rec_inode__descriptor, "hole_bytes", 3},
+    {&dfs__rec_staged__descriptor, "hole_bytes", 3},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

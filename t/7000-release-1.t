@@ -29,9 +29,9 @@ test_expect_success 'its namespaces are sound before anything new has opened the
     tar -xJf "$srcdir/t/data/release-1.tar.xz" && each_broker --fsck && each_broker --dump && grep -q precious b1.out
 '
 
-test_expect_success 'it starts as it is, at level 1, and says that level 2 can be had' '
-    patient && dfs-cluster start "$PWD/c" && wait_until 60 level 1 2 && dfs-client status >out && cat out &&
-    grep -q "level 1.*level 2 can be had" out
+test_expect_success 'it starts as it is, at level 1, and says that level 3 can be had' '
+    patient && dfs-cluster start "$PWD/c" && wait_until 60 level 1 3 && dfs-client status >out && cat out &&
+    grep -q "level 1.*level 3 can be had" out
 '
 
 test_expect_success 'all that was stored is there: contents, names, modes, times, links, and an overwritten version' '
@@ -46,7 +46,7 @@ test_expect_success 'and it takes more' '
 
 test_expect_success '--dry-run shows what each node runs, and raises nothing' '
     dfs-client admin upgrade --dry-run >out && cat out && grep -q "^b3 .*broker .*0\.[0-9]" out && grep -q "^w1 .*worker" out &&
-    grep -q "no way back" out && level 1 2
+    grep -q "no way back" out && level 1 3
 '
 
 test -x "$builddir/client/dfs-mount" && test_set_prereq MOUNT
@@ -55,8 +55,8 @@ test_expect_success MOUNT 'what waits for the next level says so before it begin
 '
 
 test_expect_success 'the level is raised while it runs; to ask again does nothing' '
-    dfs-client admin upgrade >out && grep -q "level 2 (dfs 0\.2.*): dfs-mount" out && level 2 2 && past_there && dfs-client admin upgrade --json >j && test "$(json level_before j)" -eq 2 &&
-    dfs-client admin upgrade --dry-run >out && grep "^the cluster is at level 2, the highest " out
+    dfs-client admin upgrade >out && grep -q "level 2 (dfs 0\.2.*): dfs-mount" out && grep -q "level 3 (dfs 0\.3" out && level 3 3 && past_there && dfs-client admin upgrade --json >j && test "$(json level_before j)" -eq 3 &&
+    dfs-client admin upgrade --dry-run >out && grep "^the cluster is at level 3, the highest " out
 '
 
 test_expect_success 'what was there is counted, and can have a quota' '
@@ -64,7 +64,7 @@ test_expect_success 'what was there is counted, and can have a quota' '
 '
 
 test_expect_success 'after a restart all is there, and every namespace is sound' '
-    cluster_down c && each_broker --fsck && dfs-cluster start "$PWD/c" && wait_until 60 level 2 2 && all_there new && past_there &&
+    cluster_down c && each_broker --fsck && dfs-cluster start "$PWD/c" && wait_until 60 level 3 3 && all_there new && past_there &&
     dfs-client cat /new/dir/more >out && cmp out twice
 '
 
@@ -116,8 +116,8 @@ test_expect_success OLD 'clients of release 1 work on: programs linked to its li
 
 test_expect_success OLD 'programs of release 1 do not start on its disks, say why, and touch nothing' '
     cluster_down c && find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >before &&
-    test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -q "format 2" err &&
-    test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -q "format 2" err &&
+    test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -q "format 3" err &&
+    test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -q "format 3" err &&
     find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >after && diff before after
 '
 

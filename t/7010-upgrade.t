@@ -74,7 +74,7 @@ test_expect_success "the leader and a worker are the first to get the new progra
 
 test_expect_success 'the new one leads old ones; the level stays, and who keeps it is named' '
     wait_until 60 leads_when_asked $l && load_goes_on && level_is 1 &&
-    test_must_fail dfs-client admin upgrade >out 2>err && cat out err && grep -q "level 2 needs dfs 0\.2" err && grep -q "runs 0\.1\.0" err &&
+    test_must_fail dfs-client admin upgrade >out 2>err && cat out err && grep -q "level 3 needs dfs 0\.3" err && grep -q "runs 0\.1\.0" err &&
     level_is 1 && undisturbed
 '
 

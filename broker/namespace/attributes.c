@@ -10,6 +10,7 @@
 #include "broker/namespace/quota.h"
 #include "broker/namespace/xattrs.h"
 #include "common/units.h"
+#include "msgs/envelope.h"
 
 /* As POSIX counts: a directory has its name, "." and the ".." of those in it. One that
  * is older than the count of these has 1, which says that nobody counts. */
@@ -75,6 +76,9 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
     out->atime_ns = rec->atime_ns;
     out->has_rdev = rec->has_rdev;
     out->rdev = rec->rdev;
+    message_tell (out, generation, rec->generation);
+    message_tell (out, layout, rec->layout > rec->version ? rec->layout : 0);
+    message_tell (out, hole_bytes, rec->hole_bytes);
     if (rec->n_xattrs)
         set_field (out, xattrs_hash, xattrs_hash (rec));
 }

@@ -6,6 +6,7 @@
 #include "broker/namespace/past.h"
 #include "broker/namespace/quota.h"
 #include "broker/namespace/rules.h"
+#include "msgs/envelope.h"
 
 /* Finds what is copied, through VIEW. */
 static int find (op_t *op, view_t *view, const Dfs__OpClone *clone, place_t *from,
@@ -29,6 +30,7 @@ static void take_content (Dfs__RecInode *to, const Dfs__RecInode *from)
     set_field (to, extents, from->extents);
     to->has_chunks = from->has_chunks; /* none: it was written in ranges */
     to->chunks = from->chunks;
+    message_tell (to, hole_bytes, from->hole_bytes);
     to->has_root = from->root != 0;
     to->root = from->root;
     to->has_chain = from->has_chain;
@@ -56,6 +58,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *then, dfs_error_t 
     rec->mode = then->mode;
     rec->policy = then->policy;
     rec->version = op->index;
+    set_field (rec, generation, op->index);
     answer (op, id, rec);
     return inode_replace (op, id, rec, err);
 }

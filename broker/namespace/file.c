@@ -5,12 +5,14 @@
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/changed.h"
 #include "broker/namespace/extent.h"
+#include "broker/namespace/holes.h"
 #include "broker/namespace/links.h"
 #include "broker/namespace/ops.h"
 #include "broker/namespace/page.h"
 #include "broker/namespace/quota.h"
 #include "broker/namespace/tree.h"
 #include "broker/namespace/upload.h"
+#include "msgs/envelope.h"
 
 #define REHASH_MAX 65536 /* extents read again for the tree hash of one commit */
 
@@ -248,10 +250,12 @@ static void set_content (plan_t *plan, uint64_t root, Dfs__RecInode *rec)
     bool append = plan->append;
     uint64_t chunks = plan->staged.chunks + extents_chunks (plan->extents, plan->n);
     uint64_t extents = plan->staged.extents + plan->n;
+    uint64_t holes = plan->staged.hole_bytes + holes_in (plan->extents, plan->n);
     set_field (rec, size, plan->commit->size + (append ? plan->old->size : 0));
     set_field (rec, extents, extents + (append ? plan->old->extents : 0));
     rec->has_chunks = !append || plan->old->has_chunks;
     rec->chunks = rec->has_chunks ? chunks + (append ? plan->old->chunks : 0) : 0;
+    message_tell (rec, hole_bytes, holes + (append ? plan->old->hole_bytes : 0));
     rec->has_root = root != 0;
     rec->root = root;
     rec->has_chain = plan->hashes.has_chain;
@@ -308,6 +312,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     }
     set_content (&plan, root, rec);
     rec->version = op->index;
+    if (plan.old && !plan.append)
+        set_field (rec, generation, op->index);
     rec->mtime_ns = commit->has_mtime_ns ? commit->mtime_ns : op->time;
     if (commit->has_mode)
         rec->mode = commit->mode & 07777;

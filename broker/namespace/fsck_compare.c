@@ -5,6 +5,7 @@
 
 #include "broker/namespace/extent.h"
 #include "broker/namespace/fsck_checks.h"
+#include "broker/namespace/holes.h"
 #include "broker/namespace/inode.h"
 #include "broker/namespace/page.h"
 #include "broker/namespace/tables.h"
@@ -16,7 +17,7 @@ static void check_content (fsck_t *f, uint64_t id, const Dfs__RecInode *inode)
 {
     tree_t tree;
     tree_start (&tree, f->digest, NULL, 0);
-    uint64_t size = 0, extents = 0, chunks = 0;
+    uint64_t size = 0, extents = 0, chunks = 0, holes = 0;
     for (;;) {
         Dfs__RecExtent **list;
         size_t n;
@@ -34,6 +35,7 @@ static void check_content (fsck_t *f, uint64_t id, const Dfs__RecInode *inode)
             size += list[i]->length;
         extents += n;
         chunks += extents_chunks (list, n);
+        holes += holes_in (list, n);
         if (n < TREE_GROUP)
             break;
     }
@@ -45,6 +47,11 @@ static void check_content (fsck_t *f, uint64_t id, const Dfs__RecInode *inode)
             "inode %" PRIu64 ": %" PRIu64 " bytes in %" PRIu64 " extents (%" PRIu64
             " chunks) kept, %" PRIu64 " in %" PRIu64 " (%" PRIu64 ") found",
             id, inode->size, inode->extents, inode->chunks, size, extents, chunks);
+    if (inode->hole_bytes > holes)
+        fsck_fault (f,
+                    "inode %" PRIu64 ": the record counts %" PRIu64
+                    " bytes of holes, but the extents have %" PRIu64,
+                    id, inode->hole_bytes, holes);
     Dfs__RecInode want = DFS__REC_INODE__INIT;
     if ((!inode->has_chunks && !inode->has_tree && !inode->has_chain) ||
         tree_finish (&tree, f->scratch, &want, NULL) < 0)

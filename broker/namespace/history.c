@@ -215,12 +215,30 @@ static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index
     return rc;
 }
 
+static bool is_merge (const Dfs__RecInode *rec)
+{
+    return rec->layout == rec->since;
+}
+
+/* A merge is no event. It stands in for the write once that record has been pruned. */
+static bool is_event (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t end;
+    return !is_merge (rec) ||
+           past_last (g->view, T_PAST_INODE, key, key_id (key, id), rec->since, &value,
+                      &len, &end, NULL) <= 0 ||
+           end <= rec->version;
+}
+
 static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
 {
-    Dfs__HistoryWhat what = rec->version == rec->since
-                                ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
-                                : DFS__HISTORY_WHAT__HISTORY_CHANGED;
-    Dfs__HistoryRow *row = add (g, what, rec->since, rec->by);
+    uint64_t index = is_merge (rec) ? rec->version : rec->since;
+    Dfs__HistoryWhat what = rec->version == index ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
+                                                  : DFS__HISTORY_WHAT__HISTORY_CHANGED;
+    Dfs__HistoryRow *row = add (g, what, index, rec->by);
     if (row && rec->type == DFS__FILE_TYPE__FILE_REGULAR)
         set_field (row, size, rec->size);
 }
@@ -284,7 +302,7 @@ static int add_own (history_gather_t *g, uint64_t *id, uint64_t from, uint64_t *
         rc = older (g, *id, &until, &rec);
     while (rc > 0 && rec->since >= from && g->out->n_rows < g->cap) {
         const told_t *told = find_told (g, *id, rec->since);
-        if (!told && rec->since < own.high)
+        if (!told && rec->since < own.high && is_event (g, *id, rec))
             add_version (g, rec);
         own.low = told ? told->low : rec->since;
         origin = told ? 0 : rec->origin; /* that one was followed, too */

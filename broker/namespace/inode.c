@@ -58,14 +58,49 @@ int inode_version (view_t *view, arena_t *arena, uint64_t id, uint64_t version,
     int rc = table_fetch (view, T_INODE, key, n, &value, &len, err);
     if (rc > 0)
         rc = unpack (view, arena, id, value, len, out, err);
-    if (rc < 0 || (rc > 0 && (*out)->version == version))
+    if (rc < 0 || (rc > 0 && inode_layout (*out) == version))
         return rc;
     rc = past_find (view, T_PAST_INODE, key, n, version, &value, &len, err);
     if (rc > 0)
         rc = unpack (view, arena, id, value, len, out, err);
-    if (rc > 0 && (*out)->version != version)
+    if (rc > 0 && inode_layout (*out) != version)
         return 0;
     return rc;
+}
+
+uint64_t inode_layout (const Dfs__RecInode *rec)
+{
+    return rec->layout > rec->version ? rec->layout : rec->version;
+}
+
+/* Generations never decrease along the history of an inode, so a binary search over log
+ * indexes finds the last record, however many versions there are. */
+int inode_generation_end (view_t *view, arena_t *arena, uint64_t id,
+                          uint64_t generation, uint64_t applied, uint64_t *end,
+                          dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+
+    *end = 0;
+    for (uint64_t low = 0, high = applied; low < high;) {
+        uint64_t middle = low + (high - low) / 2;
+        Dfs__RecInode *rec;
+        const void *value;
+        size_t len;
+        arena_reset (arena);
+        int rc = past_find (view, T_PAST_INODE, key, n, middle, &value, &len, err);
+        if (rc > 0)
+            rc = unpack (view, arena, id, value, len, &rec, err);
+        if (rc > 0 && rec->generation <= generation) {
+            rc = past_end (view, T_PAST_INODE, key, n, middle, end, err);
+            low = *end;
+        } else
+            high = middle;
+        if (rc < 0)
+            return rc;
+    }
+    return *end != 0;
 }
 
 void inode_part_owner (const op_t *op, Dfs__RecInode *rec)
@@ -176,6 +211,13 @@ static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
 
 int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
+    rec->ctime_ns = op->time;
+    sign (op, rec);
+    return inode_supersede (op, id, rec, err);
+}
+
+int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
     Dfs__RecInode *old;
     int rc = retire (op, id, rec, &old, err);
     if (rc < 0)
@@ -189,8 +231,6 @@ int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     if (rc < 0)
         return rc;
     rec->since = op->index;
-    rec->ctime_ns = op->time;
-    sign (op, rec);
     count (op, rec, 1);
     return inode_amend (op, id, rec, err);
 }

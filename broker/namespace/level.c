@@ -42,11 +42,20 @@ int level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err)
     return rc;
 }
 
+/* Level 1 did not record how much history was pruned, nor the sizes of directories. */
+static int begin_level_2 (op_t *op, dfs_error_t *err)
+{
+    int rc = past_raise_whole (op, 0, op->index, err);
+
+    return rc < 0 ? rc : dirstat_begin (op, err);
+}
+
 int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;
+    uint32_t before = namespace_level (ns);
 
-    if (ask->level <= namespace_level (ns))
+    if (ask->level <= before)
         return DFS_OK; /* asked for twice */
     int known = level_enter (op, ask->level, ask->needs, err);
     if (known < 0)
@@ -55,9 +64,7 @@ int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err)
     seed.feature_level = ask->level;
     set_field (&seed, raised_ns, op->time);
     int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
-    if (rc == 0) /* who pruned until now did not say what */
-        rc = past_raise_whole (op, 0, op->index, err);
-    if (rc == 0)
-        rc = dirstat_begin (op, err);
+    if (rc == 0 && before < 2)
+        rc = begin_level_2 (op, err);
     return rc < 0 ? rc : state_load_seed (ns, err);
 }

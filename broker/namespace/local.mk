@@ -21,6 +21,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/fsck_reach.c \
 	broker/namespace/fsck_tally.c \
 	broker/namespace/held.c broker/namespace/held.h \
+	broker/namespace/holes.c broker/namespace/holes.h \
 	broker/namespace/inode.c broker/namespace/inode.h \
 	broker/namespace/job.c broker/namespace/job.h \
 	broker/namespace/copied.c broker/namespace/copied.h \
@@ -127,6 +128,9 @@ t_unit_ns_keys_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/ns_write
 t_unit_ns_write_SOURCES = t/unit/ns_write.c $(ns_fixture)
 t_unit_ns_write_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/ns_generation
+t_unit_ns_generation_SOURCES = t/unit/ns_generation.c $(ns_fixture)
+t_unit_ns_generation_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/ns_life
 t_unit_ns_life_SOURCES = t/unit/ns_life.c $(ns_fixture)
 t_unit_ns_life_LDADD = $(ns_libs)

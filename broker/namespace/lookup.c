@@ -94,6 +94,29 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
                : attributes_stat (&past, self->scratch, where, how, arena, attr, err);
 }
 
+int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,
+                               unsigned how, arena_t *arena, Dfs__Attr **attr,
+                               dfs_error_t *err)
+{
+    const where_t where = {inode, "", 0};
+    uint64_t end;
+    int rc = namespace_stat (self, &where, how, arena, attr, err);
+    if (rc != DFS_ESTALE && (rc < 0 || (*attr)->generation <= generation))
+        return rc;
+    rc = inode_generation_end (&self->view, self->scratch, inode, generation,
+                               self->applied, &end, err);
+    if (rc > 0)
+        rc = namespace_stat_at (self, end - 1, &where, how, arena, attr, err);
+    else if (rc == 0)
+        rc = DFS_EPRUNED;
+    if (rc == DFS_EPRUNED)
+        return fail (err, DFS_ESTALE,
+                     "the file was removed or replaced, and its history has expired");
+    if (rc == 0)
+        set_field (*attr, nlink, 0);
+    return rc;
+}
+
 /* Copies N records from file offset OFFSET on to ARENA; those that reach past SIZE are
  * of a later version and do not occur in a tree of this one. */
 static int copy_extents (arena_t *arena, Dfs__RecExtent *const *recs, size_t n,

@@ -116,6 +116,12 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
 int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
                        unsigned how, arena_t *arena, Dfs__Attr **attr,
                        dfs_error_t *err);
+/* As namespace_stat of INODE. If the file was removed, or has a later generation than
+ * GENERATION, ATTR is its last state before that change, with nlink 0. DFS_ESTALE: the
+ * history no longer has that state. */
+int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,
+                               unsigned how, arena_t *arena, Dfs__Attr **attr,
+                               dfs_error_t *err);
 /* Tells OUT which names in directory DIR entries after log index AFTER have changed, if all
  * are known, who asks may read there, and they fit into *ROOM bytes, which get fewer. */
 int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,

@@ -4,10 +4,12 @@
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/dentry.h"
 #include "broker/namespace/extent.h"
+#include "broker/namespace/holes.h"
 #include "broker/namespace/job.h"
 #include "broker/namespace/tables.h"
 #include "broker/namespace/tree.h"
 #include "broker/namespace/upload.h"
+#include "msgs/envelope.h"
 
 static size_t key_staged (uint8_t key[KEY_MAX], uint64_t session, uint64_t id,
                           uint32_t page)
@@ -123,6 +125,7 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     row.length = leaf.length;
     row.extents = (uint32_t)stage->n_extents;
     row.chunks = (uint32_t)extents_chunks (extents, stage->n_extents);
+    message_tell (&row, hole_bytes, holes_in (extents, stage->n_extents));
     row.hash.data = hash;
     row.hash.len = sizeof hash;
     rc2 = table_write (op, T_STAGED, key, len, &row.base, PUT_NEW, err);
@@ -153,6 +156,7 @@ int upload_load (op_t *op, uint64_t id, staged_t *out, dfs_error_t *err)
         out->length += row->length;
         out->extents += row->extents;
         out->chunks += row->chunks;
+        out->hole_bytes += row->hole_bytes;
     }
     return 0;
 }

@@ -14,6 +14,7 @@ typedef struct staged {
     uint64_t length;
     uint64_t extents;
     uint64_t chunks;
+    uint64_t hole_bytes;
 } staged_t;
 
 int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err);

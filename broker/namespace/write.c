@@ -3,9 +3,11 @@
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/changed.h"
 #include "broker/namespace/extent.h"
+#include "broker/namespace/holes.h"
 #include "broker/namespace/ops.h"
 #include "broker/namespace/quota.h"
 #include "broker/namespace/splice.h"
+#include "msgs/envelope.h"
 
 typedef struct plan {
     const Dfs__OpWrite *write;
@@ -30,9 +32,15 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     plan->inode = at.inode;
     changed_note (op, at.parent, at.name, at.name_len, at.inode);
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
-    return rc < 0 ? rc
-                  : check_version (plan->rec, w->has_expected_version,
-                                   w->expected_version, err);
+    if (rc < 0)
+        return rc;
+    if (w->has_expected_generation && namespace_level (op->ns) >= 3 &&
+        w->expected_generation != plan->rec->generation)
+        return fail (err, DFS_ESTALE, "the file was replaced after it was opened");
+    if (w->merge && (!w->has_expected_version || w->append || w->has_size || w->set))
+        return fail (err, DFS_EINVAL,
+                     "a merge needs a version and cannot change attributes");
+    return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
 }
 
 /* The extents of all ranges are checked as if they followed each other: so each content
@@ -133,10 +141,15 @@ static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
             add_edit (op, plan, base + r->offset, r->length, packed, r->n_extents, err);
         packed += r->n_extents;
     }
-    if (rc < 0 || !w->has_size)
+    if (rc < 0)
         return rc;
-    if (w->size > INT64_MAX)
+    if (w->size > INT64_MAX || w->min_size > INT64_MAX)
         return refuse (err, DFS_ETOOBIG);
+    if (!w->has_size)
+        return w->min_size > plan->end
+                   ? add_edit (op, plan, plan->end, w->min_size - plan->end, NULL, 0,
+                               err)
+                   : 0;
     if (w->n_ranges &&
         base + w->ranges[w->n_ranges - 1]->offset + w->ranges[w->n_ranges - 1]->length >
             w->size)
@@ -149,6 +162,47 @@ static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
     return 0;
 }
 
+/* Gives the record the planned extents. The record that moves to the history keeps its
+ * own reference on the old ones. */
+static int apply_edits (op_t *op, const write_plan_t *plan, dfs_error_t *err)
+{
+    Dfs__RecInode *rec = plan->rec;
+    branch_t whole;
+    uint64_t holes;
+
+    if (plan->n == 0)
+        return rec->root ? page_share (op, rec->root, 1, err) : 0;
+    int rc = holes_after_edits (op, rec, plan->edits, plan->n, &holes, err);
+    if (rc == 0)
+        rc = page_splice (op, rec->policy, rec->root, rec->size, plan->edits, plan->n,
+                          &whole, err);
+    if (rc < 0)
+        return rc;
+    if (plan->write->merge)
+        set_field (rec, layout, op->index);
+    else
+        rec->version = op->index;
+    rec->has_root = whole.page != 0;
+    rec->root = whole.page;
+    set_field (rec, size, plan->end);
+    set_field (rec, extents, whole.count);
+    message_tell (rec, hole_bytes, holes);
+    rec->has_chunks = rec->has_chain = rec->has_tree = 0;
+    rec->chunks = 0;
+    return 0;
+}
+
+static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err)
+{
+    if (plan->write->merge)
+        return plan->n > 0 && plan->end == plan->rec->size
+                   ? 0
+                   : fail (err, DFS_EINVAL, "a merge needs ranges within the file");
+    if (plan->n > 0)
+        plan->rec->mtime_ns = op->time;
+    return renew_attributes (op, plan->write->set, plan->rec, err);
+}
+
 int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
 {
     write_plan_t plan = {.write = write};
@@ -157,29 +211,14 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
         rc = plan_edits (op, &plan, err);
     if (rc == 0)
         rc = quota_check_size (op, plan.rec, plan.end, err);
-    Dfs__RecInode *rec = plan.rec;
-    branch_t whole = {.page = rc == 0 ? rec->root : 0};
-    if (rc == 0 && plan.n > 0)
-        rec->mtime_ns = op->time;
     if (rc == 0)
-        rc = renew_attributes (op, write->set, rec, err);
-    if (rc == 0 && plan.n > 0)
-        rc = page_splice (op, rec->policy, rec->root, rec->size, plan.edits, plan.n,
-                          &whole, err);
-    else if (rc == 0 && whole.page) /* the past record keeps its own */
-        rc = page_share (op, whole.page, 1, err);
+        rc = plan_attributes (op, &plan, err);
+    if (rc == 0)
+        rc = apply_edits (op, &plan, err);
     if (rc < 0)
         return rc;
-    if (plan.n > 0) {
-        rec->version = op->index;
-        rec->has_root = whole.page != 0;
-        rec->root = whole.page;
-        set_field (rec, size, plan.end);
-        set_field (rec, extents, whole.count);
-        rec->has_chunks = rec->has_chain = rec->has_tree = 0;
-        rec->chunks = 0;
-    }
-    answer (op, plan.inode, rec);
+    answer (op, plan.inode, plan.rec);
     op->shares = true;
-    return inode_replace (op, plan.inode, rec, err);
+    return write->merge ? inode_supersede (op, plan.inode, plan.rec, err)
+                        : inode_replace (op, plan.inode, plan.rec, err);
 }

@@ -148,12 +148,25 @@ static int read_page (tables_t *tables, arena_t *arena, uint64_t inode,
     return DFS_OK;
 }
 
-static int open_one (tables_t *tables, job_t *job, const where_t *where, size_t *room,
+/* Finds the attributes of path I of an Open. */
+static int find_file (tables_t *tables, job_t *job, size_t i, Dfs__Attr **attr,
+                      dfs_error_t *err)
+{
+    const Dfs__Open *ask = job->env->open;
+    unsigned how = STAT_FOLLOW | STAT_OPEN | (ask->xattrs ? STAT_XATTRS : 0);
+    where_t where = where_of (ask->paths, ask->path_bases, i);
+
+    if (ask->n_generations > 0 && !ask->at)
+        return namespace_stat_generation (tables->ns, ask->path_bases[i],
+                                          ask->generations[i], how, job->out, attr,
+                                          err);
+    return namespace_stat_at (tables->ns, ask->at, &where, how, job->out, attr, err);
+}
+
+static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
                      Dfs__OpenResult *r, dfs_error_t *err)
 {
-    unsigned how = STAT_FOLLOW | STAT_OPEN | (job->env->open->xattrs ? STAT_XATTRS : 0);
-    int rc = *room ? namespace_stat_at (tables->ns, job->env->open->at, where, how,
-                                        job->out, &r->attr, err)
+    int rc = *room ? find_file (tables, job, i, &r->attr, err)
                    : fail (err, DFS_EAGAIN, "answer is full, ask again");
     if (rc < 0)
         return rc;
@@ -169,7 +182,7 @@ static int open_one (tables_t *tables, job_t *job, const where_t *where, size_t 
     *room -= fixed;
     handle_t handle = {.user = job->user,
                        .inode = r->attr->inode,
-                       .version = r->attr->version,
+                       .version = r->attr->layout ? r->attr->layout : r->attr->version,
                        .expiry_ns = job->log_time + HANDLE_LIFE,
                        .since = namespace_applied (tables->ns)};
     r->handle.data = arena_need (job->out, HANDLE_LEN);
@@ -202,8 +215,7 @@ static int do_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     for (size_t i = 0; i < ask->n_paths; i++) {
         Dfs__OpenResult *r =
             message_add (job->out, reply, results, message_new (job->out, open_result));
-        where_t where = where_of (ask->paths, ask->path_bases, i);
-        int code = open_one (tables, job, &where, &room, r, err);
+        int code = open_one (tables, job, i, &room, r, err);
 
         if (code == DFS_EAGAIN) { /* no room for this one, nor for the rest */
             reply->n_results = i;

@@ -528,7 +528,7 @@ static void an_upgrade_names_who_keeps_it (void **state)
     assert_non_null (strstr (out, "w2    worker  0.1.0            1\n"));
     assert_non_null (strstr (out, "There is no way back"));
     assert_int_equal (client ("admin upgrade"), 1);
-    assert_traced ("upgrade 2");
+    assert_traced ("upgrade 3");
     assert_says ("dfs-client: admin: level 2 needs dfs 0.2.0 or later: w2 runs 0.1.0");
     assert_int_equal (client ("status"), 0);
     assert_non_null (strstr (out, "format: level 1; nodes run dfs 0.2.0, w2 0.1.0\n"));

@@ -78,27 +78,29 @@ static void each_of_all (each_f *each)
         each_field (roots[i], each);
 }
 
-/* --- against what release 1 had --- */
+/* --- against the fields of each release --- */
 
-static char *release_1; /* lines of "TYPE.NAME NUMBER" */
+#define RELEASED 2 /* the last level that is frozen */
+
+static char *released; /* lines of "TYPE.NAME NUMBER" */
 static size_t n_without;
 
-static void load (void)
+static void load (int level)
 {
     const char *dir = getenv ("srcdir");
     char path[4096];
-    snprintf (path, sizeof path, "%s/t/data/level-1.fields", dir ? dir : ".");
+    snprintf (path, sizeof path, "%s/t/data/level-%d.fields", dir ? dir : ".", level);
     FILE *f = fopen (path, "r");
     assert_non_null (f);
-    release_1 = calloc (1, 256 * 1024);
-    assert_true (fread (release_1 + 1, 1, 256 * 1024 - 2, f) > 0);
-    release_1[0] = '\n';
+    released = calloc (1, 256 * 1024);
+    assert_true (fread (released + 1, 1, 256 * 1024 - 2, f) > 0);
+    released[0] = '\n';
     fclose (f);
 }
 
 static bool had (const char *line)
 {
-    return strstr (release_1, line) != NULL;
+    return strstr (released, line) != NULL;
 }
 
 static bool has_row (const void *type, const char *name)
@@ -132,10 +134,12 @@ static void look (const char *type, const char *name, int number, const void *of
 static void what_is_new_has_a_level (void **state)
 {
     (void)state;
-    load ();
-    each_of_all (look);
-    assert_int_equal (n_without, 0);
-    free (release_1);
+    for (int level = 1; level <= RELEASED; level++) {
+        load (level);
+        each_of_all (look);
+        assert_int_equal (n_without, 0);
+        free (released);
+    }
 }
 
 static size_t n_kept;
@@ -148,17 +152,19 @@ static void keep (const char *type, const char *name, int number, const void *of
     n_kept += had (line);
 }
 
-/* No field of release 1 is gone or has another number. */
+/* No field of a release is gone or has another number. */
 static void what_was_there_stays (void **state)
 {
     size_t lines = 0;
     (void)state;
-    load ();
-    each_of_all (keep);
-    for (const char *p = release_1 + 1; *p; p++)
-        lines += *p == '\n';
-    assert_int_equal (n_kept, lines);
-    free (release_1);
+    for (int level = 1; level <= RELEASED; level++) {
+        load (level);
+        each_of_all (keep);
+        for (const char *p = released + 1; *p; p++)
+            lines += *p == '\n';
+        assert_int_equal (n_kept, lines);
+        free (released);
+    }
 }
 
 static void rows_name_what_there_is (void **state)

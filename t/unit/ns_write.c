@@ -134,6 +134,12 @@ static void random_write (world_t *w, model_t *m)
     assert_int_equal (result->size, m->size);
     assert_int_equal (result->inode, m->inode);
     m->version = result->version;
+    char path[8];
+    uint64_t holes = 0;
+    for (uint64_t i = 0; i < m->size; i++)
+        holes += m->bytes[i] == 0;
+    snprintf (path, sizeof path, "/%d", (int)(m - w->files));
+    assert_int_equal (ns_stat (w->fx, path)->hole_bytes, holes);
 }
 
 /* The file INODE at VERSION is what M says. */

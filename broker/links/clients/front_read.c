@@ -49,6 +49,18 @@ static bool paths_fit (const ProtobufCBinaryData *paths, size_t n, size_t n_base
     return true;
 }
 
+static bool generations_fit (const Dfs__Open *open)
+{
+    size_t n = open->n_generations;
+
+    if (n > 0 && (n != open->n_paths || n != open->n_path_bases))
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (open->paths[i].len > 0 || open->path_bases[i] == 0)
+            return false;
+    return true;
+}
+
 /* What is wrong with a question about names, or NULL; *AT: the moment that it is about.
  */
 static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
@@ -64,6 +76,8 @@ static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
                    : "stat: number or length of paths";
     case DFS__ENVELOPE__BODY_OPEN:
         *at = open->at;
+        if (!generations_fit (open))
+            return "open: generations need an inode and an empty path each";
         return paths_fit (open->paths, open->n_paths, open->n_path_bases, OPEN_MAX)
                    ? NULL
                    : "open: number or length of paths";
