@@ -26,4 +26,6 @@ FROZEN (dfs_chunk_info_t, 136);
 FROZEN (dfs_policy_t, 104);
 FROZEN (dfs_reclaim_copy_t, 24);
 FROZEN (dfs_reclaim_chunk_t, 168);
+/* Of release 2: */
+FROZEN (dfs_attr_t, 152);
 #endif

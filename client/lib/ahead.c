@@ -105,7 +105,7 @@ static bool fetch (dfs_file_t *file, uint64_t offset, size_t len)
     piece_t *piece = malloc (sizeof *piece);
     assert (piece);
     *piece = (piece_t){
-        .file = file, .number = file->attr.version, .offset = offset, .len = len};
+        .file = file, .number = file->attr.layout, .offset = offset, .len = len};
     file_ref (file);
     TAILQ_INSERT_TAIL (&file->ahead.pieces, piece, link);
     if (async_run (dfs, load, piece))
@@ -218,7 +218,7 @@ void ahead_note (dfs_file_t *file, uint64_t offset, size_t len)
     piece_t *first = TAILQ_FIRST (&self->pieces);
     bool in_order = offset + SLACK >= self->next && offset <= self->next + SLACK;
 
-    if (!in_order || (first && first->number != file->attr.version))
+    if (!in_order || (first && first->number != file->attr.layout))
         ahead_clear (file);
     if (self->in_order++ == 0)
         self->began = self->next = offset;

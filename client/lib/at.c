@@ -60,6 +60,19 @@ int dfs_at_stat (dfs_t *dfs, dfs_at_t at, bool follow, dfs_attr_t *attr,
     return at_look (dfs, at, follow, false, use_attr, attr, err);
 }
 
+int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
+                     uint64_t *other_inode, dfs_error_t *err)
+{
+    call_t call;
+    int rc = at_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = looks_stat_two (&call, at, use_attr, attr, other, other_inode, err);
+    call_end (&call);
+    return rc;
+}
+
 typedef struct link_text {
     char *buf;
     size_t size;

@@ -58,6 +58,11 @@ static uint32_t type_of (const Dfs__Attr *attr)
     }
 }
 
+uint64_t attr_layout (const Dfs__Attr *attr)
+{
+    return attr->layout ? attr->layout : attr->version;
+}
+
 void attr_take (const Dfs__Attr *from, dfs_attr_t *to)
 {
     memset (to, 0, sizeof *to);
@@ -75,6 +80,9 @@ void attr_take (const Dfs__Attr *from, dfs_attr_t *to)
     to->chunk_size = from->chunk_size;
     to->policy = from->policy;
     to->replicas = from->replicas;
+    to->generation = from->generation;
+    to->layout = attr_layout (from);
+    to->hole_bytes = from->hole_bytes;
     to->below_bytes = from->below ? from->below->bytes : 0;
     to->below_files = from->below ? from->below->files : 0;
 }

@@ -14,5 +14,7 @@ void attr_target (const Dfs__Attr *attr, dfs_stat_t *st);
 void attr_take (const Dfs__Attr *from, dfs_attr_t *to);
 /* Of FIELDS (enum dfs_attr_fields), all but the size. */
 void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to);
+/* Identifies the extent list that a read handle for ATTR refers to. */
+uint64_t attr_layout (const Dfs__Attr *attr);
 
 #endif

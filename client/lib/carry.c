@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/attr.h"
 #include "client/lib/file.h"
 #include "client/lib/put.h"
 #include "client/lib/xattr_set.h"
@@ -56,7 +57,7 @@ static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *er
     memcpy (self->at.handle, result->handle.data, result->handle.len);
     self->at.handle_len = result->handle.len;
     self->at.size = attr->size;
-    self->at.number = attr->version;
+    self->at.number = attr_layout (attr);
     self->mode = attr->mode;
     self->mtime_ns = attr->mtime_ns;
     self->set.has_uid = attr->has_uid;

@@ -102,6 +102,7 @@ struct dfs {
         files;           /* open by inode; those that were written longest ago first */
     struct async *async; /* of dfs_start, made when first needed */
     struct lock_ranges locks; /* of the program, in the cluster */
+    atomic_uint doubtful;     /* unanswered lock requests that are being undone */
 
     /* the I/O thread's */
     void *ctx; /* ZeroMQ */

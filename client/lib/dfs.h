@@ -25,7 +25,7 @@ extern "C" {
 /* Of this header; dfs_version tells that of the library. A newer library runs programs
  * that were made with an older header. */
 #define DFS_VERSION(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
-#define DFS_VERSION_NUMBER               DFS_VERSION (0, 2, 0)
+#define DFS_VERSION_NUMBER               DFS_VERSION (0, 3, 0)
 
 typedef struct dfs dfs_t;
 
@@ -221,7 +221,10 @@ typedef struct dfs_attr {
     uint32_t policy, replicas; /* how many copies that asks for */
     uint64_t below_bytes; /* of a directory: what dfs_usage tells; 0 also: not known */
     uint64_t below_files;
-    uint64_t reserved[6]; /* 0 */
+    uint64_t generation;  /* log index of its last whole-file replacement; 0: none */
+    uint64_t layout;      /* log index that gave it its extents: version, or a merge */
+    uint64_t hole_bytes;  /* at least so many bytes of it are holes */
+    uint64_t reserved[3]; /* 0 */
 } dfs_attr_t;
 
 /* Fields of a dfs_attr_t that are to be set. */
@@ -555,7 +558,9 @@ int dfs_file_stat (dfs_file_t *file, dfs_attr_t *attr, dfs_error_t *err);
 /* Those of a file that has something to commit are committed with it. */
 int dfs_file_setattr (dfs_file_t *file, const dfs_attr_t *attr, int fields,
                       dfs_error_t *err);
-/* Goes on with a newer version. Returns 1 when there was one, 0 when not. */
+/* Goes on with a newer version, even one that replaced the whole file. Returns 1 when
+ * there was one, 0 when not. Without this call, a file that was replaced or removed
+ * keeps its old content, and writes at an offset fail with DFS_ESTALE. */
 int dfs_file_refresh (dfs_file_t *file, dfs_error_t *err);
 
 /* What is written stays in memory (64 MiB for all files of a handle) until it is
@@ -576,7 +581,8 @@ int dfs_file_punch (dfs_file_t *file, uint64_t offset, uint64_t length,
 int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
                        uint64_t to_offset, uint64_t length, dfs_error_t *err);
 /* Puts small pieces that lie one behind the other together, as many overwrites leave
- * them: the file is read faster then. Its bytes and times stay, its version does not.
+ * them: the file is read faster then. Its bytes stay; from format level 3 on, so do its
+ * version, times and extended attributes.
  * Returns how many stretches became one; DFS_ECONFLICT: somebody is writing. */
 int64_t dfs_file_merge (dfs_file_t *file, dfs_error_t *err);
 /* 0: all that was written before the call is on as many disks as promised. Else it is
@@ -594,6 +600,7 @@ void dfs_file_discard (dfs_file_t *file);
 
 /* Programs may take from it what they need without including it. */
 #include "dfs_admin.h"
+#include "dfs_fs.h"
 #include "dfs_past.h"
 #include "dfs_people.h"
 #endif

@@ -32,7 +32,7 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
                           result->n_inline_, result->has_more && result->more, err);
     pthread_mutex_lock (&self->lock);
     /* What was committed meanwhile is newer than this answer. */
-    if (rc == 0 && result->attr->version >= self->attr.version) {
+    if (rc == 0 && attr_layout (result->attr) >= self->attr.layout) {
         if (self->sending.append && !overlay_is_empty (&self->sending))
             self->before = file_below (self);
         attr_take (result->attr, &self->attr);
@@ -47,16 +47,25 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     return rc;
 }
 
-int file_renew (dfs_file_t *self, dfs_error_t *err)
+int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
 {
     call_t call;
     int rc = call_begin (&call, self->dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = looks_open (&call, (dfs_at_t){self->inode, self->path}, take_open, self, err);
+    rc = looks_open (&call, (dfs_at_t){self->inode, self->path}, generation, take_open,
+                     self, err);
     call_end (&call);
     return rc;
+}
+
+int file_renew (dfs_file_t *self, dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    uint64_t generation = self->attr.generation;
+    pthread_mutex_unlock (&self->lock);
+    return file_load (self, self->inode != 0 ? &generation : NULL, err);
 }
 
 uint64_t file_below (const dfs_file_t *self)
@@ -69,7 +78,7 @@ void file_version (const dfs_file_t *self, file_version_t *version)
     memcpy (version->handle, self->handle, self->handle_len);
     version->handle_len = self->handle_len;
     version->size = self->attr.size;
-    version->number = self->attr.version;
+    version->number = self->attr.layout;
 }
 
 /* --- its life --- */

@@ -59,14 +59,18 @@ struct dfs_file {
 dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at);
 /* What was written is forgotten. */
 void file_free (dfs_file_t **self_p);
-/* Asks for the newest version, unless a newer one is known by then. */
+/* Fetches the newest version, and keeps it unless a newer one is known by then. With a
+ * GENERATION, a file that was replaced or removed yields its last version before that.
+ */
+int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err);
+/* file_load within the file's generation: the content is never mixed with another's. */
 int file_renew (dfs_file_t *self, dfs_error_t *err);
 
 /* The version that is known, which can be read on whatever comes. */
 typedef struct file_version {
     uint8_t handle[256];
     size_t handle_len; /* 0: file_renew must be called first */
-    uint64_t size, number;
+    uint64_t size, number; /* number: dfs_attr_t.layout */
 } file_version_t;
 /* With the lock: how many bytes lie below SENDING. */
 uint64_t file_below (const dfs_file_t *self);
@@ -100,6 +104,8 @@ void file_unref (dfs_file_t **self_p);
 /* AT is about to lose its name. What the session is to keep if it was the last one:
  * files that this handle has open, AT among them if it is. Returns how many. */
 size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX]);
+/* Tells the brokers that the session needs neither INODE nor its locks any more. */
+void file_release (dfs_t *dfs, uint64_t inode);
 /* The session keeps INODE since then; 0: any of them, as the answer never came. */
 void file_kept (dfs_t *dfs, uint64_t inode);
 
@@ -107,6 +113,10 @@ void file_kept (dfs_t *dfs, uint64_t inode);
  * other, anywhere behind offset FROM; else 0. */
 int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
                        size_t n, dfs_error_t *err);
+
+/* file_holes.c. With the lock: a lower bound for the bytes in holes, including
+ * uncommitted changes, which give the file SIZE bytes. */
+uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 
 /* file_write.c. With the lock: its memory has changed. */
 void file_count (dfs_file_t *self);

@@ -25,12 +25,13 @@ static bool has_row (const extents_t *extents, Dfs__Extent *const *wanted, size_
     return false;
 }
 
-int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
-                       size_t n, dfs_error_t *err)
+/* Searches the version that SELF has loaded. */
+static int search (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
+                   size_t n, dfs_error_t *err)
 {
     extents_t extents = {0};
     file_version_t version;
-    int rc = file_renew (self, err);
+    int rc = 0;
 
     pthread_mutex_lock (&self->lock);
     file_version (self, &version);
@@ -45,4 +46,25 @@ int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *want
     bool there = rc == 0 && n > 0 && has_row (&extents, wanted, n);
     extents_clear (&extents);
     return rc < 0 ? rc : there;
+}
+
+int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
+                       size_t n, dfs_error_t *err)
+{
+    int rc = file_renew (self, err);
+
+    if (rc == 0)
+        rc = search (self, from, wanted, n, err);
+    pthread_mutex_lock (&self->lock);
+    bool replaced = self->attr.nlink == 0;
+    pthread_mutex_unlock (&self->lock);
+    if (rc != 0 || !replaced)
+        return rc;
+    /* The append may have reached the content that replaced this one. */
+    dfs_file_t *current = file_new (self->dfs, (dfs_at_t){self->inode, ""});
+    rc = file_load (current, NULL, err);
+    if (rc == 0)
+        rc = search (current, 0, wanted, n, err);
+    file_free (&current);
+    return rc;
 }

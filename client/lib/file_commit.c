@@ -31,6 +31,7 @@ typedef struct entry {
     size_t n_extents, n_runs; /* of SENDING, from its start */
     uint64_t inlined;
     uint64_t below; /* the file had so many bytes at least */
+    bool rewrites;  /* it leaves nothing of the previous content */
     /* as far as they are used */
     Dfs__WriteRange ranges[RANGES_MAX], *range_list[RANGES_MAX];
     Dfs__Extent extents[RANGES_MAX], *extent_list[RANGES_MAX];
@@ -42,6 +43,7 @@ struct writing {
     overlay_t *runs; /* those being committed */
     file_place_t place;
     uint64_t if_version; /* 0: whatever was there */
+    bool merge;          /* with if_version: the cluster is to hide the change */
     int set_fields;
     dfs_attr_t set;
     entry_t entry;
@@ -138,6 +140,7 @@ static void fill (writing_t *self)
     memset (entry, 0, offsetof (entry_t, ranges));
     pthread_mutex_lock (&self->file->lock);
     entry->below = self->file->attr.size;
+    uint64_t generation = self->file->attr.generation;
     pthread_mutex_unlock (&self->file->lock);
     dfs__op__init (&entry->op);
     entry->op.op_case = DFS__OP__OP_WRITE;
@@ -160,13 +163,18 @@ static void fill (writing_t *self)
     entry->body.size = end_so_far (runs, entry->n_runs);
     entry->body.has_expected_version = self->if_version != 0;
     entry->body.expected_version = self->if_version;
+    entry->body.has_merge = entry->body.merge = self->merge;
+    /* Bytes at an offset would corrupt content that has replaced the file meanwhile. */
+    entry->rewrites = overlay_rewrites (runs);
+    entry->body.has_expected_generation = !runs->append && !entry->rewrites;
+    entry->body.expected_generation = generation;
     entry->body.has_placed_index = index != UINT64_MAX;
     entry->body.placed_index = index;
     entry->body.has_placed_policy = self->place.policy != 0;
     entry->body.placed_policy = self->place.policy;
     dfs__op_setattr__init (&entry->set);
     attr_set (&self->set, self->set_fields, &entry->set);
-    if (self->set_fields)
+    if (self->set_fields && !self->merge)
         entry->body.set = &entry->set;
 }
 
@@ -188,7 +196,8 @@ static void take_result (writing_t *self)
     overlay_done (self->runs, self->entry.n_runs);
     file->before = UINT64_MAX;
     file_count (file);
-    if (attr.version >= file->attr.version) {
+    if (attr.layout >= file->attr.layout &&
+        (attr.generation == file->attr.generation || self->entry.rewrites)) {
         file->attr = attr;
         file->handle_len = 0;
         extents_clear (&file->extents);
@@ -222,6 +231,10 @@ static bool mend (writing_t *self, int code)
     if ((code == DFS_EQUOTA || code == DFS_ETOOBIG) && !self->place.no_inline) {
         self->place.no_inline = true;
         forget_stored (self, true);
+        return true;
+    }
+    if (code == DFS_EVERSION && self->merge) { /* below level 3: an ordinary write */
+        self->merge = false;
         return true;
     }
     if (code != DFS_EMISSING && code != DFS_EPOLICY)
@@ -350,6 +363,7 @@ int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
     writing->place.replicas = self->attr.replicas;
     writing->if_version = if_version;
     if (if_version != 0) { /* nobody has written anything */
+        writing->merge = true;
         writing->set.mtime_ns = self->attr.mtime_ns;
         writing->set_fields = DFS_ATTR_MTIME;
     } else {

@@ -51,11 +51,11 @@ static int merge (dfs_file_t *self, const file_version_t *version, const row_t *
         pthread_mutex_lock (&self->lock);
         rc = file_settle (self, err);
         if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields ||
-                        self->attr.version != version->number))
+                        self->attr.layout != version->number))
             rc = fail (err, DFS_ECONFLICT, "it is being written");
         if (rc == 0) {
             overlay_write (&self->sending, buf, row->length, row->offset, OVERLAY_END);
-            rc = file_send (self, &nothing, version->number, err);
+            rc = file_send (self, &nothing, self->attr.version, err);
         }
         pthread_mutex_unlock (&self->lock);
     }

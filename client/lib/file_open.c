@@ -55,8 +55,7 @@ size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
     return n;
 }
 
-/* The session need not keep INODE any more. */
-static void release (dfs_t *dfs, uint64_t inode)
+void file_release (dfs_t *dfs, uint64_t inode)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
@@ -84,7 +83,7 @@ void file_kept (dfs_t *dfs, uint64_t inode)
     if (open)
         client_hold (dfs);
     else if (inode != 0) /* it was closed meanwhile */
-        release (dfs, inode);
+        file_release (dfs, inode);
 }
 
 void file_ref (dfs_file_t *self)
@@ -114,7 +113,7 @@ void file_unref (dfs_file_t **self_p)
     if (!last)
         return;
     if (self->held && alone)
-        release (dfs, self->inode);
+        file_release (dfs, self->inode);
     file_free (&self);
 }
 
@@ -137,11 +136,37 @@ static int open_it (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *
                     dfs_error_t *err)
 {
     bool make = (flags & O_CREAT) != 0;
-    int rc = make && (flags & O_EXCL) ? DFS_ENOENT : file_renew (self, err);
+    int rc = make && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
 
     if (rc == DFS_ENOENT && make)
         rc = create (self, at, flags, attr, err);
     return rc;
+}
+
+/* Completes SELF, whose attributes are loaded. */
+static void set_up (dfs_file_t *self, bool writes)
+{
+    self->inode = self->attr.inode;
+    self->path[0] = 0;
+    /* Of a file with content the attributes tell how long its longest extent is. */
+    self->chunk_size = self->attr.size == 0 ? self->attr.chunk_size
+                                            : client_facts (self->dfs).chunk_size;
+    if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
+        self->chunk_size = CHUNK_SIZE_MIN;
+    self->writes = writes;
+    enter (self);
+}
+
+dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
+{
+    const uint64_t any = UINT64_MAX;
+    dfs_file_t *self = file_new (dfs, (dfs_at_t){inode, ""});
+
+    if (file_load (self, &any, err) < 0)
+        file_free (&self);
+    else
+        set_up (self, true);
+    return self;
 }
 
 dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
@@ -155,15 +180,7 @@ dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
         file_free (&self);
         return NULL;
     }
-    self->inode = self->attr.inode;
-    self->path[0] = 0;
-    /* Of a file with content the attributes tell how long its longest extent is. */
-    self->chunk_size =
-        self->attr.size == 0 ? self->attr.chunk_size : client_facts (dfs).chunk_size;
-    if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
-        self->chunk_size = CHUNK_SIZE_MIN;
-    self->writes = (flags & O_ACCMODE) != O_RDONLY;
-    enter (self);
+    set_up (self, (flags & O_ACCMODE) != O_RDONLY);
     if ((flags & O_TRUNC) && self->writes && self->attr.size > 0)
         dfs_file_truncate (self, 0, NULL);
     return self;
@@ -209,6 +226,7 @@ int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
     *attr = self->attr;
     attr->size = overlay_size (&self->sending, file_below (self));
     attr->size = overlay_size (&self->dirty, attr->size);
+    attr->hole_bytes = file_hole_bytes (self, attr->size);
     int fields = self->set_fields | self->sent_fields;
     if (fields && self->changed_ns > attr->ctime_ns)
         attr->ctime_ns = self->changed_ns;
@@ -264,7 +282,7 @@ int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
     int rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields,
                              &after, err);
     pthread_mutex_lock (&self->lock);
-    if (rc == 0 && after.version == self->attr.version)
+    if (rc == 0 && after.layout == self->attr.layout)
         self->attr = after;
     pthread_mutex_unlock (&self->lock);
     return rc;
@@ -275,9 +293,19 @@ int dfs_file_refresh (dfs_file_t *self, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     uint64_t version = self->attr.version;
     pthread_mutex_unlock (&self->lock);
-    int rc = file_renew (self, err);
+    int rc = file_load (self, NULL, err);
     pthread_mutex_lock (&self->lock);
     bool newer = self->attr.version != version;
     pthread_mutex_unlock (&self->lock);
     return rc < 0 ? rc : newer;
+}
+
+int dfs_file_revalidate (dfs_file_t *self, dfs_error_t *err)
+{
+    return file_renew (self, err);
+}
+
+bool dfs_file_lost_locks (const dfs_file_t *self)
+{
+    return self->lost;
 }

@@ -33,7 +33,7 @@ static int pass (dfs_file_t *self, call_t *call, const file_version_t *version,
 
     assert (data || len > SHORT);
     pthread_mutex_lock (&self->lock);
-    if (version->number == self->attr.version)
+    if (version->number == self->attr.layout)
         extents_copy (&self->extents, offset, offset + len, &known);
     pthread_mutex_unlock (&self->lock);
     int rc = file_range (call, self->path, self->inode, version, &known, to, len,

@@ -84,9 +84,9 @@ int file_range (call_t *call, const char *path, uint64_t inode,
     get_t *get = get_new (call->dfs, &item, 1, options);
     get_file_t *file = get_file_new (get, &item);
 
-    item.version = version->number;
     get->next_item = get->opened_items = 1;
     file->inode = inode;
+    file->layout = version->number;
     file->size = version->size;
     file->begin = file->next = offset;
     file->end = offset + len;
@@ -118,7 +118,7 @@ static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
 
     memset (known, 0, sizeof *known);
     pthread_mutex_lock (&self->lock);
-    if (missed && extents.n <= EXTENTS_KEPT && version->number == self->attr.version) {
+    if (missed && extents.n <= EXTENTS_KEPT && version->number == self->attr.layout) {
         extents_t before = self->extents;
         self->extents = extents;
         extents = before;
@@ -152,7 +152,7 @@ int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
     if (rc < 0)
         return rc;
     pthread_mutex_lock (&self->lock);
-    if (version->number == self->attr.version)
+    if (version->number == self->attr.layout)
         extents_copy (&self->extents, offset, offset + len, &known);
     pthread_mutex_unlock (&self->lock);
     if (to.frames && (known.n == 0 || known.n > FRAMES_MAX || known.more)) {
@@ -259,7 +259,7 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
  * in up to PARTS_MAX parts. Returns how many; 0: not all of it is there. */
 static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, lent_t *parts)
 {
-    uint64_t number = self->attr.version;
+    uint64_t number = self->attr.layout;
     size_t got = 0;
     int n = 0;
 

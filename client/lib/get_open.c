@@ -2,6 +2,7 @@
 /* Opening what is fetched: handles, attributes, extents. */
 #include <string.h>
 
+#include "client/lib/attr.h"
 #include "client/lib/get.h"
 #include "common/units.h"
 
@@ -16,6 +17,7 @@ static void take_attr (get_file_t *file, const Dfs__Attr *attr)
     file->mode = attr->mode;
     file->mtime_ns = attr->mtime_ns;
     file->item->version = attr->version;
+    file->layout = attr_layout (attr);
     file->begin = item->offset < attr->size ? item->offset : attr->size;
     file->end = item->length < attr->size - file->begin ? file->begin + item->length
                                                         : attr->size;
@@ -35,7 +37,7 @@ static int take_result (get_file_t *file, const Dfs__OpenResult *result,
         return fail (err, DFS_EISDIR, "is a directory");
     if (result->attr->type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail (err, DFS_EINVAL, "is not a regular file");
-    if (file->stale && file->item->version != result->attr->version)
+    if (file->stale && file->layout != attr_layout (result->attr))
         return fail (err, DFS_ESTALE, "was replaced while it was read");
     memcpy (file->handle, result->handle.data, result->handle.len);
     file->handle_len = result->handle.len;

@@ -16,7 +16,7 @@ libdfs_sources = \
 	client/lib/file.c client/lib/file.h \
 	client/lib/file_appended.c client/lib/file_commit.c \
 	client/lib/file_copy.c client/lib/file_merge.c client/lib/file_open.c \
-	client/lib/file_pass.c client/lib/file_read.c \
+	client/lib/file_holes.c client/lib/file_pass.c client/lib/file_read.c client/lib/dfs_fs.h \
 	client/lib/file_store.c client/lib/file_write.c \
 	client/lib/get.c client/lib/get.h \
 	client/lib/get_cut.c \
@@ -76,7 +76,7 @@ client_libdfs_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined \
 EXTRA_client_libdfs_la_DEPENDENCIES = $(srcdir)/client/lib/libdfs.map
 EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
-include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_past.h \
+include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
 	client/lib/dfs_people.h
 lib_fake = t/unit/lib_world.c t/unit/lib_world.h \
 	t/unit/lib_fake.c t/unit/lib_fake.h t/unit/lib_fake_data.c \
@@ -128,7 +128,7 @@ t_unit_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
-	doc/man/dfs_file_open_at.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
+	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \
 	doc/man/dfs_where.3

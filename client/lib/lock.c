@@ -225,6 +225,7 @@ static int give_back (dfs_t *dfs, void *arg, dfs_error_t *err)
     int rc = dfs_lock (dfs, doubt->inode, &doubt->lock, false, false, err);
 
     free (doubt);
+    dfs->doubtful--;
     return rc;
 }
 
@@ -238,8 +239,20 @@ static void settle (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     assert (doubt);
     *doubt = (doubt_t){inode, *lock};
     doubt->lock.type = DFS_LOCK_NONE;
-    if (!async_run (dfs, give_back, doubt))
+    dfs->doubtful++;
+    if (!async_run (dfs, give_back, doubt)) {
         free (doubt);
+        dfs->doubtful--;
+    }
+}
+
+/* A program that repeats an interrupted request must not have its new lock undone. */
+static int wait_for_undo (call_t *call, dfs_error_t *err)
+{
+    while (call->dfs->doubtful > 0)
+        if (!rest (call, AGAIN_MIN))
+            return fail (err, DFS_ECANCELED, "canceled");
+    return 0;
 }
 
 int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test,
@@ -267,8 +280,13 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
     what.has_test = what.test = test;
     op.op_case = DFS__OP__OP_LOCK;
     op.lock = &what;
-    if (!test && lock->type != DFS_LOCK_NONE)
+    if (!test && lock->type != DFS_LOCK_NONE) {
         client_hold (dfs);
+        if ((rc = wait_for_undo (&call, err)) < 0) {
+            call_end (&call);
+            return rc;
+        }
+    }
     while ((rc = call_change (&call, &op, take_lock, lock, err)) == DFS_EINUSE &&
            wait) {
         if (!rest (&call, again)) {
@@ -276,6 +294,10 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
             break;
         }
         again = 2 * again < AGAIN_MAX ? 2 * again : AGAIN_MAX;
+    }
+    if (rc == DFS_ESTALE && own.type == DFS_LOCK_NONE && !test) {
+        file_release (dfs, inode); /* another client has removed the file */
+        rc = 0;
     }
     if (rc == 0)
         *lock = own; /* not who was in the way before */

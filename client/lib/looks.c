@@ -21,6 +21,10 @@ typedef struct look {
     at_look_f *stat; /* one of these uses the answer */
     look_open_f *open;
     void *arg;
+    const uint64_t *generation; /* of an open; NULL: the current one */
+    const dfs_at_t *other;      /* of a stat: a second path, or NULL … */
+    uint64_t *other_inode;      /* … and its result */
+    size_t result;              /* index of its first result in the reply */
     uint64_t since;
     TAILQ_ENTRY (look) link; /* while it waits */
     bundle_t *bundle;        /* that it went with; NULL: it waits */
@@ -66,9 +70,13 @@ static void bundle_free (bundle_t *bundle)
 
 /* --- answers --- */
 
-static void answer_stat (look_t *look, const Dfs__StatResult *result)
+static void answer_stat (look_t *look, Dfs__StatResult *const *results)
 {
+    const Dfs__StatResult *result = results[0];
     dfs_error_t err = {0};
+
+    if (look->other)
+        *look->other_inode = results[1]->attr ? results[1]->attr->inode : 0;
     int rc = result->code < 0 || !result->attr
                  ? fail (&err, result->code < 0 ? result->code : DFS_EPROTO, "%.400s",
                          result->text ? result->text : dfs_error_text (result->code))
@@ -124,12 +132,12 @@ static void take_answer (void *arg, int code, const Dfs__Envelope *reply,
         self->n_sent--;
         if (code < 0)
             op_end (&look->op, code, text, NULL, 0);
-        else if (i >= there)
+        else if (look->result + (look->other != NULL) >= there)
             ask_again (self, look);
         else if (bundle->open_files)
-            answer_open (look, reply->opened->results[i]);
+            answer_open (look, reply->opened->results[look->result]);
         else
-            answer_stat (look, reply->stat_reply->results[i]);
+            answer_stat (look, &reply->stat_reply->results[look->result]);
     }
     bundle_free (bundle);
 }
@@ -145,7 +153,7 @@ static bool goes_alone (const look_t *look)
 static bool goes_with (const look_t *look, const look_t *first)
 {
     return !goes_alone (look) && !goes_alone (first) && look->follow == first->follow &&
-           !look->open == !first->open;
+           !look->open == !first->open && !look->generation == !first->generation;
 }
 
 /* Takes the first that wait, as far as they ask for the same. */
@@ -176,21 +184,30 @@ static void send_some (dfs_t *dfs, uint64_t now)
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Stat stat = DFS__STAT__INIT;
     Dfs__Open open = DFS__OPEN__INIT;
-    ProtobufCBinaryData paths[TOGETHER];
-    uint64_t bases[TOGETHER];
+    ProtobufCBinaryData paths[2 * TOGETHER];
+    uint64_t bases[2 * TOGETHER], generations[TOGETHER];
+    size_t n = 0;
     bool based = false; /* brokers of release 1 know paths from the root alone */
     bundle_t *bundle = take (dfs->looks, dfs);
     const look_t *first = bundle->looks[0];
 
     for (size_t i = 0; i < bundle->n; i++) {
-        paths[i] = at_path (bundle->looks[i]->at);
-        bases[i] = bundle->looks[i]->at.inode;
-        based |= bases[i] != 0;
+        look_t *look = bundle->looks[i];
+        const dfs_at_t *ats[] = {&look->at, look->other};
+        look->result = n;
+        generations[i] = look->generation ? *look->generation : 0;
+        for (size_t k = 0; k < 2 && ats[k]; k++, n++) {
+            paths[n] = at_path (*ats[k]);
+            bases[n] = ats[k]->inode;
+            based |= bases[n] != 0;
+        }
     }
     stat.paths = open.paths = paths;
-    stat.n_paths = open.n_paths = bundle->n;
+    stat.n_paths = open.n_paths = n;
     stat.path_bases = open.path_bases = bases;
-    stat.n_path_bases = open.n_path_bases = based ? bundle->n : 0;
+    stat.n_path_bases = open.n_path_bases = based ? n : 0;
+    open.generations = generations;
+    open.n_generations = first->generation ? n : 0;
     stat.has_follow = true;
     stat.follow = first->follow;
     stat.has_xattrs = stat.xattrs = first->xattrs;
@@ -208,7 +225,7 @@ static void send_some (dfs_t *dfs, uint64_t now)
         requests_send (dfs->requests, &bundle->op, &env, 0, take_answer, bundle);
     if (bundle->n > 1)
         bundle->op.call = NULL;
-    assert (seq != 0); /* 64 paths of at most 4 KiB */
+    assert (seq != 0); /* 128 paths of at most 4 KiB */
 }
 
 uint64_t looks_flush (dfs_t *dfs, uint64_t now)
@@ -273,7 +290,8 @@ static int ask (call_t *call, look_t *look, dfs_error_t *err)
     static const op_kind_t kind = {
         .begin = look_begin, .turn = look_turn, .abort = look_abort};
 
-    if (at_path (look->at).len > PATH_MAX_LEN)
+    if (at_path (look->at).len > PATH_MAX_LEN ||
+        (look->other && at_path (*look->other).len > PATH_MAX_LEN))
         return fail (err, DFS_ENAMETOOLONG, "path is too long");
     return call_run (call, &look->op, &kind, err);
 }
@@ -287,10 +305,20 @@ int looks_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_look_f *
     return ask (call, &look, err);
 }
 
-int looks_open (call_t *call, dfs_at_t at, look_open_f *use, void *arg,
-                dfs_error_t *err)
+int looks_stat_two (call_t *call, dfs_at_t at, at_look_f *use, void *arg,
+                    dfs_at_t other, uint64_t *other_inode, dfs_error_t *err)
 {
-    look_t look = {.at = at, .open = use, .arg = arg};
+    look_t look = {
+        .at = at, .stat = use, .arg = arg, .other = &other, .other_inode = other_inode};
+
+    *other_inode = 0;
+    return ask (call, &look, err);
+}
+
+int looks_open (call_t *call, dfs_at_t at, const uint64_t *generation, look_open_f *use,
+                void *arg, dfs_error_t *err)
+{
+    look_t look = {.at = at, .generation = generation, .open = use, .arg = arg};
 
     return ask (call, &look, err);
 }

@@ -18,8 +18,12 @@ uint64_t looks_flush (dfs_t *dfs, uint64_t now);
  * thread with the answer, which is borrowed; what it returns is returned. */
 int looks_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
                 void *arg, dfs_error_t *err);
+/* The same, with a second path in the same message: see dfs_at_stat_two. */
+int looks_stat_two (call_t *call, dfs_at_t at, at_look_f *use, void *arg,
+                    dfs_at_t other, uint64_t *other_inode, dfs_error_t *err);
 typedef int (look_open_f) (void *arg, const Dfs__OpenResult *result, dfs_error_t *err);
-int looks_open (call_t *call, dfs_at_t at, look_open_f *use, void *arg,
-                dfs_error_t *err);
+/* GENERATION may be NULL: see Open.generations. */
+int looks_open (call_t *call, dfs_at_t at, const uint64_t *generation, look_open_f *use,
+                void *arg, dfs_error_t *err);
 
 #endif

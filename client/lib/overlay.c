@@ -325,12 +325,21 @@ uint64_t overlay_size (const overlay_t *self, uint64_t below)
     return self->cut ? self->size : self->end > below ? self->end : below;
 }
 
-bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t offset,
-                   size_t *len)
+bool overlay_rewrites (const overlay_t *self)
+{
+    uint64_t end = 0;
+
+    for (size_t i = 0; self->cut && i < self->n && self->runs[i].offset == end; i++)
+        end = end_of (&self->runs[i]);
+    return self->cut && end >= self->size;
+}
+
+const run_t *overlay_run (const overlay_t *self, uint64_t below, uint64_t offset,
+                          uint64_t *len)
 {
     if (self->append && offset < below) {
         *len = least (*len, below - offset);
-        return false;
+        return NULL;
     }
     offset -= self->append ? below : 0;
     size_t i = find (self, offset);
@@ -338,11 +347,22 @@ bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t of
     if (!run || run->offset > offset) {
         if (run)
             *len = least (*len, run->offset - offset);
-        return false;
+        return NULL;
     }
     *len = least (*len, end_of (run) - offset);
-    if (run->kind == RUN_EXTENT)
+    return run;
+}
+
+bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t offset,
+                   size_t *len)
+{
+    uint64_t length = *len;
+    const run_t *run = overlay_run (self, below, offset, &length);
+
+    *len = (size_t)length;
+    if (!run || run->kind == RUN_EXTENT)
         return false;
+    offset -= self->append ? below : 0;
     if (run->kind == RUN_DATA)
         memcpy (buf, run->data + (offset - run->offset), *len);
     else

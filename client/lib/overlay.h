@@ -57,6 +57,12 @@ void overlay_extent (overlay_t *self, const extent_t *extent, uint64_t index);
 
 /* Where the file ends over BELOW bytes. */
 uint64_t overlay_size (const overlay_t *self, uint64_t below);
+/* Returns true if nothing of the content below shows through. */
+bool overlay_rewrites (const overlay_t *self);
+/* Returns the run at OFFSET of the file over BELOW bytes, or NULL. Reduces *LEN to the
+ * bytes for which the answer holds. */
+const run_t *overlay_run (const overlay_t *self, uint64_t below, uint64_t offset,
+                          uint64_t *len);
 /* What is at OFFSET of the file over BELOW bytes: true, and up to *LEN bytes are in
  * BUF; or it is not from here, and so are all *LEN. Cuts *LEN down to what that is true
  * of. */
