@@ -112,7 +112,7 @@ test_expect_success 'chunks without a live copy: critical, their files are liste
     dfs-client analyze --json >a.json && test "$(json lost_files.1.path a.json)" = /big-too &&
     test "$(json lost_files.1.chunks_lost a.json)" -gt 0 && dfs-client analyze >a.txt &&
     test "$(grep -c "/big" a.txt)" -ge 4 && some_lost /big && dfs-client explain /big >e.txt && grep -q LOST e.txt &&
-    test_expect_code 7 dfs-client get /big lost 2>err && test ! -e lost && grep -qE "[0-9a-f]{16}" err &&
+    test_expect_code 6 dfs-client get --timeout 1 /big lost 2>err && test ! -e lost && grep -qE "[0-9a-f]{16}" err &&
     dfs-cluster start "$PWD/c" && wait_until 60 healthy w3 up && dfs-client get /big - | cmp - big &&
     wait_until 30 lost_files -eq 0 && test "$(json chunks_lost status.json)" -eq 0 &&
     test_must_fail some_lost /big

@@ -40,11 +40,11 @@ test_expect_success 'more copies by policy, and fewer again' '
     dfs-client admin policy set default --replicas 2 && wait_until 60 copies 2 && dfs-client get /f - | cmp - f
 '
 
-test_expect_success 'what only dead workers have is lost, and critical; they are given up by force only' '
+test_expect_success 'chunks that only dead workers have are unreachable, and critical; such workers are given up by force only' '
     set -- $(holders) && test $# -eq 2 && kill -KILL $(cluster_pid c $1) $(cluster_pid c $2) &&
     wait_until 30 worker_is $1 dead && wait_until 30 worker_is $2 dead &&
     dfs-client admin repair resume && wait_until 60 lost_some && test "$(json health status.json)" = critical &&
-    test_expect_code 7 dfs-client get /f out 2>err && test_must_fail dfs-client admin remove $1 2>err && grep -q force err &&
+    test_expect_code 6 dfs-client get --timeout 1 /f out 2>err && test_must_fail dfs-client admin remove $1 2>err && grep -q force err &&
     dfs-cluster start "$PWD/c" $1 $2 && wait_until 60 redundant && dfs-client get /f - | cmp - f
 '
 

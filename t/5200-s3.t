@@ -112,8 +112,8 @@ workers_are () {
 test_expect_success 'an object of which no byte can be had gets an error, not a reply that breaks off' '
     cluster_down c && silence 10s && dfs-cluster start "$PWD/c" && s3=http://127.0.0.1:$(gateway_port c g1 s3) &&
     wait_until 30 s3_curl -I "$s3/photos/other" && kill -STOP $(cluster_pid c w1) $(cluster_pid c w2) && wait_until 60 workers_are dead &&
-    test "$(s3_status "$s3/photos/other")" = 500 && { s3_curl "$s3/photos/other" >text; test $? = 22; } &&
-    grep "<Code>InternalError<.*No good copy" text && kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
+    { s3_curl -w "status %{http_code}" "$s3/photos/other" >text; test $? = 22; } && grep "status 503" text &&
+    grep "<Code>ServiceUnavailable<" text && kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
     wait_until 60 workers_are up && s3_curl "$s3/photos/other" | cmp - f
 '
 

@@ -92,6 +92,7 @@ struct get_piece {
     uint64_t asked_at, heard_at, due;
     uint64_t since;     /* in its state */
     uint64_t failed_at; /* the first time */
+    uint64_t unreachable_at, unreachable_next; /* since when, and `next` then */
     uint64_t seq;       /* of the Fetch */
     uint32_t worker;
     get_attempt_t *second;  /* the same bytes of another worker, the first being slow */
@@ -125,6 +126,7 @@ struct get_file {
     enum file_stage stage;
     uint64_t seq;   /* of the Open */
     uint64_t inode; /* not 0: its source is a path from there */
+    uint64_t layout; /* of its extents: a new handle must have the same */
     uint8_t handle[256];
     size_t handle_len;
     uint32_t mode;
@@ -169,6 +171,7 @@ struct get {
     size_t working;           /* jobs that have not ended */
     size_t n_open;            /* temporary files of several pieces */
     size_t opening, fetching; /* questions out */
+    bool waited_out;          /* a piece has waited the whole timeout for its workers */
     bool in_order;            /* streams: one question after the other */
     digest_t *spare[64];
     size_t n_spare;

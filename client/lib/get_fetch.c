@@ -285,6 +285,28 @@ static void nowhere (get_piece_t *piece, int code, const char *text)
     wait_and_ask (piece);
 }
 
+/* All replicas of PIECE are on workers that the broker cannot reach. The piece waits
+ * for the timeout, and then fails alone, so that the other files are still fetched.
+ * Later pieces do not wait again. */
+static void unreachable (get_piece_t *piece, const char *text)
+{
+    get_t *get = piece->get;
+    uint64_t now = clock_mono ();
+
+    if (piece->unreachable_at == 0 || piece->unreachable_next != piece->next) {
+        piece->unreachable_at = now;
+        piece->unreachable_next = piece->next;
+    }
+    op_progress (&get->op);
+    bool over = now - piece->unreachable_at >= get->dfs->timeout_ns;
+    if (!over && (!get->waited_out || piece->soft || piece->damaged)) {
+        nowhere (piece, DFS_EUNAVAIL, text);
+        return;
+    }
+    get->waited_out = true;
+    chunk_failed (piece, DFS_EUNAVAIL, "the workers that hold it are unreachable");
+}
+
 static get_attempt_t *own_attempt (const get_t *get, uint64_t id)
 {
     get_attempt_t *attempt = get_attempt_find (get->dfs, id);
@@ -317,7 +339,11 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
             continue;
         }
         int code = from->has_code && from->code < 0 ? from->code : DFS_EUNAVAIL;
-        nowhere (piece, code, from->text ? from->text : dfs_error_text (code));
+        const char *text = from->text ? from->text : dfs_error_text (code);
+        if (code == DFS_EUNAVAIL)
+            unreachable (piece, text);
+        else
+            nowhere (piece, code, text);
         get_file_step (file);
     }
 }

@@ -169,7 +169,7 @@ static void test_nobody (void **state)
     assert_int_equal (answer->pieces[1].worker, 2);
     cluster_pass (&c, 3 * SEC, ALL & ~2ULL);
     answer = fetch (&c, 2, 1000, copies, 0);
-    assert_int_equal (answer->pieces[0].code, DFS_ELOST);
+    assert_int_equal (answer->pieces[0].code, DFS_EUNAVAIL); /* so may a dead one */
     assert_int_equal (answer->pieces[1].worker, 2);
     cluster_free (&c);
 }

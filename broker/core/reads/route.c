@@ -36,10 +36,10 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
         if (ties == 1 || rng_below (&core->rng, ties) == 0)
             best = holders[i];
     }
-    /* Somebody was left out, or may be back. A worker that is not synced may
-     * have this. */
+    /* A chunk is lost only if no member has a replica. A dead worker may return, and a
+     * worker that is not synced may have a replica that this broker does not know. */
     if (!best)
-        *code = judge_copies (core, chunk, FOR_REPAIR, NULL) > 0 ||
+        *code = judge_copies (core, chunk, FOR_ANY, NULL) > 0 ||
                         members_unsure (core) > 0 || !members_caught_up (core)
                     ? DFS_EUNAVAIL
                     : DFS_ELOST;
