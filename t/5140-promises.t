@@ -92,9 +92,9 @@ test_expect_success FUSE,PYTHON 'what is written through memory is elsewhere whe
 	EOF
 '
 
-test_expect_success FUSE,FALLOCATE,PYTHON 'holes can be made; room is not reserved, and libc writes zeros instead' '
+test_expect_success FUSE,FALLOCATE,PYTHON 'fallocate punches holes and sets the size' '
     fallocate -p -o 1000000 -l 500000 a/big && cp big holed && dd if=/dev/zero of=holed bs=500000 seek=2 count=1 conv=notrunc status=none && cmp holed b/big &&
-    test_must_fail fallocate -l 10M a/room && test "$(stat -c %s a/room)" = 0 &&
+    fallocate -l 1000 a/room && test "$(stat -c %s a/room)" = 1000 &&
     python3 -c "import os; os.posix_fallocate (os.open (\"a/room\", os.O_RDWR), 0, 100000)" && head -c 100000 /dev/zero | cmp - b/room
 '
 

@@ -113,12 +113,21 @@ void behind_add (behind_t *self, open_file_t *file)
         wait_one (self);
 }
 
+void behind_drain (behind_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    size_t n = self->n;
+    pthread_mutex_unlock (&self->lock);
+    /* One more turn waits for a file that another thread has taken from the list. */
+    for (size_t i = 0; i <= n && wait_one (self); i++)
+        continue;
+}
+
 int behind_wait (behind_t *self, dfs_error_t *err)
 {
     dfs_error_t first;
 
-    while (wait_one (self))
-        continue;
+    behind_drain (self);
     pthread_mutex_lock (&self->lock);
     first = self->err;
     memset (&self->err, 0, sizeof self->err);

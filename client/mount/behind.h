@@ -13,8 +13,9 @@ void behind_destroy (behind_t **self_p);
 /* Commits what was written to FILE, which stays open until then, and returns before
  * that, unless many others are still to be committed. */
 void behind_add (behind_t *self, open_file_t *file);
-/* Waits for all that were added before. Returns the first error since it was called
- * last. */
+/* Waits for all that were added before. */
+void behind_drain (behind_t *self);
+/* The same. Returns the first error since it was called last. */
 int behind_wait (behind_t *self, dfs_error_t *err);
 
 #endif

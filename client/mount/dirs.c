@@ -1,131 +1,145 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Directories that are read, of today and of the past. The kernel asks by numbers of
- * entries; the cluster goes on behind a name. An open directory notes a name now and
- * then, so that any number can be found again. */
+/* Reads directories, current and past. An offset is the number that a name got when it
+ * was first returned (listed.h), and it keeps that meaning until the directory is
+ * rewound. So no name is skipped or repeated when other names come and go. */
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/mount/mount.h"
-#include "client/mount/past_private.h"
+#include "client/mount/listed.h"
+#include "client/mount/past.h"
 #include "common/clock.h"
-#include "common/units.h"
+#include "common/memory.h"
 
-#define FIRST 2    /* entries before the names: . and .. */
-#define STEP  1024 /* names between two that are noted */
+#define FIRST 2 /* entries before the names: . and .. */
+#define PAGE_BACK                                                                      \
+    256 /* names fetched at once after a step back, as more steps follow */
 
 typedef struct dir {
     pthread_mutex_t lock;
-    unsigned moment; /* 0: today */
-    uint64_t inode;
+    listed_t *listed;
     dfs_dir_t *cursor;        /* NULL: none yet */
-    asked_t asked;            /* by then */
-    const dfs_entry_t *entry; /* the last that it told... */
-    uint64_t told;            /* ...of so many since the directory's first */
-    char **marks;             /* names before entry STEP, 2 * STEP... */
-    size_t n_marks;
-    dfs_entry_t *names; /* of .at: snapshots */
-    size_t n_names;
+    asked_t asked;            /* when the cursor was opened */
+    const dfs_entry_t *entry; /* the cursor's last; NULL: none */
+    uint64_t from;          /* numbers from here up to the entry's have no names now */
+    uint64_t next;          /* the entry's number plus 1 */
+    dfs_entry_t *snapshots; /* of .at */
+    size_t n_snapshots, cap_snapshots;
 } dir_t;
 
-/* What is read next is as it is then. */
-static void begin_anew (dir_t *self)
+/* A reply while it is filled. */
+typedef struct reply {
+    bool plus;
+    char *buf;
+    size_t size, len;
+    node_t **nodes; /* with a reference for the kernel */
+    size_t n_nodes, cap_nodes;
+} reply_t;
+
+/* --- finding an entry --- */
+
+/* Opens the cursor before the name with NUMBER, or after the last one that is listed.
+ */
+static int go_to (work_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
 {
-    for (size_t i = 0; i < self->n_marks; i++)
-        free (self->marks[i]);
-    self->n_marks = 0;
+    uint64_t count = listed_count (self->listed);
+    dfs_dir_options_t options = {.page = number < count ? PAGE_BACK : 0};
+
     dfs_dir_close (&self->cursor);
+    self->entry = NULL;
+    self->from = self->next = number < count ? number : count;
+    if (self->next > 0 && !(options.after = listed_get (self->listed, self->next - 1)))
+        return DFS_EIO;
+    self->asked = known_ask (work->mount->known);
+    self->cursor = dfs_dir_open (dfs, at_name (work->node, ""), &options, &work->err);
+    return self->cursor ? 0 : work->err.code;
 }
 
-static void add_mark (dir_t *self, const char *name)
+/* Advances self->next past NAME. Returns 0 if NAME was created among the names that are
+ * numbered already; it is left out, as POSIX allows. */
+static int give_number (dir_t *self, const char *name)
 {
-    self->marks = realloc (self->marks, (self->n_marks + 1) * sizeof *self->marks);
-    assert (self->marks);
-    self->marks[self->n_marks++] = strdup (name);
-    assert (self->marks[self->n_marks - 1]);
+    for (; self->next < listed_count (self->listed); self->next++) {
+        const char *listed = listed_get (self->listed, self->next);
+        if (!listed)
+            return DFS_EIO;
+        int order = strcmp (listed, name);
+        if (order > 0)
+            return 0;
+        if (order == 0)
+            break;
+    }
+    if (self->next++ == listed_count (self->listed))
+        listed_add (self->listed, name);
+    return 1;
 }
 
-static int note_name (const dfs_snapshot_t *snapshot, void *arg)
+/* Makes self->entry the first entry whose number is at least NUMBER. Returns 1, 0 at
+ * the end, or an error. */
+static int find (work_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
+{
+    if (work->node->origin.moment == PAST_DOORS) {
+        self->entry = number < self->n_snapshots ? &self->snapshots[number] : NULL;
+        self->next = number + 1;
+        return self->entry != NULL;
+    }
+    int rc = self->cursor && number >= self->from ? 0 : go_to (work, self, dfs, number);
+    while (rc >= 0 && (!self->entry || self->next <= number)) {
+        const dfs_entry_t *entry;
+        if (self->entry)
+            self->from = self->next;
+        self->entry = NULL;
+        if ((rc = dfs_dir_read (self->cursor, &entry, &work->err)) <= 0)
+            return rc;
+        if ((rc = give_number (self, entry->path)) > 0)
+            self->entry = entry;
+    }
+    if (rc < 0)
+        dfs_dir_close (&self->cursor);
+    return rc < 0 ? rc : 1;
+}
+
+/* --- opening and closing --- */
+
+static int add_snapshot (const dfs_snapshot_t *snapshot, void *arg)
 {
     dir_t *self = arg;
-
-    self->names = realloc (self->names, (self->n_names + 1) * sizeof *self->names);
-    assert (self->names);
     char *name = strdup (snapshot->name);
+
     assert (name);
-    self->names[self->n_names++] =
+    ARRAY_ROOM (self->snapshots, self->cap_snapshots, self->n_snapshots);
+    self->snapshots[self->n_snapshots++] =
         (dfs_entry_t){.path = name, .attr = {.mode = S_IFDIR | 0555}};
     return 0;
 }
 
-/* Places the cursor before entry NUMBER, or some names before that. */
-static int go_to (dir_t *self, mount_t *mount, uint64_t number, dfs_error_t *err)
-{
-    uint64_t mark = number / STEP < self->n_marks ? number / STEP : self->n_marks;
-    dfs_dir_options_t options = {.after = mark > 0 ? self->marks[mark - 1] : NULL};
-
-    dfs_dir_close (&self->cursor);
-    self->told = mark * STEP;
-    self->asked = known_ask (mount->known);
-    self->cursor =
-        dfs_dir_open (self->moment ? mount->past->dfs : mount->dfs,
-                      (dfs_at_t){.inode = self->inode, .path = ""}, &options, err);
-    return self->cursor ? 0 : err->code;
-}
-
-/* Returns 1 when ENTRY is the one with NUMBER, 0 when there are not so many. */
-static int find (dir_t *self, mount_t *mount, uint64_t number, dfs_error_t *err)
-{
-    int rc = 1;
-
-    if (self->moment == PAST_DOORS) {
-        self->entry = &self->names[number];
-        return number < self->n_names;
-    }
-    if (!self->cursor || number + 1 < self->told)
-        rc = go_to (self, mount, number, err);
-    if (rc < 0)
-        return rc;
-    while (self->told <= number) {
-        rc = dfs_dir_read (self->cursor, &self->entry, err);
-        if (rc <= 0)
-            return rc;
-        if (++self->told == (self->n_marks + 1) * STEP)
-            add_mark (self, self->entry->path);
-    }
-    return 1;
-}
-
 static void free_dir (dir_t *self)
 {
-    begin_anew (self);
-    free (self->marks);
-    for (size_t i = 0; i < self->n_names; i++)
-        free ((char *)(uintptr_t)self->names[i].path);
-    free (self->names);
+    dfs_dir_close (&self->cursor);
+    listed_destroy (&self->listed);
+    for (size_t i = 0; i < self->n_snapshots; i++)
+        free ((char *)(uintptr_t)self->snapshots[i].path);
+    free (self->snapshots);
     pthread_mutex_destroy (&self->lock);
     free (self);
 }
 
-static void do_opendir (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
     work_t work;
-    dir_t *self = calloc (1, sizeof *self);
+    dir_t *self = memory_zalloc (sizeof *self);
+    dfs_t *dfs;
     int rc = 0;
 
-    assert (self);
-    work_begin (&work, req);
+    work_begin (&work, req, id);
     pthread_mutex_init (&self->lock, NULL);
-    self->moment = past_moment (node);
-    self->inode = self->moment ? past_at (node, "").inode : inode_of (work.mount, node);
-    if (self->moment == PAST_DOORS) {
-        rc = past_enter (work.mount->past, PAST_DOORS, &work.err);
-        if (rc == 0) {
-            rc = dfs_snapshots (work.mount->past->dfs, note_name, self, &work.err);
-            past_leave (work.mount->past);
-        }
+    self->listed = listed_new ();
+    if (work.node->origin.moment == PAST_DOORS &&
+        (rc = past_enter (&work, work.node->origin, &dfs)) == 0) {
+        rc = dfs_snapshots (dfs, add_snapshot, self, &work.err);
+        past_leave (&work, dfs);
     }
     if (rc < 0) {
         free_dir (self);
@@ -138,117 +152,124 @@ static void do_opendir (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *
         free_dir (self); /* interrupted: nobody will release it */
 }
 
-static void do_releasedir (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    (void)node;
+    (void)id;
     free_dir ((dir_t *)(uintptr_t)fi->fh);
     fuse_reply_err (req, 0);
 }
 
-static void show (const work_t *work, const dir_t *self, bool plus, dfs_attr_t attr,
-                  struct fuse_entry_param *entry)
+/* --- the reply --- */
+
+/* Returns a node for the kernel's caches, with a reference. */
+static node_t *make_entry (const work_t *work, const dir_t *self, const char *name,
+                           const dfs_attr_t *attr, struct fuse_entry_param *entry)
 {
-    if (self->moment != 0) {
-        past_show (work->mount, self->moment, &attr, entry);
-        return;
-    }
-    if (plus)
-        attr_here (work->mount, &attr);
-    fill_entry (work->mount, &attr, entry);
+    mount_t *mount = work->mount;
     /* All names are of the moment at which the first was asked for. */
-    double age = (double)(clock_mono () - self->asked.at) / (double)SEC;
-    if (!known_unchanged (work->mount->known, &self->asked, self->inode, attr.inode))
-        entry->entry_timeout = entry->attr_timeout =
-            age < entry->attr_timeout ? entry->attr_timeout - age : 0;
+    uint64_t age = clock_mono () - self->asked.at;
+
+    if (work->node->origin.moment != 0)
+        return past_fill_entry (mount, work->node->origin, attr, entry);
+    if (known_unchanged (mount->known, &self->asked, work->node->inode, attr->inode))
+        age = 0;
+    fill_entry (mount, at_name (work->node, name), *attr,
+                age < mount->keep ? mount->keep - age : 0, entry);
+    return node_of (mount, entry->ino);
 }
 
-/* Puts an entry whose successor has number NEXT into BUF; returns the length that it
- * has, and leaves BUF alone when that is more than ROOM. */
-static size_t put (work_t *work, const dir_t *self, bool plus, char *buf, size_t room,
-                   const char *name, const dfs_attr_t *attr, off_t next)
-{
-    struct fuse_entry_param entry;
-
-    show (work, self, plus, *attr, &entry);
-    if (!plus)
-        return fuse_add_direntry (work->req, buf, room, name, &entry.attr, next);
-    if (next <= FIRST || attr->inode == 0)
-        entry.ino = 0; /* the kernel knows . and .., and looks a snapshot up */
-    return fuse_add_direntry_plus (work->req, buf, room, name, &entry, next);
-}
-
-/* Fills BUF with entries from NUMBER on; returns what is wrong, if that is why it
- * ended.
+/* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
  */
-static int fill (work_t *work, dir_t *self, bool plus, char *buf, size_t size,
-                 uint64_t number, size_t *len)
+static bool put (work_t *work, const dir_t *self, reply_t *reply, const char *name,
+                 const dfs_attr_t *attr, uint64_t next)
 {
-    const dfs_attr_t own = {.mode = S_IFDIR, .inode = self->inode};
+    struct fuse_entry_param entry = {0};
+    char *at = reply->buf + reply->len;
+    size_t len = reply->plus
+                     ? fuse_add_direntry_plus (work->req, NULL, 0, name, &entry, 0)
+                     : fuse_add_direntry (work->req, NULL, 0, name, NULL, 0);
 
-    for (;; number++) {
-        const char *name = number == 0 ? "." : "..";
-        const dfs_attr_t *attr = &own;
+    if (len > reply->size - reply->len)
+        return false;
+    /* The kernel knows . and .., and looks a snapshot up. */
+    if (reply->plus && next > FIRST && attr->inode != 0) {
+        ARRAY_ROOM (reply->nodes, reply->cap_nodes, reply->n_nodes);
+        reply->nodes[reply->n_nodes++] = make_entry (work, self, name, attr, &entry);
+    } else if (work->node->origin.moment != 0)
+        past_fill_stat (work->mount, work->node->origin, attr, &entry.attr);
+    else
+        fill_stat (work->mount, attr, &entry.attr);
+    if (reply->plus)
+        fuse_add_direntry_plus (work->req, at, len, name, &entry, (off_t)next);
+    else
+        fuse_add_direntry (work->req, at, len, name, &entry.attr, (off_t)next);
+    reply->len += len;
+    return true;
+}
 
-        if (number >= FIRST) {
-            int rc = find (self, work->mount, number - FIRST, &work->err);
-            if (rc <= 0)
-                return rc;
-            name = self->entry->path;
-            attr = &self->entry->attr;
-            if (self->moment == 0)
-                known_add (work->mount->known, &self->asked,
-                           (dfs_at_t){self->inode, name}, attr);
-        }
-        size_t n = put (work, self, plus, buf + *len, size - *len, name, attr,
-                        (off_t)number + 1);
-        if (n > size - *len)
+/* Fills REPLY with entries from OFFSET on. Returns an error if one has ended that. */
+static int fill (work_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
+{
+    const dfs_attr_t own = {.mode = S_IFDIR, .inode = work->node->inode};
+
+    for (; offset < FIRST; offset++)
+        if (!put (work, self, reply, offset == 0 ? "." : "..", &own, offset + 1))
             return 0;
-        *len += n;
+    for (;; offset = FIRST + self->next) {
+        int rc = find (work, self, dfs, offset - FIRST);
+        if (rc <= 0)
+            return rc;
+        const dfs_entry_t *entry = self->entry;
+        if (work->node->origin.moment == 0)
+            known_add (work->mount->known, &self->asked,
+                       at_name (work->node, entry->path), &entry->attr);
+        if (!put (work, self, reply, entry->path, &entry->attr, FIRST + self->next))
+            return 0;
     }
 }
 
-static void read_dir (fuse_req_t req, size_t size, off_t offset,
+static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                       struct fuse_file_info *fi, bool plus)
 {
     work_t work;
     dir_t *self = (dir_t *)(uintptr_t)fi->fh;
-    char *buf = malloc (size);
-    size_t len = 0;
+    reply_t reply = {.plus = plus, .buf = malloc (size), .size = size};
+    dfs_t *dfs;
 
-    assert (buf);
-    work_begin (&work, req);
+    assert (reply.buf);
+    work_begin (&work, req, id);
     pthread_mutex_lock (&self->lock);
-    if (offset == 0)
-        begin_anew (self);
-    past_t *past = self->moment ? work.mount->past : NULL;
-    int rc = past ? past_enter (past, self->moment, &work.err) : 0;
+    if (offset == 0) { /* rewinddir: the directory is read as it is now */
+        dfs_dir_close (&self->cursor);
+        listed_destroy (&self->listed);
+        self->listed = listed_new ();
+    }
+    int rc = past_enter (&work, work.node->origin, &dfs);
     if (rc == 0) {
-        rc = fill (&work, self, plus, buf, size, (uint64_t)offset, &len);
-        if (past)
-            past_leave (past);
+        rc = fill (&work, self, dfs, &reply, (uint64_t)offset);
+        past_leave (&work, dfs);
     }
     pthread_mutex_unlock (&self->lock);
-    if (rc < 0 && len == 0)
+    work_end (&work);
+    if (rc < 0 && reply.len == 0)
         work_answer (&work, rc);
-    else {
-        work_end (&work);
-        fuse_reply_buf (req, buf, len);
-    }
-    free (buf);
+    else if (fuse_reply_buf (req, reply.buf, reply.len) < 0)
+        for (size_t i = 0; i < reply.n_nodes; i++)
+            nodes_put (work.mount->nodes, reply.nodes[i], 1);
+    free (reply.nodes);
+    free (reply.buf);
 }
 
-static void do_readdir (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
+static void do_readdir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                         struct fuse_file_info *fi)
 {
-    (void)node;
-    read_dir (req, size, offset, fi, false);
+    read_dir (req, id, size, offset, fi, false);
 }
 
-static void do_readdirplus (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
+static void do_readdirplus (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                             struct fuse_file_info *fi)
 {
-    (void)node;
-    read_dir (req, size, offset, fi, true);
+    read_dir (req, id, size, offset, fi, true);
 }
 
 void dirs_fill (struct fuse_lowlevel_ops *ops)

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/mount/thread.h"
 #include "common/clock.h"
 #include "common/map.h"
 #include "common/units.h"
@@ -15,7 +14,6 @@
 #define PLACES 32768
 #define LONG   (60 * SEC) /* then even what nobody has changed is asked for again */
 #define LATE   (50 * MS)  /* the cluster tells of a change within that */
-#define AGAIN  (5 * SEC)  /* until who was shut out asks to be told again */
 
 /* The latest of the names that share it. */
 typedef struct place {
@@ -27,9 +25,7 @@ typedef struct place {
 } place_t;
 
 struct known {
-    dfs_t *dfs;
     uint64_t keep;
-    thread_t *thread;     /* NULL: nothing is kept */
     pthread_mutex_t lock; /* of what follows */
     bool live;            /* the cluster tells what others change */
     uint64_t heard;       /* it was there, and had told what was older */
@@ -54,12 +50,10 @@ static place_t *find (known_t *self, dfs_at_t at)
 
 /* --- what others change --- */
 
-static int note (const uint64_t *inodes, size_t n, bool live, void *arg)
+void known_changed (known_t *self, const uint64_t *inodes, size_t n, bool live)
 {
-    known_t *self = arg;
-
     pthread_mutex_lock (&self->lock);
-    self->live = live;
+    self->live = live && self->keep > 0;
     self->changes++;
     if (n == 0)
         self->all = self->changes;
@@ -67,29 +61,14 @@ static int note (const uint64_t *inodes, size_t n, bool live, void *arg)
         self->attrs[place_of (inodes[i])] = self->names[place_of (inodes[i])] =
             self->changes;
     pthread_mutex_unlock (&self->lock);
-    return 0;
 }
 
-/* Who was shut out, or had no cluster for a while, asks again; not so a cluster that
- * cannot tell. */
-static uint64_t watch (void *arg)
-{
-    known_t *self = arg;
-    int rc = dfs_watch (self->dfs, note, self, NULL);
-
-    note (NULL, 0, false, self);
-    return rc == DFS_EVERSION ? THREAD_SLEEPS : AGAIN;
-}
-
-known_t *known_new (dfs_t *dfs, uint64_t keep)
+known_t *known_new (uint64_t keep)
 {
     known_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->dfs = dfs;
     self->keep = keep;
     pthread_mutex_init (&self->lock, NULL);
-    if (keep > 0)
-        self->thread = thread_new (dfs, watch, self);
     return self;
 }
 
@@ -98,7 +77,6 @@ void known_destroy (known_t **self_p)
     known_t *self = *self_p;
     if (!self)
         return;
-    thread_destroy (&self->thread);
     for (size_t i = 0; i < PLACES; i++)
         free (self->places[i].name);
     pthread_mutex_destroy (&self->lock);

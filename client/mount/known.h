@@ -16,9 +16,11 @@ typedef struct asked {
 } asked_t;
 
 /* Nothing is told that is older than KEEP ns. */
-known_t *known_new (dfs_t *dfs, uint64_t keep);
+known_t *known_new (uint64_t keep);
 void known_destroy (known_t **self_p);
 
+/* Other clients have changed N INODES. The arguments are those of a dfs_changed_f. */
+void known_changed (known_t *self, const uint64_t *inodes, size_t n, bool live);
 /* How old *ATTR, of the name AT, is in ns; UINT64_MAX: not known. */
 uint64_t known_find (known_t *self, dfs_at_t at, dfs_attr_t *attr);
 asked_t known_ask (known_t *self);

@@ -3,6 +3,7 @@
  * until it is unmounted or told to end. */
 #include <errno.h>
 #include <malloc.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,13 +12,15 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "client/mount/features.h"
 #include "client/mount/mount.h"
 #include "client/mount/options.h"
 #include "client/mount/past.h"
-#include "client/mount/privileges.h"
 #include "client/mount/stats.h"
+#include "client/mount/waiters.h"
+#include "client/mount/watch.h"
+#include "client/mount/watchdog.h"
 #include "common/daemon.h"
-#include "common/units.h"
 
 #define THREADS 64
 
@@ -96,10 +99,51 @@ static void do_init (void *arg, struct fuse_conn_info *conn)
     conn->max_background = THREADS;
     /* Other machines write, too: the kernel must not trust the size that it knows. */
     conn->want &= ~(unsigned)FUSE_CAP_WRITEBACK_CACHE;
-    conn->want |=
-        conn->capable &
-        (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
-         FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_PARALLEL_DIROPS);
+    conn->want |= conn->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS |
+                                   FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
+                                   FUSE_CAP_READDIRPLUS_AUTO |
+                                   FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_AUTO_INVAL_DATA);
+}
+
+/* A task that drops pages waits in the kernel until the reads in flight have their
+ * replies, so requests are served until the last task has ended. */
+static void finish_tasks (mount_t *mount)
+{
+    struct pollfd device = {.fd = fuse_session_fd (mount->session), .events = POLLIN};
+    struct fuse_buf request = {0};
+
+    while (waiters_stop (mount->waiters) > 0 || tasks_left (mount->tasks) > 0) {
+        if (poll (&device, 1, 10) <= 0)
+            continue;
+        if (fuse_session_receive_buf (mount->session, &request) > 0)
+            fuse_session_process_buf (mount->session, &request);
+        else
+            device.fd = -1; /* it is unmounted */
+    }
+    free (request.mem);
+}
+
+static int run (mount_t *mount, int ready)
+{
+    int rc = features_negotiate (mount->session);
+
+    if (rc < 0) {
+        fprintf (stderr, "dfs-mount: cannot set up the FUSE session: %s\n",
+                 strerror (-rc));
+        return 1;
+    }
+    struct fuse_loop_config *config = fuse_loop_cfg_create ();
+    fuse_loop_cfg_set_max_threads (config, THREADS);
+    fuse_loop_cfg_set_idle_threads (config, THREADS);
+    mount->waiters = waiters_new (mount);
+    mount->watch = watch_new (mount);
+    is_ready (ready);
+    rc = fuse_session_loop_mt (mount->session, config) < 0;
+    fuse_loop_cfg_destroy (config);
+    thread_destroy (&mount->watch);
+    finish_tasks (mount);
+    waiters_destroy (&mount->waiters);
+    return rc;
 }
 
 static int serve (mount_t *mount, const options_t *options, int ready)
@@ -108,10 +152,14 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     struct fuse_args args = FUSE_ARGS_INIT (0, NULL);
     char line[sizeof options->fuse + 2];
     int rc = 1;
+    lookups_fill (&ops);
+    attrs_fill (&ops);
     names_fill (&ops);
     dirs_fill (&ops);
+    open_fill (&ops);
     files_fill (&ops);
-    extras_fill (&ops);
+    locks_fill (&ops);
+    xattrs_fill (&ops);
     past_fill (&ops);
     stats_fill (&ops);
     snprintf (line, sizeof line, "-o%s", options->fuse + 1);
@@ -121,14 +169,8 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     mount->session = session;
     if (session && fuse_set_signal_handlers (session) == 0 &&
         fuse_session_mount (session, options->target) == 0) {
-        struct fuse_loop_config *config = fuse_loop_cfg_create ();
         readahead_find (&mount->readahead, options->target);
-        privileges_take_over (session);
-        fuse_loop_cfg_set_max_threads (config, THREADS);
-        fuse_loop_cfg_set_idle_threads (config, THREADS);
-        is_ready (ready);
-        rc = fuse_session_loop_mt (session, config) < 0;
-        fuse_loop_cfg_destroy (config);
+        rc = run (mount, ready);
         fuse_session_unmount (session);
     }
     if (session) {
@@ -158,8 +200,7 @@ int main (int argc, char **argv)
                          .log = write_log,
                          .log_arg = &options.foreground,
                          .timeout_ms = options.wait_ms};
-    mount_t mount = {.dfs = dfs_open (&how, &err),
-                     .keep = (double)options.cache_ns / (double)SEC};
+    mount_t mount = {.dfs = dfs_open (&how, &err), .keep = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);
     dfs_confine (mount.dfs); /* its users are not known elsewhere */
@@ -178,17 +219,21 @@ int main (int argc, char **argv)
         dfs_close (&mount.dfs);
         return fail_with (source, &err);
     }
-    mount.root = attr.inode;
-    mount.known = known_new (mount.dfs, options.cache_ns);
-    mount.opens = opens_new (mount.dfs, mount.known);
-    mount.space = space_new (mount.dfs, attr.inode);
+    mount.nodes = nodes_new (&attr, mount.keep);
+    mount.retries = retries_new ();
+    mount.known = known_new (mount.keep);
+    mount.opens = opens_new (mount.dfs, mount.nodes, mount.known);
+    mount.space = space_new (mount.dfs);
+    mount.tasks = tasks_new (mount.dfs);
     mount.parents = parents_new ();
     mount.past = past_new (&how);
-    mount.merge = merge_new (mount.dfs, mount.opens, options.merge_ns);
+    mount.merge = merge_new (mount.dfs, mount.nodes, mount.opens, options.merge_ns);
     mount.writeback = writeback_new (mount.dfs, mount.opens);
     if (options.behind)
         mount.behind = behind_new (mount.dfs, mount.opens);
+    mount.watchdog = watchdog_new (&mount);
     rc = serve (&mount, &options, ready);
+    watchdog_destroy (&mount.watchdog);
     behind_destroy (&mount.behind);
     thread_destroy (&mount.writeback);
     merge_destroy (&mount.merge);
@@ -196,7 +241,10 @@ int main (int argc, char **argv)
     parents_destroy (&mount.parents);
     space_destroy (&mount.space);
     opens_destroy (&mount.opens);
+    tasks_destroy (&mount.tasks);
     known_destroy (&mount.known);
+    retries_destroy (&mount.retries);
+    nodes_destroy (&mount.nodes);
     dfs_close (&mount.dfs);
     return rc;
 }

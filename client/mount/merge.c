@@ -2,6 +2,7 @@
 #include "client/mount/merge.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -23,6 +24,7 @@ typedef struct place {
 
 struct merge {
     dfs_t *dfs;
+    nodes_t *nodes;
     opens_t *opens;
     uint64_t after;
     thread_t *thread;     /* NULL: nothing is put together */
@@ -44,19 +46,31 @@ static void note (merge_t *self, uint64_t inode, uint64_t age)
     pthread_mutex_unlock (&self->lock);
 }
 
+/* Commits the pieces of INODE that are still in memory. Returns false if it cannot. */
+static bool commit_pieces (merge_t *self, uint64_t inode)
+{
+    node_t *node = nodes_find (self->nodes, inode);
+    open_file_t *file = node ? opens_find (self->opens, node) : NULL;
+    bool done = !file || (!file->anew && opens_sync (file, NULL) == 0);
+
+    if (file)
+        opens_put (self->opens, file);
+    if (node)
+        nodes_put (self->nodes, node, 1);
+    return done;
+}
+
 static void merge_file (merge_t *self, uint64_t inode)
 {
-    bool same;
-    open_file_t *file = opens_get (self->opens, inode, &same, NULL);
+    bool committed = commit_pieces (self, inode);
+    dfs_file_t *file =
+        dfs_file_open_at (self->dfs, (dfs_at_t){inode, ""}, O_RDWR, NULL, NULL);
 
     if (!file) /* it is gone */
         return;
-    file->written = true;
-    /* Before it is committed there are no pieces to see. */
-    if (file->anew || opens_sync (file, NULL) < 0 ||
-        dfs_file_merge (file->file, NULL) == DFS_ECONFLICT)
+    if (!committed || dfs_file_merge (file, NULL) == DFS_ECONFLICT)
         note (self, inode, (LATEST - 1) * self->after); /* it is being written */
-    opens_put (self->opens, file);
+    dfs_file_close (&file);
 }
 
 /* The next file that is due; 0: none. */
@@ -89,11 +103,12 @@ static uint64_t merge_next (void *arg)
     return 0;
 }
 
-merge_t *merge_new (dfs_t *dfs, opens_t *opens, uint64_t after)
+merge_t *merge_new (dfs_t *dfs, nodes_t *nodes, opens_t *opens, uint64_t after)
 {
     merge_t *self = calloc (1, sizeof *self);
     assert (self);
     self->dfs = dfs;
+    self->nodes = nodes;
     self->opens = opens;
     self->after = after;
     pthread_mutex_init (&self->lock, NULL);

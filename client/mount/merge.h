@@ -9,7 +9,7 @@
 typedef struct merge merge_t;
 
 /* AFTER so many ns; 0: never. */
-merge_t *merge_new (dfs_t *dfs, opens_t *opens, uint64_t after);
+merge_t *merge_new (dfs_t *dfs, nodes_t *nodes, opens_t *opens, uint64_t after);
 /* What is left stays in pieces. */
 void merge_destroy (merge_t **self_p);
 /* LENGTH bytes of INODE were written. */

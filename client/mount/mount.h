@@ -1,25 +1,30 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs-mount: the cluster as a directory of this machine. The kernel asks by inode, and
- * a node of the kernel is an inode of dfs, so that there is no table of names here.
- * Requests are served by many threads at once. */
+/* dfs-mount presents a cluster as a directory of this machine. Many threads serve the
+ * kernel's requests at once. doc/design/0041-the-mount.md explains the design. */
 #ifndef MOUNT_H
 #define MOUNT_H
 
 #define FUSE_USE_VERSION FUSE_MAKE_VERSION (3, 12)
 #include <fuse_lowlevel.h>
 #include <pthread.h>
+#include <sys/queue.h>
 
 #include "client/lib/dfs.h"
 #include "client/mount/behind.h"
 #include "client/mount/known.h"
 #include "client/mount/merge.h"
+#include "client/mount/nodes.h"
 #include "client/mount/opens.h"
 #include "client/mount/parents.h"
 #include "client/mount/readahead.h"
+#include "client/mount/retry.h"
 #include "client/mount/space.h"
+#include "client/mount/tasks.h"
 #include "client/mount/writeback.h"
 
-typedef struct past past_t; /* past.h */
+typedef struct past past_t;         /* past.h */
+typedef struct waiters waiters_t;   /* waiters.h */
+typedef struct watchdog watchdog_t; /* watchdog.h */
 
 /* Since it was mounted; stats.h shows them. */
 typedef struct counts {
@@ -31,8 +36,9 @@ typedef struct counts {
 typedef struct mount {
     dfs_t *dfs;
     struct fuse_session *session;
-    uint64_t root; /* inode of the directory that is mounted: node 1 */
-    double keep;   /* seconds for which the kernel may believe names and attributes */
+    uint64_t keep; /* ns for which the kernel may cache names and attributes */
+    nodes_t *nodes;
+    retries_t *retries;
     opens_t *opens;
     space_t *space;
     parents_t *parents;
@@ -41,43 +47,77 @@ typedef struct mount {
     past_t *past;
     behind_t *behind; /* NULL: close waits */
     merge_t *merge;
-    thread_t *writeback;
+    tasks_t *tasks;
+    waiters_t *waiters;
+    watchdog_t *watchdog;
+    thread_t *writeback, *watch;
     readahead_t readahead;
 } mount_t;
 
-/* A request, while its thread works on it. A signal that ends who waits for it ends
- * what the library does (DFS_ECANCELED, EINTR). */
+/* --- requests (work.c) --- */
+
+/* A request while a thread works on it. A signal that ends the calling program also
+ * ends the library call (DFS_ECANCELED, EINTR). */
 typedef struct work {
     fuse_req_t req;
     mount_t *mount;
+    node_t *node; /* that the request names */
+    pid_t caller;
     pthread_t thread;
-    bool waits;     /* for a lock: any signal ends that */
-    uint64_t since; /* monotonic; 0: it has ended */
+    uint64_t since;              /* monotonic; 0: it has ended */
+    const atomic_bool *canceled; /* if not NULL, this flag ends the work, too */
+    TAILQ_ENTRY (work) link;     /* in the watchdog */
     dfs_error_t err;
 } work_t;
 
-/* Begins WORK for REQ. Exactly one answer follows, by work_answer or by fuse_reply_…
- * behind work_end. */
-void work_begin (work_t *work, fuse_req_t req);
-void work_begin_lock (work_t *work, fuse_req_t req);
+/* Begins WORK for REQ, which names the node ID. Exactly one reply follows: by
+ * work_answer, or by fuse_reply_… after work_end. */
+void work_begin (work_t *work, fuse_req_t req, fuse_ino_t id);
+/* The same, for a request that ends early if *CANCELED becomes true. */
+void work_begin_cancelable (work_t *work, fuse_req_t req, fuse_ino_t id,
+                            const atomic_bool *canceled);
 void work_end (work_t *work);
-/* Answers with what CODE (0 or a DFS_E…) means. */
-void work_answer (work_t *work, int code);
-
-uint64_t inode_of (const mount_t *mount, fuse_ino_t node);
-dfs_at_t at_name (const mount_t *mount, fuse_ino_t parent, const char *name);
-void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
-/* ATTR as it is here: with what was written and set in this mount and is not committed.
+/* Locks MUTEX, whose holder may be waiting for the cluster. Returns DFS_ECANCELED
+ * instead if the request is to end. */
+int work_lock (const work_t *work, pthread_mutex_t *mutex);
+/* Returns true if the request is to end, because its caller is dying or it is canceled.
  */
-void attr_here (const mount_t *mount, dfs_attr_t *attr);
-/* What the kernel learns about a name. */
-void fill_entry (const mount_t *mount, const dfs_attr_t *attr,
+bool work_is_canceled (const work_t *work);
+/* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
+void work_answer (work_t *work, int code);
+/* Replies ESTALE, which makes the kernel look up the path again: see retry.h. */
+void work_retry (work_t *work, const node_t *node, unsigned paths);
+/* Replies with ENTRY, whose node has a reference for the kernel. */
+void work_answer_entry (work_t *work, const struct fuse_entry_param *entry);
+/* Returns true if the error CODE can be the result of an outdated path. */
+bool is_path_error (int code);
+
+/* --- nodes and attributes in the kernel's terms (entries.c) --- */
+
+node_t *node_of (const mount_t *mount, fuse_ino_t id);
+fuse_ino_t id_of (const mount_t *mount, const node_t *node);
+dfs_at_t at_name (const node_t *parent, const char *name);
+double seconds (uint64_t ns);
+void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
+/* Prepares ATTR of NODE for the kernel. The attributes of an open file replace it,
+ * because they include the uncommitted changes and match the content that reads return.
+ * Returns false if the kernel has stale pages: it must not cache ATTR then, so that its
+ * next read sends a getattr, which invalidates them. */
+bool report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
+/* Fills ENTRY for NAME, which has ATTR; its node gets a reference. The kernel may cache
+ * the entry for KEEP ns. Returns renamed_t.refuse. */
+bool fill_entry (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t keep,
                  struct fuse_entry_param *entry);
 
-/* What each file serves. */
-void names_fill (struct fuse_lowlevel_ops *ops); /* names and attributes */
+/* --- the handlers of each file --- */
+
+void lookups_fill (struct fuse_lowlevel_ops *ops);
+void attrs_fill (struct fuse_lowlevel_ops *ops);
+void names_fill (struct fuse_lowlevel_ops *ops);
 void dirs_fill (struct fuse_lowlevel_ops *ops);
+void open_fill (struct fuse_lowlevel_ops *ops);
 void files_fill (struct fuse_lowlevel_ops *ops);
-void extras_fill (struct fuse_lowlevel_ops *ops); /* xattrs, locks, df */
+void locks_fill (struct fuse_lowlevel_ops *ops);
+void xattrs_fill (struct fuse_lowlevel_ops *ops);
 
 #endif

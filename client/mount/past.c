@@ -9,6 +9,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/mount/files.h"
+
+#define MOMENTS 0xfffe /* then the oldest number is used again */
+
+struct past {
+    const dfs_options_t *how;
+    pthread_mutex_t lock;           /* held from past_enter to past_leave */
+    _Atomic (dfs_t *) dfs;          /* NULL: not connected yet */
+    uint64_t versions[MOMENTS + 1]; /* by moment, from 1 on */
+    unsigned last;
+};
+
 struct fuse_lowlevel_ops past_now;
 
 typedef struct old_file {
@@ -30,7 +42,8 @@ void past_destroy (past_t **self_p)
     past_t *self = *self_p;
     if (!self)
         return;
-    dfs_close (&self->dfs);
+    dfs_t *dfs = self->dfs;
+    dfs_close (&dfs);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
@@ -38,23 +51,36 @@ void past_destroy (past_t **self_p)
 
 /* --- questions about a moment --- */
 
-int past_enter (past_t *self, unsigned moment, dfs_error_t *err)
+int past_enter (work_t *work, origin_t origin, dfs_t **dfs)
 {
-    pthread_mutex_lock (&self->lock);
+    past_t *self = work->mount->past;
+
+    *dfs = work->mount->dfs;
+    if (origin.moment == 0)
+        return 0;
+    int rc = work_lock (work, &self->lock);
+    if (rc < 0)
+        return rc;
     if (!self->dfs)
-        self->dfs = dfs_open (self->how, err);
-    dfs_confine (self->dfs);
-    if (!self->dfs) {
+        self->dfs = dfs_open (self->how, &work->err);
+    if (!(*dfs = self->dfs)) {
         pthread_mutex_unlock (&self->lock);
-        return err->code;
+        return work->err.code;
     }
-    dfs_read_at (self->dfs, moment == PAST_DOORS ? 0 : self->versions[moment]);
+    dfs_confine (*dfs);
+    dfs_read_at (*dfs, origin.version);
     return 0;
 }
 
-void past_leave (past_t *self)
+void past_leave (work_t *work, const dfs_t *dfs)
 {
-    pthread_mutex_unlock (&self->lock);
+    if (dfs != work->mount->dfs)
+        pthread_mutex_unlock (&work->mount->past->lock);
+}
+
+void past_interrupt (past_t *self, pthread_t thread)
+{
+    dfs_interrupt (self->dfs, thread);
 }
 
 typedef struct search {
@@ -70,8 +96,8 @@ static int is_wanted (const dfs_snapshot_t *snapshot, void *arg)
     return 0;
 }
 
-/* With the lock: the number of the moment that NAME means. */
-static int find_moment (past_t *self, const char *name, unsigned *moment,
+/* With the lock: sets the version and the moment of ORIGIN to those that NAME means. */
+static int find_moment (past_t *self, const char *name, origin_t *origin,
                         dfs_error_t *err)
 {
     search_t search = {.name = name};
@@ -84,121 +110,139 @@ static int find_moment (past_t *self, const char *name, unsigned *moment,
     }
     if (rc < 0)
         return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
-    for (unsigned i = 1; i <= PAST_MOMENTS && self->versions[i] != 0; i++)
+    origin->version = search.version;
+    for (unsigned i = 1; i <= MOMENTS && self->versions[i] != 0; i++)
         if (self->versions[i] == search.version) {
-            *moment = i;
+            origin->moment = i;
             return 0;
         }
-    self->last = self->last % PAST_MOMENTS + 1;
+    self->last = self->last % MOMENTS + 1;
     self->versions[self->last] = search.version;
-    *moment = self->last;
+    origin->moment = self->last;
     return 0;
 }
 
 /* --- names --- */
 
-void past_show (const mount_t *mount, unsigned moment, const dfs_attr_t *attr,
-                struct fuse_entry_param *entry)
+void past_fill_stat (const mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+                     struct stat *st)
 {
-    fill_entry (mount, attr, entry);
+    fill_stat (mount, attr, st);
     /* Nobody may take it for the same file as today's. */
-    entry->ino = entry->attr.st_ino = past_node (moment, attr->inode);
+    st->st_ino = (ino_t)origin.moment << PAST_INODE | attr->inode;
 }
 
-static void answer (work_t *work, int rc, unsigned moment, const dfs_attr_t *attr)
+node_t *past_fill_entry (mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+                         struct fuse_entry_param *entry)
 {
-    struct fuse_entry_param entry;
+    node_t *node = nodes_get_past (mount->nodes, attr->inode, origin);
 
-    if (rc < 0) {
-        work_answer (work, rc);
-        return;
+    *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
+                                       .attr_timeout = seconds (mount->keep),
+                                       .entry_timeout = seconds (mount->keep)};
+    past_fill_stat (mount, origin, attr, &entry->attr);
+    return node;
+}
+
+static dfs_attr_t door_attr (uint64_t inode)
+{
+    return (dfs_attr_t){.inode = inode, .mode = S_IFDIR | 0555, .nlink = 2};
+}
+
+/* Looks up NAME in the request's node, or that node itself if NAME is empty. *ORIGIN
+ * becomes that of the result. */
+static int stat_past (work_t *work, const char *name, origin_t *origin,
+                      dfs_attr_t *attr)
+{
+    dfs_at_t at = at_name (work->node, name);
+    dfs_t *dfs;
+    int rc = past_enter (work, *origin, &dfs);
+
+    if (rc < 0)
+        return rc;
+    if (origin->moment == PAST_DOORS) {
+        rc = find_moment (work->mount->past, name, origin, &work->err);
+        at.path = "";
+        dfs_read_at (dfs, origin->version);
     }
-    past_show (work->mount, moment, attr, &entry);
-    work_end (work);
-    fuse_reply_entry (work->req, &entry);
+    if (rc == 0)
+        rc = dfs_at_stat (dfs, at, false, attr, &work->err);
+    past_leave (work, dfs);
+    return rc;
 }
 
 static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     work_t work;
-    dfs_attr_t attr = {.mode = S_IFDIR | 0555, .nlink = 2};
-    unsigned moment = past_moment (parent);
+    struct fuse_entry_param entry;
+    int rc = 0;
 
-    if (moment == 0 && strcmp (name, PAST_DOOR) != 0) {
+    if (!is_past (req, parent) && strcmp (name, PAST_DOOR) != 0) {
         past_now.lookup (req, parent, name);
         return;
     }
-    work_begin (&work, req);
-    if (moment == 0) {
-        attr.inode = inode_of (work.mount, parent);
-        answer (&work, 0, PAST_DOORS, &attr);
+    work_begin (&work, req, parent);
+    origin_t origin = work.node->origin;
+    dfs_attr_t attr = door_attr (work.node->inode);
+    if (origin.moment == 0)
+        origin = (origin_t){.door = work.node->inode, .moment = PAST_DOORS};
+    else
+        rc = stat_past (&work, name, &origin, &attr);
+    if (rc < 0) {
+        work_answer (&work, rc == DFS_ESTALE ? DFS_ENOENT : rc);
         return;
     }
-    int rc = past_enter (work.mount->past, moment, &work.err);
-    if (rc == 0) {
-        dfs_at_t at = past_at (parent, name);
-        if (moment == PAST_DOORS) {
-            rc = find_moment (work.mount->past, name, &moment, &work.err);
-            at.path = "";
-            if (rc == 0)
-                dfs_read_at (work.mount->past->dfs, work.mount->past->versions[moment]);
-        }
-        if (rc == 0)
-            rc = dfs_at_stat (work.mount->past->dfs, at, false, &attr, &work.err);
-        past_leave (work.mount->past);
-    }
-    answer (&work, rc == DFS_ESTALE ? DFS_ENOENT : rc, moment, &attr);
+    past_fill_entry (work.mount, origin, &attr, &entry);
+    work_answer_entry (&work, &entry);
 }
 
 static void old_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     work_t work;
-    struct fuse_entry_param entry;
-    dfs_attr_t attr = {
-        .mode = S_IFDIR | 0555, .nlink = 2, .inode = past_at (node, "").inode};
-    int rc = 0;
+    struct stat st;
 
-    if (past_moment (node) == 0) {
+    if (!is_past (req, node)) {
         past_now.getattr (req, node, fi);
         return;
     }
-    work_begin (&work, req);
-    past_t *past = work.mount->past;
-    if (past_moment (node) != PAST_DOORS) {
-        rc = past_enter (past, past_moment (node), &work.err);
-        if (rc == 0) {
-            rc = dfs_at_stat (past->dfs, past_at (node, ""), false, &attr, &work.err);
-            past_leave (past);
-        }
-    }
+    work_begin (&work, req, node);
+    origin_t origin = work.node->origin;
+    dfs_attr_t attr = door_attr (work.node->inode);
+    int rc = origin.moment == PAST_DOORS ? 0 : stat_past (&work, "", &origin, &attr);
     if (rc < 0) {
         work_answer (&work, rc);
         return;
     }
-    past_show (work.mount, past_moment (node), &attr, &entry);
+    past_fill_stat (work.mount, origin, &attr, &st);
     work_end (&work);
-    fuse_reply_attr (req, &entry.attr, entry.attr_timeout);
+    fuse_reply_attr (req, &st, seconds (work.mount->keep));
+}
+
+ssize_t past_readlink (work_t *work, uint64_t version, char *target)
+{
+    dfs_t *dfs;
+    ssize_t n = past_enter (work, (origin_t){.version = version, .moment = 1}, &dfs);
+
+    if (n < 0)
+        return n;
+    n = dfs_at_readlink (dfs, at_name (work->node, ""), target, PATH_MAX, &work->err);
+    past_leave (work, dfs);
+    return n;
 }
 
 static void old_readlink (fuse_req_t req, fuse_ino_t node)
 {
     work_t work;
     char target[PATH_MAX + 1];
-    ssize_t n = 0;
 
-    if (past_moment (node) == 0) {
+    if (!is_past (req, node)) {
         past_now.readlink (req, node);
         return;
     }
-    work_begin (&work, req);
-    int rc = past_enter (work.mount->past, past_moment (node), &work.err);
-    if (rc == 0) {
-        n = dfs_at_readlink (work.mount->past->dfs, past_at (node, ""), target,
-                             PATH_MAX, &work.err);
-        past_leave (work.mount->past);
-    }
-    if (rc < 0 || n < 0) {
-        work_answer (&work, rc < 0 ? rc : (int)n);
+    work_begin (&work, req, node);
+    ssize_t n = past_readlink (&work, work.node->origin.version, target);
+    if (n < 0) {
+        work_answer (&work, (int)n);
         return;
     }
     target[n < PATH_MAX ? n : PATH_MAX] = 0;
@@ -212,22 +256,22 @@ static void old_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi
 {
     work_t work;
     dfs_attr_t attr = {0};
+    dfs_t *dfs = NULL;
 
-    if (past_moment (node) == 0) {
+    if (!is_past (req, node)) {
         past_now.open (req, node, fi);
         return;
     }
-    work_begin (&work, req);
-    past_t *past = work.mount->past;
+    work_begin (&work, req, node);
     old_file_t *self = calloc (1, sizeof *self);
     assert (self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
-                 : past_enter (past, past_moment (node), &work.err);
+                 : past_enter (&work, work.node->origin, &dfs);
     if (rc == 0) {
         self->file =
-            dfs_file_open_at (past->dfs, past_at (node, ""), O_RDONLY, NULL, &work.err);
-        past_leave (past);
+            dfs_file_open_at (dfs, at_name (work.node, ""), O_RDONLY, NULL, &work.err);
+        past_leave (&work, dfs);
         rc = self->file ? dfs_file_stat (self->file, &attr, &work.err) : work.err.code;
     }
     if (rc < 0) {
@@ -249,16 +293,16 @@ static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset
     work_t work;
     dfs_attr_t attr;
 
-    if (past_moment (node) == 0) {
+    if (!is_past (req, node)) {
         past_now.read (req, node, size, offset, fi);
         return;
     }
     const old_file_t *self = (const old_file_t *)(uintptr_t)fi->fh;
     char *buf = malloc (size);
     assert (buf);
-    work_begin (&work, req);
+    work_begin (&work, req, node);
     ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &work.err);
-    /* What cannot be read any more is not what is there past_now. */
+    /* What cannot be read any more is not what is there now. */
     if (n >= 0 && (dfs_file_stat (self->file, &attr, &work.err) < 0 ||
                    attr.version != self->version))
         n = DFS_ESTALE;
@@ -271,9 +315,22 @@ static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset
     free (buf);
 }
 
+static void old_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
+                       struct fuse_file_info *fi)
+{
+    work_t work;
+
+    if (!is_past (req, node)) {
+        past_now.lseek (req, node, offset, whence, fi);
+        return;
+    }
+    work_begin (&work, req, node);
+    files_seek (&work, ((const old_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
+}
+
 static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    if (past_moment (node) == 0) {
+    if (!is_past (req, node)) {
         past_now.release (req, node, fi);
         return;
     }
@@ -291,6 +348,7 @@ void past_fill (struct fuse_lowlevel_ops *ops)
     ops->readlink = old_readlink;
     ops->open = old_open;
     ops->read = old_read;
+    ops->lseek = old_lseek;
     ops->release = old_release;
     past_fill_refused (ops);
 }

@@ -16,9 +16,9 @@
             past_now.name arguments;                                                   \
     }
 
-#define IS_NEW(parent, name) (past_moment (parent) || strcmp (name, PAST_DOOR) == 0)
+#define IS_NEW(parent, name) (is_past (req, parent) || strcmp (name, PAST_DOOR) == 0)
 
-REFUSE (setattr, past_moment (node), EROFS,
+REFUSE (setattr, is_past (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, struct stat *st, int to_set,
          struct fuse_file_info *fi),
         (req, node, st, to_set, fi))
@@ -39,41 +39,36 @@ REFUSE (rename, IS_NEW (parent, name) || IS_NEW (new_parent, new_name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
          const char *new_name, unsigned flags),
         (req, parent, name, new_parent, new_name, flags))
-REFUSE (link, past_moment (node) || IS_NEW (parent, name), EROFS,
+REFUSE (link, is_past (req, node) || IS_NEW (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t node, fuse_ino_t parent, const char *name),
         (req, node, parent, name))
 REFUSE (create, IS_NEW (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
          struct fuse_file_info *fi),
         (req, parent, name, mode, fi))
-REFUSE (setxattr, past_moment (node), EROFS,
+REFUSE (setxattr, is_past (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, const char *name, const char *value,
          size_t size, int flags),
         (req, node, name, value, size, flags))
-REFUSE (removexattr, past_moment (node), EROFS,
+REFUSE (removexattr, is_past (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, const char *name), (req, node, name))
-REFUSE (getxattr, past_moment (node), EOPNOTSUPP,
-        (fuse_req_t req, fuse_ino_t node, const char *name, size_t size),
-        (req, node, name, size))
-REFUSE (listxattr, past_moment (node), EOPNOTSUPP,
-        (fuse_req_t req, fuse_ino_t node, size_t size), (req, node, size))
-REFUSE (getlk, past_moment (node), ENOLCK,
+REFUSE (getlk, is_past (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi,
          struct flock *lock),
         (req, node, fi, lock))
-REFUSE (setlk, past_moment (node), ENOLCK,
+REFUSE (setlk, is_past (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, struct flock *lock,
          int wait),
         (req, node, fi, lock, wait))
-REFUSE (flock, past_moment (node), ENOLCK,
+REFUSE (flock, is_past (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, int op),
         (req, node, fi, op))
-REFUSE (flush, past_moment (node), 0,
+REFUSE (flush, is_past (req, node), 0,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi), (req, node, fi))
-REFUSE (fsync, past_moment (node), 0,
+REFUSE (fsync, is_past (req, node), 0,
         (fuse_req_t req, fuse_ino_t node, int datasync, struct fuse_file_info *fi),
         (req, node, datasync, fi))
-REFUSE (copy_file_range, past_moment (from) || past_moment (to), EXDEV,
+REFUSE (copy_file_range, is_past (req, from) || is_past (req, to), EXDEV,
         (fuse_req_t req, fuse_ino_t from, off_t from_offset,
          struct fuse_file_info *from_fi, fuse_ino_t to, off_t to_offset,
          struct fuse_file_info *to_fi, size_t length, int flags),
@@ -92,8 +87,6 @@ void past_fill_refused (struct fuse_lowlevel_ops *ops)
     ops->create = old_create;
     ops->setxattr = old_setxattr;
     ops->removexattr = old_removexattr;
-    ops->getxattr = old_getxattr;
-    ops->listxattr = old_listxattr;
     ops->getlk = old_getlk;
     ops->setlk = old_setlk;
     ops->flock = old_flock;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How much room there is, as `df` shows it. Whoever asks gets at once what was known
- * last; a thread of its own asks the cluster again when that is old. */
+/* The free space that df shows for a directory. A thread of its own asks the cluster,
+ * so that df does not hang during an outage. Any thread. */
 #ifndef MOUNT_SPACE_H
 #define MOUNT_SPACE_H
 
@@ -10,8 +10,10 @@
 
 typedef struct space space_t;
 
-space_t *space_new (dfs_t *dfs, uint64_t root);
+space_t *space_new (dfs_t *dfs);
 void space_destroy (space_t **self_p);
-void space_tell (space_t *self, struct statvfs *out);
+/* Returns the figures for DIRECTORY. If the cluster does not reply soon, they are the
+ * last known ones, of another directory if need be. */
+void space_get (space_t *self, uint64_t directory, struct statvfs *out);
 
 #endif

@@ -9,11 +9,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/mount/past.h"
 #include "common/metrics.h"
 #include "common/units.h"
 
 #define NAME ".dfs-stats"
-#define NODE ((fuse_ino_t)0xffff << 48)
+#define INODE ((ino_t)PAST_DOORS << PAST_INODE)
 
 static struct fuse_lowlevel_ops others; /* what serves all other nodes */
 
@@ -47,9 +48,17 @@ static void write_text (const mount_t *mount, text_t *text)
     fclose (file);
 }
 
+/* Its node is the .at of inode 0, which no directory has; so it cannot be changed. */
+static const origin_t origin = {.moment = PAST_DOORS};
+
+static bool is_stats (fuse_req_t req, fuse_ino_t id)
+{
+    return node_of (fuse_req_userdata (req), id)->inode == 0;
+}
+
 static struct stat attributes (void)
 {
-    return (struct stat){.st_ino = NODE, .st_mode = S_IFREG | 0444, .st_nlink = 1};
+    return (struct stat){.st_ino = INODE, .st_mode = S_IFREG | 0444, .st_nlink = 1};
 }
 
 static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -58,15 +67,18 @@ static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         others.lookup (req, parent, name);
         return;
     }
-    struct fuse_entry_param entry = {.ino = NODE, .attr = attributes ()};
-    fuse_reply_entry (req, &entry);
+    mount_t *mount = fuse_req_userdata (req);
+    node_t *node = nodes_get_past (mount->nodes, 0, origin);
+    struct fuse_entry_param entry = {.ino = id_of (mount, node), .attr = attributes ()};
+    if (fuse_reply_entry (req, &entry) < 0)
+        nodes_put (mount->nodes, node, 1);
 }
 
 static void stats_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     struct stat st = attributes ();
 
-    if (node == NODE)
+    if (is_stats (req, node))
         fuse_reply_attr (req, &st, 0);
     else
         others.getattr (req, node, fi);
@@ -74,7 +86,7 @@ static void stats_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_inf
 
 static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    if (node != NODE) {
+    if (!is_stats (req, node)) {
         others.open (req, node, fi);
         return;
     }
@@ -93,7 +105,7 @@ static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *
 static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
                         struct fuse_file_info *fi)
 {
-    if (node != NODE) {
+    if (!is_stats (req, node)) {
         others.read (req, node, size, offset, fi);
         return;
     }
@@ -103,9 +115,18 @@ static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offs
     fuse_reply_buf (req, text->data + from, left < size ? left : size);
 }
 
+static void stats_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
+                         struct fuse_file_info *fi)
+{
+    if (is_stats (req, node))
+        fuse_reply_err (req, EINVAL);
+    else
+        others.lseek (req, node, offset, whence, fi);
+}
+
 static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    if (node != NODE) {
+    if (!is_stats (req, node)) {
         others.release (req, node, fi);
         return;
     }
@@ -122,5 +143,6 @@ void stats_fill (struct fuse_lowlevel_ops *ops)
     ops->getattr = stats_getattr;
     ops->open = stats_open;
     ops->read = stats_read;
+    ops->lseek = stats_lseek;
     ops->release = stats_release;
 }

@@ -13,7 +13,11 @@ static uint64_t commit_next (void *arg)
 
     if (!file)
         return EVERY;
-    opens_sync (file, NULL); /* when it fails, who closes the file is told */
+    file->unsynced = 0;
+    pthread_mutex_lock (&file->releasing);
+    /* If the commit fails, the next close reports that. */
+    opens_release_locks (opens, file, !file->anew, NULL);
+    pthread_mutex_unlock (&file->releasing);
     opens_put (opens, file);
     return 0;
 }
