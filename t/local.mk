@@ -52,6 +52,7 @@ SHELL_TESTS += \
 	t/3170-slow.t \
 	t/3180-all-full.t \
 	t/3190-refusals.t \
+	t/3200-unreachable.t \
 	t/3300-repair.t \
 	t/3310-drain.t \
 	t/3320-policy.t \
@@ -86,6 +87,8 @@ SHELL_TESTS += \
 	t/5120-mount-faults.t \
 	t/5130-quota.t \
 	t/5140-promises.t \
+	t/5150-sharing.t \
+	t/5160-mount-model.t \
 	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \
@@ -112,7 +115,7 @@ SHELL_TESTS += \
 	t/8010-flood.t \
 	t/8020-million.t \
 	t/8030-footprint.t
-EXTRA_DIST += $(SHELL_TESTS) $(LONGEST_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/lint t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/hostenter t/lib/nsssh t/lib/release-1.sh t/lib/wait.sh t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
+EXTRA_DIST += $(SHELL_TESTS) $(LONGEST_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/lint t/mount t/lib/cluster.sh t/lib/debian t/lib/diagnose.sh t/lib/hosts.sh t/lib/mounts.sh t/lib/hostenter t/lib/nsssh t/lib/release-1.sh t/lib/wait.sh t/bench/run t/bench/commits t/bench/people t/bench/repair t/bench/idle t/bench/link t/bench/mount t/bench/moosefs.sh t/bench/free-ports t/outside t/fuzz/run t/fuzz/good.h
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/skip.h t/lib/remove_tree.h t/lib/two_clusters.sh
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
 

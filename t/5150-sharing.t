@@ -1,0 +1,59 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Programs on several machines share files through their mounts (the cases are in t/mount)"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "${srcdir:-.}/t/lib/gateway.sh"
+fuse_prereq
+for program in python3 curl; do
+    command -v $program >/dev/null && test_set_prereq $program
+done
+
+test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has five mounts' '
+    cluster_up c --workers 2 --replicas 2 --gateways 1 && s3_key all && export S3=$s3 && chmod 755 . &&
+    mkdir a b long behind merging && mount_at a cache=300ms && mount_at b cache=300ms && mount_at long cache=1h &&
+    mount_at behind close=behind && mount_at merging merge=1s && ulimit -n 2048
+'
+
+# sharing DESCRIPTION FILE CASE [ARGUMENT]
+sharing () {
+    test_expect_success FUSE,python3,curl "$1" "python3 -B \"\$srcdir/t/mount/$2.py\" $3 ${4-}"
+}
+sharing 'a flock, fcntl or OFD lock hands over the data that it protects' locks lock_hands_over
+sharing 'a downgrade hands it over too, also to a mapping' locks downgrade_hands_over
+sharing 'no update is lost when programs contend for a lock, or release it by closing' locks lock_contention
+sharing 'SQLite keeps every row of three writers' locks sqlite_writers
+sharing 'it does so in WAL mode if they share one mount' locks sqlite_wal_writers
+sharing 'with close=behind an unlock waits for the files that were closed' locks lock_covers_closed_files
+sharing 'an OFD lock ends with the last close of its description' locks ofd_locks_end
+sharing 'two programs that upgrade a flock do not deadlock' locks both_upgrade
+sharing 'a thousand waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'
+sharing 'a signal ends a wait for a lock, and a restarted wait is safe' locks signals_and_locks
+sharing 'readers do not publish a half-written file' open_files readers_commit_nothing
+sharing 'an open file keeps its content when put, S3 or restore replaces it' open_files replaced_while_open
+sharing 'appends and in-place writes become visible in an open file' open_files changes_become_visible
+sharing 'an open file stays readable when another machine removes it' open_files removed_while_open
+sharing 'a merge changes no time, version, ETag or history' open_files merge_is_invisible '$(mount_pid merging)'
+sharing 'an open that races with a rename gets the old or the new file' names open_races_with_rename
+sharing 'an open finds the new file after a rotation on another machine' names open_finds_new_file
+sharing 'an open follows renamed directories and symlinks' names open_follows_new_path
+sharing 'two machines can rotate one file in turns' names rotation_in_turns
+sharing 'an open checks the current mode' names open_checks_new_mode
+sharing "O_CREAT does not open another user's file without permission" names create_races
+sharing 'O_CREAT succeeds while other machines create and remove the name' names create_races_with_remove
+sharing 'a listing skips and repeats no name while the directory changes' names listing_while_changing
+sharing 'seekdir finds its place in a large directory that has changed' names seek_in_changed_listing
+sharing 'fallocate sets the size, and keeps the bytes of other machines' attributes allocate
+sharing 'du, lseek and tar see holes' attributes holes
+sharing 'extended attributes are copied out of .at' attributes past_xattrs
+sharing 'a directory below .at keeps its path' attributes past_directory_keeps_its_path
+sharing 'df shows the quota of a directory' attributes df_shows_quota
+sharing 'set-user-ID bits and trusted attributes depend on capabilities' attributes capabilities_count
+sharing 'times outside the stored range are clamped' attributes extreme_times
+sharing 'a fatal signal ends a wait for the cluster, also after a caught one' attributes kill_ends_waits '$(cluster_pid c b1)'
+
+test_expect_success FUSE,python3,curl 'the cluster stops cleanly, and its metadata is consistent' '
+    umount a b long behind merging && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck
+'
+
+test_done

@@ -1,0 +1,37 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Random programs on two mounts, dfs-client and S3 follow a model of the consistency rules"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "${srcdir:-.}/t/lib/gateway.sh"
+fuse_prereq
+for program in python3 curl; do
+    command -v $program >/dev/null && test_set_prereq $program
+done
+seed=${MODEL_SEED:-$$}
+programs () {
+    python3 -B "$srcdir/t/mount/programs.py" "$@"
+}
+
+test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has two mounts' '
+    cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 && silence 10s && dfs-cluster start c &&
+    s3_key all && export S3=$s3 && mkdir a b && mount_at a cache=300ms && mount_at b cache=300ms
+'
+
+test_expect_success FUSE,python3,curl "every result is one that the model allows (MODEL_SEED=$seed repeats the programs)" '
+    programs short "$seed" ${MODEL_STEPS:-1500}
+'
+
+test_expect_success FUSE,python3,curl,LONG 'the same holds while nodes and mounts are killed and paused' '
+    programs faults "$seed" 20000 --fault "$srcdir/t/mount/fault" && wait_until 60 dfs-cluster start c && wait_until 120 health_is ok
+'
+
+test_expect_success FUSE,python3,curl 'the model finds a planted stale read: a mount that caches for too long' '
+    umount b && mount_at b cache=1h && test_must_fail programs planted 1 20000 >out 2>&1 && grep "Violation: stale" out
+'
+
+test_expect_success FUSE,python3,curl 'the cluster stops cleanly, and its metadata is consistent' '
+    umount a b && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck
+'
+
+test_done

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Cases of t/5150-sharing.t: sizes, attributes and signals. usage: attributes.py CASE [PID]"""
+import errno
+import os
+import signal
+import sys
+import time
+
+from tools import (A, B, DIR, LONG, MIB, become_nobody, fails, fork, is_in_request, join, kill, read, run, run_case,
+                   try_run, wait_for, write)
+
+
+def allocate():
+    run("fallocate", "-l", "1M", A + "/f")
+    fd = os.open(A + "/g", os.O_WRONLY | os.O_CREAT)
+    write(B + "/g", b"x" * 9000)  # the first mount does not know this yet
+    os.posix_fallocate(fd, 0, 5000)
+    assert read(B + "/g") == b"x" * 9000
+    os.posix_fallocate(fd, 1000, 19000)
+    assert os.fstat(fd).st_size == 20000
+    os.close(fd)
+    assert read(B + "/f") == bytes(MIB) and read(B + "/g") == b"x" * 9000 + bytes(11000)
+    run("fallocate", "-z", "-o", "8000", "-l", "22000", A + "/g")
+    assert read(B + "/g") == b"x" * 8000 + bytes(22000)
+    fd = os.open(A + "/g", os.O_WRONLY | os.O_TRUNC)
+    os.posix_fallocate(fd, 0, 10)
+    assert len(read(B + "/g")) == 30000
+    os.close(fd)
+    assert read(B + "/g") == bytes(10) and try_run("fallocate", "-n", "-l", "1M", A + "/g")[0] != 0
+
+
+def holes():
+    def check(path):
+        fd = os.open(path, os.O_RDONLY)
+        assert 8192 <= os.fstat(fd).st_blocks * 512 < MIB, os.fstat(fd)
+        found = [os.lseek(fd, *seek) for seek in ((0, os.SEEK_HOLE), (4096, os.SEEK_DATA), (far, os.SEEK_HOLE), (9, os.SEEK_DATA))]
+        assert found == [4096, far, far + 4096, 9], found
+        fails(errno.ENXIO, os.lseek, fd, far + 4096, os.SEEK_DATA)
+        fails(errno.ENXIO, os.lseek, fd, 2 * far, os.SEEK_HOLE)
+        os.close(fd)
+
+    far = 100 * MIB
+    fd = os.open(A + "/f", os.O_WRONLY | os.O_CREAT)
+    os.pwrite(fd, b"a" * 4096, 0)
+    os.pwrite(fd, b"b" * 4096, far)
+    os.ftruncate(fd, 2 * far)
+    check(A + "/f")
+    os.close(fd)
+    assert int(run("du", "-k", B + "/f").split()[0]) == 8
+    run("dfs-client", "cp", DIR + "/f", DIR + "/clone")
+    run("dfs-client", "snapshot", "create", "holes")
+    for path in ("/f", "/clone", "/.at/holes/f"):
+        check(B + path)
+    assert len(run("tar", "-cS", "-C", B, "f")) < MIB
+    with open(A + "/f", "r+b") as file:
+        file.seek(MIB)
+        file.write(b"c" * 8192)
+        file.truncate(far)
+    assert int(run("du", "-k", LONG + "/f").split()[0]) == 12
+
+
+def past_xattrs():
+    write(A + "/f", b"text")
+    os.setxattr(A + "/f", "user.colour", b"blue")
+    run("dfs-client", "snapshot", "create", "xattrs")
+    os.setxattr(A + "/f", "user.colour", b"red")
+    run("cp", "-a", B + "/.at/xattrs/f", B + "/copy")
+    assert os.getxattr(A + "/copy", "user.colour") == b"blue" and os.listxattr(B + "/.at") == []
+
+
+def past_directory_keeps_its_path():
+    os.mkdir(A + "/d")
+    run("dfs-client", "snapshot", "create", "paths")
+    top = os.getcwd()
+    os.chdir(B + "/.at/paths/d")
+    os.stat(f"{top}/{B}/d/.at/paths")
+    assert os.getcwd() == f"{top}/{B}/.at/paths/d"
+
+
+def df_shows_quota():
+    os.makedirs(A + "/q/below")
+    write(A + "/q/below/f", bytes(MIB))
+    run("dfs-client", "quota", DIR + "/q", "10MiB")
+    for path in ("/q", "/q/below", "/q/below/f"):
+        # Only a cluster that takes seconds to reply needs a second call.
+        wait_for(lambda: os.statvfs(B + path)[2:5] == (2560, 2304, 2304), 30)
+    wait_for(lambda: os.statvfs(B).f_blocks > 2560, 30)
+
+
+def capabilities_count():
+    def list_as_user():
+        become_nobody()
+        assert os.listxattr(B + "/f") == ["user.b"]
+
+    write(A + "/f", b"program")
+    os.setxattr(A + "/f", "trusted.a", b"1")
+    os.setxattr(A + "/f", "user.b", b"2")
+    assert os.listxattr(B + "/f") == ["trusted.a", "user.b"]
+    join(fork(list_as_user))
+    for script, mode in (("echo x >>$0", 0o777), ("truncate -s 1 $0", 0o777), (": >$0", 0o777)):
+        os.chmod(A + "/f", 0o6777)
+        run("setpriv", "--bounding-set", "-fsetid", "sh", "-c", script, A + "/f")
+        assert os.stat(A + "/f").st_mode & 0o7777 == mode, script
+
+
+def extreme_times():
+    write(A + "/f", b"")
+    for year, stored in ((2300, 2262), (1500, 1677), (1960, 1960)):
+        run("touch", "-d", f"{year}-06-01", A + "/f")
+        read(B + "/f")
+        assert time.gmtime(os.stat(B + "/f").st_mtime).tm_year == stored
+
+
+def kill_ends_waits():
+    """The broker is paused, so every request waits. More programs wait than the mount has threads."""
+    broker = int(sys.argv[2])
+    os.stat(LONG)  # the kernel lets only one program at a time look up a name
+    signal.signal(signal.SIGUSR1, lambda *_: None)
+    os.kill(broker, signal.SIGSTOP)
+    try:
+        pids = [fork(os.stat, f"{LONG}/missing{number}") for number in range(70)]
+        wait_for(lambda: all(map(is_in_request, pids)))
+        for pid in pids:
+            os.kill(pid, signal.SIGUSR1)
+        time.sleep(0.3)  # the mount reads the kernel's only interrupt
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL if pid % 2 else signal.SIGTERM)
+        for pid in pids:
+            kill(pid, 0)
+    finally:
+        os.kill(broker, signal.SIGCONT)
+
+
+run_case(globals())

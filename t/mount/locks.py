@@ -1,0 +1,188 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Cases of t/5150-sharing.t: locks between machines. usage: locks.py CASE [PID]"""
+import errno
+import fcntl
+import mmap
+import os
+import signal
+import sqlite3
+import sys
+import threading
+
+from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
+                   outlast_cache, read, run, run_case, wait_for, write)
+
+
+def increment(fd):
+    os.pwrite(fd, b"%8d" % (int(os.pread(fd, 8, 0)) + 1), 0)
+
+
+def lock_hands_over():
+    for lock in LOCK_CALLS:
+        write(A + "/n", b"%8d" % 0)
+        fds = [os.open(mount + "/n", os.O_RDWR) for mount in (A, B, LONG)]
+        for turn in range(12):
+            fd = fds[turn % 3]
+            lock(fd, fcntl.LOCK_EX)
+            increment(fd)
+            os.utime(fd, (1, 1))  # neither the size nor the mtime shows the change
+            lock(fd, fcntl.LOCK_UN)
+            if turn == 5:
+                outlast_cache()
+        assert int(run("dfs-client", "cat", DIR + "/n")) == 12, lock
+        for fd in fds:
+            os.close(fd)
+
+
+def downgrade_hands_over():
+    for lock in LOCK_CALLS:
+        write(A + "/f", b"old")
+        writer, reader = os.open(A + "/f", os.O_RDWR), os.open(LONG + "/f", os.O_RDONLY)
+        mapped = mmap.mmap(reader, 3, prot=mmap.PROT_READ)
+        assert mapped[:] == b"old"
+        lock(writer, fcntl.LOCK_EX)
+        os.write(writer, b"new and longer")
+        lock(writer, fcntl.LOCK_SH)
+        lock(reader, fcntl.LOCK_SH)
+        assert mapped[:] == b"new" and os.fstat(reader).st_size == 14 and os.read(reader, 99) == b"new and longer"
+        mapped.close()
+        os.close(writer)
+        os.close(reader)
+
+
+def count_under_lock(path, lock, times):
+    fd = os.open(path, os.O_RDWR)
+    for _ in range(times):
+        lock(fd, fcntl.LOCK_EX)
+        increment(fd)
+        lock(fd, fcntl.LOCK_UN)
+
+
+def count_and_close(path, lock, times):
+    for _ in range(times):
+        fd = os.open(path, os.O_RDWR)
+        lock(fd, fcntl.LOCK_EX)
+        increment(fd)
+        os.close(fd)
+
+
+def lock_contention():
+    for lock in LOCK_CALLS:
+        write(A + "/n", b"%8d" % 0)
+        join(*[fork(count, mount + "/n", lock, 10) for mount in (A, LONG) for count in (count_under_lock, count_and_close)])
+        assert int(read(B + "/n")) == 40, lock
+
+
+def insert_rows(path, writer):
+    db = sqlite3.connect(path, timeout=600, isolation_level=None)
+    for number in range(20):
+        db.execute("insert into t values (?, ?)", (writer, number))
+
+
+def check_writers(journal, mounts):
+    db = sqlite3.connect(A + "/db", isolation_level=None)
+    assert db.execute("pragma journal_mode = " + journal).fetchall() == [(journal,)]
+    db.executescript("create table t (writer, number); create index i on t (number, writer)")
+    db.close()
+    join(*[fork(insert_rows, mount + "/db", mount) for mount in mounts])
+    db = sqlite3.connect(B + "/db")
+    assert db.execute("select count(*) from t").fetchall() == [(60,)]
+    assert db.execute("pragma integrity_check").fetchall() == [("ok",)]
+
+
+def sqlite_writers():
+    check_writers("delete", (A, B, LONG))
+
+
+def sqlite_wal_writers():
+    check_writers("wal", (A, A, A))
+
+
+def lock_covers_closed_files():
+    fast = "behind" + DIR
+    lock = os.open(fast + "/lock", os.O_RDWR | os.O_CREAT)
+    for turn in range(10):
+        by_flock(lock, fcntl.LOCK_EX)
+        write(fast + "/data", noise(MIB, turn))
+        by_flock(lock, fcntl.LOCK_UN)
+        assert read(B + "/data") == noise(MIB, turn)
+
+
+def ofd_locks_end():
+    write(A + "/f", b"")
+    stays_open = os.open(A + "/f", os.O_RDWR)
+    join(fork(lambda: by_ofd(os.open(A + "/f", os.O_RDWR), fcntl.LOCK_EX)))
+    other = os.open(B + "/f", os.O_RDWR)
+    signal.alarm(120)
+    by_ofd(other, fcntl.LOCK_EX)
+    os.close(os.dup(other))  # only the last close of a description ends its lock
+    fails(errno.EAGAIN, by_ofd, stays_open, fcntl.LOCK_EX, False)
+
+
+def upgrade(path, barrier):
+    fd = os.open(path, os.O_RDONLY)
+    by_flock(fd, fcntl.LOCK_SH)
+    barrier.wait()
+    by_flock(fd, fcntl.LOCK_EX)
+    os.close(fd)
+
+
+def in_threads(function, arguments):
+    """Starts FUNCTION for each tuple of ARGUMENTS. Returns the threads and a list of their results."""
+    results = []
+    threads = [threading.Thread(target=lambda a=a: results.append(function(*a)), daemon=True) for a in arguments]
+    for thread in threads:
+        thread.start()
+    return threads, results
+
+
+def both_upgrade():
+    write(A + "/f", b"")
+    barrier = threading.Barrier(2)
+    _, results = in_threads(upgrade, [(mount + "/f", barrier) for mount in (A, B)])
+    wait_for(lambda: len(results) == 2)
+
+
+def take_turn(fd):
+    by_flock(fd, fcntl.LOCK_EX)
+    by_flock(fd, fcntl.LOCK_UN)
+
+
+def many_waiters():
+    write(A + "/f", b"")
+    holder = os.open(B + "/f", os.O_RDONLY)
+    by_flock(holder, fcntl.LOCK_EX)
+    victim = fork(lambda: take_turn(os.open(A + "/f", os.O_RDONLY)))
+    threading.stack_size(256 << 10)
+    threads, results = in_threads(take_turn, [(os.open(A + "/f", os.O_RDONLY),) for _ in range(1000)])
+    wait_for(lambda: all(is_in_request(thread.native_id) for thread in threads))
+    write(A + "/other", b"served")
+    assert read(B + "/other") == b"served" and len(os.listdir(A)) == 2
+    assert len(os.listdir(f"/proc/{sys.argv[2]}/task")) < 200
+    kill(victim)
+    assert not results
+    by_flock(holder, fcntl.LOCK_UN)
+    wait_for(lambda: len(results) == 1000, 600)
+
+
+def signals_and_locks():
+    def raise_timeout(*_):
+        raise TimeoutError
+
+    def count_with_timer(path):
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.setitimer(signal.ITIMER_REAL, 0.002, 0.002)
+        signal.siginterrupt(signal.SIGALRM, False)
+        count_under_lock(path, by_flock, 25)
+
+    write(A + "/n", b"%8d" % 0)
+    join(*[fork(count_with_timer, mount + "/n") for mount in (A, B)])
+    assert int(read(A + "/n")) == 50
+    by_flock(os.open(B + "/n", os.O_RDONLY), fcntl.LOCK_EX)
+    fd = os.open(A + "/n", os.O_RDONLY)
+    signal.signal(signal.SIGALRM, raise_timeout)
+    signal.setitimer(signal.ITIMER_REAL, 0.2)
+    fails(None, by_flock, fd, fcntl.LOCK_EX)
+
+
+run_case(globals())

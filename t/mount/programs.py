@@ -1,0 +1,269 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Interleaves random programs on the mounts a and b, dfs-client and S3, and checks each result
+against model.py. usage: programs.py NAME SEED STEPS [--fault COMMAND]
+
+COMMAND is run from time to time with a random number. It prints the name of a mount if it has
+killed and restarted that one."""
+import argparse
+import contextlib
+import errno
+import fcntl
+import os
+import random
+import time
+
+from model import Content, File, Violation
+from tools import CACHE, DIR, by_flock, fails, outlast_cache, put_by_client, put_by_s3, run, s3_command, try_run
+
+MOUNTS = ("a", "b")
+NAMES = ("one", "two", "three")
+SIZE = 20000
+
+
+class Descriptor:
+    def __init__(self, fd, mount, file, flags):
+        self.fd, self.mount, self.file, self.content = fd, mount, file, file.content
+        self.writable = flags & os.O_ACCMODE != os.O_RDONLY
+        self.appends = bool(flags & os.O_APPEND)
+        self.wrote = False
+
+    def seen(self):
+        return self.content.views[self.mount]
+
+
+class Programs:
+    def __init__(self, options):
+        self.options = options
+        self.random = random.Random(options.seed)
+        self.names = {}
+        self.descriptors = []
+        self.log = []
+
+    def some_bytes(self, most):
+        return self.random.randbytes(self.random.randint(1, self.random.choice((50, most))))
+
+    def pick(self, condition=lambda _: True):
+        suitable = [d for d in self.descriptors if condition(d)]
+        descriptor = self.random.choice(suitable) if suitable else None
+        if descriptor:
+            self.note(descriptor.mount, "fd", descriptor.fd)
+        return descriptor
+
+    def pick_name(self):
+        name = self.random.choice(NAMES)
+        self.note(name)
+        return name
+
+    def pick_mount(self):
+        mount = self.random.choice(MOUNTS)
+        self.note(mount)
+        return mount
+
+    def note(self, *words):
+        self.log[-1] += words
+
+    def is_removable(self, name):
+        """Uncommitted changes to a file that is removed or replaced fail: other tests cover that."""
+        return name not in self.names or self.names[name].content.is_clean()
+
+    def remove(self, name):
+        if name in self.names:
+            self.names.pop(name).content.current = False
+
+    def change(self, d, change):
+        self.note(change[0], change[1], len(change[2]))
+        d.content.change(d.mount, change, time.monotonic())
+        d.wrote = True
+
+    def commit(self, d):
+        d.content.commit(d.mount, time.monotonic())
+        d.wrote = False
+
+    def commit_if_writer(self, d):
+        if d.wrote or (d.writable and not d.seen().rewriting):
+            self.commit(d)
+
+    def can_change(self, d, appends):
+        """A mount commits when a program switches between appending and writing at an offset."""
+        return d.writable and d.content.current and all((c[0] == "append") == appends for c in d.seen().pending)
+
+    # --- programs on a mount ---
+
+    def step_open(self):
+        mount, name = self.pick_mount(), self.pick_name()
+        flags = self.random.choice((os.O_RDONLY, os.O_RDWR, os.O_RDWR | os.O_CREAT, os.O_RDWR | os.O_CREAT | os.O_APPEND,
+                                    os.O_RDWR | os.O_CREAT | os.O_TRUNC))
+        self.note(oct(flags))
+        path, existed = f"{mount}{DIR}/{name}", name in self.names
+        if not existed and not flags & os.O_CREAT:
+            return fails(errno.ENOENT, os.open, path, flags)
+        if existed and any(c[0] == "append" for c in self.names[name].content.views[mount].pending):
+            flags &= ~os.O_TRUNC
+        if len(self.descriptors) == 8:
+            self.close(self.descriptors[0])
+        file = self.names.setdefault(name, File(Content(b"", MOUNTS)))
+        d = Descriptor(os.open(path, flags), mount, file, flags)
+        self.descriptors.append(d)
+        self.note("fd", d.fd)
+        d.seen().revalidate()
+        if existed and flags & os.O_TRUNC:
+            self.change(d, ("truncate", 0, b""))
+        self.read(d)
+
+    def read(self, d, offset=0, length=4 * SIZE):
+        begun = time.monotonic()
+        found = os.pread(d.fd, length, offset)
+        d.content.check_read(d.mount, offset, length, found, begun - CACHE - 0.05)
+
+    def step_read(self):
+        if d := self.pick():
+            self.read(d, *self.random.choice(((), (self.random.randrange(SIZE), self.random.randint(1, 9000)))))
+
+    def step_write(self):
+        if d := self.pick(lambda d: self.can_change(d, d.appends)):
+            offset, data = self.random.randrange(SIZE), self.some_bytes(9000)
+            os.write(d.fd, data) if d.appends else os.pwrite(d.fd, data, offset)
+            self.change(d, ("append" if d.appends else "write", offset, data))
+
+    def step_truncate(self):
+        if d := self.pick(lambda d: self.can_change(d, False)):
+            size = self.random.choice((0, self.random.randrange(SIZE)))
+            os.ftruncate(d.fd, size)
+            self.change(d, ("truncate", size, b""))
+
+    def step_sync(self):
+        if d := self.pick():
+            os.fsync(d.fd)
+            self.commit(d)
+
+    def step_lock(self):
+        if d := self.pick(lambda d: d.content.current and d not in d.file.locks):
+            exclusive = self.random.random() < 0.7
+            kind = fcntl.LOCK_EX if exclusive else fcntl.LOCK_SH
+            self.note(exclusive)
+            if not d.file.can_lock(d, exclusive):
+                return fails(errno.EAGAIN, by_flock, d.fd, kind, False)
+            by_flock(d.fd, kind, False)
+            d.file.locks[d] = exclusive
+            d.seen().revalidate()
+            self.read(d)
+
+    def unlock(self, d):
+        by_flock(d.fd, fcntl.LOCK_UN)
+        self.commit(d) if d.file.locks.pop(d) else self.commit_if_writer(d)
+
+    def step_unlock(self):
+        if d := self.pick(lambda d: d in d.file.locks):
+            self.unlock(d)
+
+    def close(self, d):
+        if d in d.file.locks:  # a close releases a flock only shortly after it has returned
+            self.unlock(d)
+        os.close(d.fd)
+        self.commit_if_writer(d)
+        self.descriptors.remove(d)
+
+    def step_close(self):
+        if d := self.pick():
+            self.close(d)
+
+    def step_rename(self):
+        mount, source, target = self.pick_mount(), self.pick_name(), self.pick_name()
+        if source != target and source in self.names and self.is_removable(target):
+            os.rename(f"{mount}{DIR}/{source}", f"{mount}{DIR}/{target}")
+            self.remove(target)
+            self.names[target] = self.names.pop(source)
+
+    def step_unlink(self):
+        mount, name = self.pick_mount(), self.pick_name()
+        if name not in self.names:
+            fails(errno.ENOENT, os.unlink, f"{mount}{DIR}/{name}")
+        elif self.is_removable(name):
+            os.unlink(f"{mount}{DIR}/{name}")
+            self.remove(name)
+
+    def step_wait(self):
+        outlast_cache()
+        for d in self.descriptors:
+            self.note(d.fd)
+            self.read(d)
+
+    # --- other interfaces ---
+
+    def step_put(self):
+        name, data = self.pick_name(), self.some_bytes(SIZE)
+        if self.is_removable(name):
+            self.random.choice((put_by_client, put_by_s3))(f"{DIR}/{name}", data)
+            file = self.names.setdefault(name, File(Content(b"", MOUNTS)))
+            file.content.current = False
+            file.content = Content(data, MOUNTS)
+
+    def step_append(self):
+        name, data = self.pick_name(), self.some_bytes(5000)
+        if name in self.names:
+            run("dfs-client", "append", "-", f"{DIR}/{name}", data=data)
+            self.names[name].content.apply([("append", 0, data)], time.monotonic())
+
+    def get(self, name):
+        status, found, err = try_run(*self.random.choice((("dfs-client", "cat", f"{DIR}/{name}"), s3_command(f"{DIR}/{name}"))))
+        if (status == 0) != (name in self.names) or (status == 0 and found != self.names[name].content.data):
+            raise Violation(f"{name} is not as it was committed: {status} {len(found)} {err}")
+
+    def step_get(self):
+        self.get(self.pick_name())
+
+    # --- the run ---
+
+    def sync_older_than(self, seconds):
+        """A mount commits by itself after half a minute, at a time that the model cannot know."""
+        for d in self.descriptors:
+            if d.seen().pending and d.seen().pending_since <= time.monotonic() - seconds:
+                os.fsync(d.fd)
+                self.commit(d)
+
+    def inject_fault(self):
+        for d in self.descriptors:  # the cluster keeps the locks of a killed mount for 30 seconds
+            if d in d.file.locks:
+                self.unlock(d)
+        self.sync_older_than(0)
+        killed = run("sh", "-c", self.options.fault + ' "$0"', str(self.random.randrange(1 << 30))).decode().strip()
+        self.note(killed)
+        for d in [d for d in self.descriptors if d.mount == killed]:
+            with contextlib.suppress(OSError):
+                os.close(d.fd)
+            self.descriptors.remove(d)
+
+    def run(self):
+        weights = dict(open=12, read=20, write=20, truncate=3, sync=5, lock=12, unlock=10, close=6, rename=3, unlink=1,
+                       wait=0.4, put=2, append=1, get=3)
+        for number in range(1, self.options.steps + 1):
+            kind = self.random.choices(list(weights), weights.values())[0]
+            self.log.append([number, kind])
+            self.sync_older_than(5)
+            getattr(self, "step_" + kind)()
+            if self.options.fault and number % 300 == 0:
+                self.log.append([number, "fault"])
+                self.inject_fault()
+        while self.descriptors:
+            self.close(self.descriptors[0])
+        for name in NAMES:
+            self.get(name)
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("name")
+    parser.add_argument("seed", type=int)
+    parser.add_argument("steps", type=int)
+    parser.add_argument("--fault")
+    programs = Programs(parser.parse_args())
+    os.mkdir(MOUNTS[0] + DIR)
+    try:
+        programs.run()
+    except BaseException:
+        for words in programs.log[-60:]:
+            print(*words)
+        raise
+
+
+main()
