@@ -99,6 +99,52 @@ static void test_stuck (void **state)
     cluster_free (&c);
 }
 
+/* Marks the chunks 1 to N for deletion. */
+static void condemn_all (cluster_core_t *c, uint64_t n)
+{
+    for (uint64_t number = 1; number <= n; number++) {
+        core_chunk_t *chunk = cluster_know (c, number, 4 * MIB, 0, 2, 1 << 1 | 1 << 2);
+        chunk->recorded = true;
+        chunk->condemned = 1000;
+    }
+}
+
+static void test_deleted_while_queued (void **state)
+{
+    const core_config_t config = {.seed = 1, .repair_bandwidth = 10 * MIB};
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, &config, 3, 2, 2, NULL);
+    cluster_know_many (&c, 1, 300, 4 * MIB, 2, 1 << 1 | 1 << 2);
+    lead (&c, 50 * GIB, 50 * GIB, 0);
+    cluster_step (&c, (event_t){.type = EVENT_REBALANCE});
+    cluster_pass (&c, 2 * SEC, ALL);
+    assert_true (cluster_status (&c).rebalance_moves > 8);
+    condemn_all (&c, 300);
+    for (int i = 0; i < 20; i++) {
+        cluster_pass (&c, 500 * MS, ALL);
+        assert_int_equal (cluster_status (&c).lost, 0);
+    }
+    cluster_free (&c);
+}
+
+static void test_lost_until_deleted (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    cluster_know (&c, 1, 4 * MIB, 1, 2, 0);
+    cluster_look (&c);
+    cluster_pass (&c, 30 * SEC, ALL);
+    assert_int_equal (cluster_status (&c).lost, 1);
+    cluster_know (&c, 1, 4 * MIB, 0, 2, 0);
+    cluster_pass (&c, 30 * SEC, ALL);
+    assert_int_equal (cluster_status (&c).lost, 0);
+    cluster_free (&c);
+}
+
 /* Of equals that of the fullest worker goes: with each that goes it is another one. */
 static void test_trimmed (void **state)
 {
@@ -127,6 +173,8 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_pace),
         cmocka_unit_test (test_stuck),
+        cmocka_unit_test (test_deleted_while_queued),
+        cmocka_unit_test (test_lost_until_deleted),
         cmocka_unit_test (test_trimmed),
     };
 

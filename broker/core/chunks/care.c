@@ -94,7 +94,7 @@ void care_judge (core_t *core, care_job_t *job, const core_chunk_t *found)
     verdict_t verdict = judge (core, found, &job->chunk->claim);
 
     /* A move is no necessity: it is given up for anything else, or when it fails. */
-    if (verdict.next != NEXT_NOTHING || job->failures > 0 ||
+    if (verdict.next != NEXT_NOTHING || verdict.live == 0 || job->failures > 0 ||
         judge_on (core, found, FOR_ANY, job->target) ||
         !members_find (core, job->target))
         end_target (core, job);
@@ -214,11 +214,8 @@ static bool revive (core_t *core)
         while (!list_empty (&self->queues[q])) {
             care_job_t *job = LIST_OF (self->queues[q].next, care_job_t, node);
             bool worker = job->round != self->rounds[q];
-            bool waited = q != QUEUE_LOST && job->retry_at <= core->now;
-
-            if (!worker && !waited) {
-                if (q != QUEUE_LOST)
-                    core_alarm (core, TIMER_CARE, job->retry_at);
+            if (!worker && job->retry_at > core->now) {
+                core_alarm (core, TIMER_CARE, job->retry_at);
                 break;
             }
             if (n++ >= PUMP_MOST)
@@ -301,10 +298,8 @@ static enum started start_one (core_t *core, care_job_t *job, const core_chunk_t
 /* No copy can be read now. */
 static void wait_for_copies (core_t *core, care_job_t *job)
 {
-    if (job->verdict.next == NEXT_WAIT)
-        care_wait_in (core, job, QUEUE_UNSURE);
-    else
-        care_enqueue (core, job, QUEUE_LOST);
+    /* A lost chunk is checked again too, because its files may have been deleted. */
+    care_wait_in (core, job, job->verdict.next == NEXT_WAIT ? QUEUE_UNSURE : QUEUE_LOST);
     /* Where only uploads wanted it, their clients send it again. */
     if (!job->verdict.repair && job->verdict.next == NEXT_LOST)
         care_free (core, job);
