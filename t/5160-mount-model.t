@@ -5,6 +5,7 @@ test_description="Random programs on two mounts, dfs-client and S3 follow a mode
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/gateway.sh"
 fuse_prereq
+test -z "$DFS_LONG" || test_set_prereq LONG
 for program in python3 curl; do
     command -v $program >/dev/null && test_set_prereq $program
 done
