@@ -24,7 +24,7 @@ test_expect_success FUSE,python3,curl "every result is one that the model allows
 '
 
 test_expect_success FUSE,python3,curl,LONG 'the same holds while nodes and mounts are killed and paused' '
-    programs faults "$seed" 20000 --fault "$srcdir/t/mount/fault" && wait_until 60 dfs-cluster start c && wait_until 120 health_is ok
+    programs faults "$seed" 20000 --fault "$srcdir/t/mount/fault" && wait_until 120 health_is ok
 '
 
 test_expect_success FUSE,python3,curl 'the model finds a planted stale read: a mount that caches for too long' '
