@@ -106,16 +106,20 @@ static void the_copy_goes_on_where_it_was (void **state)
     assert_true (asks_in_time (names, &ask));
     assert_int_equal (ask.after, 102);
     give_entries (names, 103, 104, 104); /* that is all: it is kept */
+    assert_true (asks_in_time (names, &ask)); /* this confirms the first copy */
+    assert_int_equal (ask.after, 104);
+    give_entries (names, 105, 106, 106);
     while (names_busy (names))
         poll (NULL, 0, 10);
-    give_entries (names, 105, 106, 200);
+    give_entries (names, 107, 108, 200);
     while (!names_busy (names))
         poll (NULL, 0, 10);
-    give_entries (names, 107, 109, 200); /* cannot be written */
+    give_entries (names, 109, 111, 200); /* cannot be written */
     while (names_busy (names))
         poll (NULL, 0, 10);
-    assert_true (names_ask (names, clock_mono () + 100 * SEC, &ask));
-    assert_int_equal (ask.after, 106);
+    assert_true (
+        names_ask (names, clock_mono () + 2 * SEC, &ask)); /* it retries soon */
+    assert_int_equal (ask.after, 108);
     names_destroy (&names);
     remove_tree (dir);
 }

@@ -16,8 +16,8 @@
 #include "worker/links/jobs.h"
 
 #define EVERY_NS  (10 * SEC)
-#define OTHERS_NS (60 * SEC) /* others have it, or it cannot be had */
-#define SOON_NS   SEC        /* nobody serves yet, or somebody else does */
+#define SOON_NS   SEC /* the first retry; the delay then doubles up to EVERY_NS */
+#define FAILED    UINT64_MAX
 #define LOST_NS   (30 * SEC) /* a question without an answer */
 /* Entries take so much more than the state: then it is better begun anew. */
 #define GROWN (64 * MIB)
@@ -30,12 +30,14 @@ struct names {
     Dfs__Backup next;
     uint64_t next_at;
     bool asked; /* and no answer came */
+    bool resting; /* the thread has no reply to process */
     bool busy;
     /* the thread's: */
     char path[PATH_MAX], part[PATH_MAX + 8];
     int fd; /* -1: none is open */
     backup_t *backup;
     bool whole;     /* it is PATH, and not PART */
+    uint64_t retry; /* the last delay after a failure; 0: the last request succeeded */
     uint64_t state; /* bytes it had when it became whole */
 };
 
@@ -102,7 +104,7 @@ static int keep (names_t *self, dfs_error_t *err)
 
 /* --- the thread --- */
 
-/* Returns how long to wait until the next question. */
+/* Returns the delay until the next request, or FAILED. */
 static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
 {
     int rc = DFS_OK;
@@ -110,29 +112,33 @@ static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t 
     if (!self->backup)
         rc = open_file (self, err);
     if (rc < 0 || !reply)
-        return rc < 0 ? OTHERS_NS : 0;
+        return rc < 0 ? FAILED : 0;
     if (reply->has_code && reply->code == DFS_EEXIST)
-        return OTHERS_NS; /* what is here stays: an old one is better than none */
+        return EVERY_NS; /* what is here stays: an old one is better than none */
     if (reply->has_code && reply->code == DFS_EPRUNED)
-        return begin (self, err) < 0 ? OTHERS_NS : 0;
+        return begin (self, err) < 0 ? FAILED : 0;
     if (reply->has_code && reply->code == DFS_ENOTLEADER)
         return SOON_NS;
     if (reply->has_code && reply->code < 0)
-        return fail (err, reply->code, "the leader cannot give it") ? OTHERS_NS : 0;
+        return fail (err, reply->code, "the leader cannot send the metadata: %s",
+                     dfs_error_text (reply->code))
+                   ? FAILED
+                   : 0;
     rc = backup_take (self->backup, reply, err);
     if (rc > 0)
         return 0;
+    const bool first = !self->whole;
     if (rc == 0)
         rc = keep (self, err);
     if (rc < 0) { /* it is looked at again: the next question is for what it has */
         dfs_error_t why;
         shut (self);
         open_file (self, &why);
-        return OTHERS_NS;
+        return FAILED;
     }
     if (backup_written (self->backup) > 2 * self->state + GROWN)
-        return begin (self, err) < 0 ? OTHERS_NS : 0;
-    return EVERY_NS;
+        return begin (self, err) < 0 ? FAILED : 0;
+    return first ? 0 : EVERY_NS; /* the next request confirms the copy to the leader */
 }
 
 static void work (void *job, void *arg)
@@ -148,14 +154,21 @@ static void work (void *job, void *arg)
     }
     uint64_t wait =
         take (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
-    if (err.code < 0 && wait == OTHERS_NS)
-        log_warn ("names_not_kept", "err=\"%s\"", err.text);
+    if (wait == FAILED) {
+        if (self->retry < EVERY_NS) /* a lasting failure is logged a few times only */
+            log_warn ("names_not_kept", "err=\"%s\"", err.text);
+        wait = self->retry = !self->retry                 ? SOON_NS
+                             : 2 * self->retry < EVERY_NS ? 2 * self->retry
+                                                          : EVERY_NS;
+    } else if (wait > 0)
+        self->retry = 0;
     if (self->backup)
         backup_ask (self->backup, &next);
     pthread_mutex_lock (&self->lock);
     self->next = next;
     self->next_at = clock_mono () + wait;
     self->busy = wait == 0;
+    self->resting = true;
     pthread_mutex_unlock (&self->lock);
     dfs__backup_reply__free_unpacked (reply, NULL);
 }
@@ -183,7 +196,7 @@ bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask)
 void names_elsewhere (names_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    if (self->asked)
+    if (self->asked || self->resting)
         self->next_at = 0;
     pthread_mutex_unlock (&self->lock);
 }
@@ -195,6 +208,7 @@ void names_answer (names_t *self, const Dfs__BackupReply *reply)
 
     pthread_mutex_lock (&self->lock);
     self->asked = false; /* it is written now: the next question comes behind it */
+    self->resting = false;
     pthread_mutex_unlock (&self->lock);
     dfs__backup_reply__pack (reply, packed);
     Dfs__BackupReply *copy = dfs__backup_reply__unpack (NULL, len, packed);

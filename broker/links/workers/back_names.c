@@ -8,7 +8,7 @@
 #include "broker/links/workers/back.h"
 
 #define KEEPERS 3
-#define LATE_NS (600 * SEC)
+#define LATE_NS (60 * SEC)
 
 /* The first part of a location is what fails as a whole. */
 static bool together (const Dfs__Member *a, const Dfs__Member *b)
@@ -78,11 +78,13 @@ void back_answered (links_t *self, job_t *job)
 
 char *back_names_late (const links_t *self)
 {
-    uint64_t since =
-        self->names_kept > self->role_at ? self->names_kept : self->role_at;
-
-    if (!self->leads || !self->roster->in_order[0] || self->now < since + LATE_NS)
+    if (!self->leads || !self->roster->in_order[0])
         return NULL;
-    return links_print (self, "no worker has had a copy of the names for 10 minutes: "
-                              "when all brokers are lost, so are they");
+    if (self->names_kept < self->role_at || !self->names_kept)
+        return links_print (self, "no worker has confirmed a copy of the metadata yet; "
+                                  "losing all brokers now may lose it");
+    if (self->now < self->names_kept + LATE_NS)
+        return NULL;
+    return links_print (self, "no worker has updated its copy of the metadata for a "
+                              "minute; losing all brokers now loses the later changes");
 }
