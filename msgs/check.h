@@ -29,4 +29,9 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err);
 /* Converts for sending; DIGEST points into KEY. */
 void check_put_copykey (const copykey_t *key, Dfs__CopyKey *out);
 
+/* Marks OpResult.goes_on of a restore that the leader will complete in any case. The
+ * other bits are its log index, so the reply to a later step needs no record of the
+ * finished job. */
+#define RESTORE_DECIDED (1ULL << 63)
+
 #endif

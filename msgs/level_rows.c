@@ -208,6 +208,25 @@ const level_field_t level_fields[] = {
     {&dfs__rec_inode__descriptor, "layout", 3},
     {&dfs__rec_inode__descriptor, "hole_bytes", 3},
     {&dfs__rec_staged__descriptor, "hole_bytes", 3},
+
+    /* Restore in place. */
+    {&dfs__op_restore__descriptor, "partial", 3},
+    {&dfs__op_restore__descriptor, "dry_run", 3},
+    {&dfs__op_result__descriptor, "restore", 3},
+    {&dfs__rec_inode__descriptor, "restored", 3},
+    {&dfs__rec_job__descriptor, "parent", 3},
+    {&dfs__rec_job__descriptor, "restore", 3},
+    {&dfs__rec_acl__descriptor, "quota_bytes", 3},
+    {&dfs__rec_acl__descriptor, "quota_files", 3},
+
+    {&dfs__policy__descriptor, "variant_of", 3},
+
+    /* The settings of directories, for mirrors. */
+    {&dfs__attr__descriptor, "closed", LEVEL_FIRST},
+    {&dfs__attr__descriptor, "denied", LEVEL_FIRST},
+    {&dfs__attr__descriptor, "shares_hash", LEVEL_FIRST},
+    {&dfs__attr__descriptor, "quota_bytes", LEVEL_FIRST},
+    {&dfs__attr__descriptor, "quota_files", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 
@@ -219,5 +238,6 @@ const level_value_t level_values[] = {
     {&dfs__job_kind__descriptor, "JOB_ERASE", 2},
     {&dfs__job_kind__descriptor, "JOB_COPIED", 2},
     {&dfs__job_kind__descriptor, "JOB_COUNT", 2},
+    {&dfs__job_kind__descriptor, "JOB_ROLLBACK", 3},
 };
 const size_t level_n_values = sizeof level_values / sizeof level_values[0];

@@ -23,6 +23,8 @@
 #define OBJECT_SLASH   "%~"
 #define OBJECT_PASSING 04000
 
+/* The name of the directory in the root that holds the state of dfs itself. */
+#define PATH_SYSTEM_NAME ".dfs"
 /* Where uploads in parts lie until they are whole. */
 #define PATH_PARTS "/.dfs/uploads"
 

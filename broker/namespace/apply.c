@@ -18,6 +18,7 @@
 #include "broker/namespace/programs.h"
 #include "broker/namespace/quota.h"
 #include "broker/namespace/reclaim.h"
+#include "broker/namespace/restore_gate.h"
 #include "broker/namespace/rights.h"
 #include "broker/namespace/rules.h"
 #include "broker/namespace/requests.h"
@@ -81,7 +82,8 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     case DFS__OP__OP_SNAPSHOT_REMOVE:
         return op_snapshot_remove (op, what->snapshot_remove, err);
     case DFS__OP__OP_ERASE:
-        return op_erase (op, what->erase, err);
+        return restore_gate_history (op, err) < 0 ? DFS_EAGAIN
+                                                  : op_erase (op, what->erase, err);
     case DFS__OP__OP_POLICY_PAST:
         return op_policy_past (op, what->policy_past, err);
     case DFS__OP__OP_QUOTA_SET:
@@ -152,10 +154,12 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     const Dfs__Op *what = readable (op, entry->op);
     int rc = what ? program_speaks (op, entry->program, &refusal)
                   : fail (&refusal, DFS_EVERSION, "operation of a higher level");
+    op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     if (rc == 0)
         rc = rights_op (op, what, &refusal);
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
+    op->view->changing = false;
     if (rc == 0)
         rc = audit_note (op, what, &refusal);
     if (op->view->broken) {
@@ -190,6 +194,19 @@ static int apply_entry (op_t *op, const Dfs__Entry *entry, Dfs__OpResult **resul
     return rc;
 }
 
+/* Returns a deep copy of MESSAGE, or NULL. */
+static void *copy_message (arena_t *arena, const ProtobufCMessage *message)
+{
+    size_t len = protobuf_c_message_get_packed_size (message);
+    uint8_t *packed = arena_alloc (arena, len + 1);
+
+    if (!packed)
+        return NULL;
+    protobuf_c_message_pack (message, packed);
+    return protobuf_c_message_unpack (message->descriptor, arena_allocator (arena), len,
+                                      packed);
+}
+
 /* Copies the result to the caller's arena. What was decided and is remembered does not
  * depend on how much room the caller has. */
 static int hand_over (arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
@@ -201,6 +218,8 @@ static int hand_over (arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
         to->text = arena_dup (arena, to->text, strlen (to->text));
     if (to->lock)
         to->lock = arena_dup (arena, to->lock, sizeof *to->lock);
+    if (to->restore && !(to->restore = copy_message (arena, &to->restore->base)))
+        return fail (err, DFS_ENOMEM, "no room for a result");
     if (to->n_missing) {
         to->missing =
             arena_dup (arena, to->missing, to->n_missing * sizeof *to->missing);
@@ -281,7 +300,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         if (rc == 0)
             rc = moment_note (&op, before, err);
         level_clear_counters (ns);
-        ns->view.counted = dirstat_counted (namespace_level (ns), ns->counters);
+        view_follow (&ns->view, namespace_level (ns), ns->counters, C_COUNT);
     }
     if (rc < 0) {
         ns->view.broken = true;

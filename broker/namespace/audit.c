@@ -196,17 +196,21 @@ static int forget_old (op_t *op, dfs_error_t *err)
 
 int audit_note (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
-    Dfs__RecAudit rec = DFS__REC_AUDIT__INIT;
     char text[TEXT] = "";
-    uint8_t key[KEY_MAX];
 
     describe (op, what, text);
-    if (!text[0])
-        return 0;
+    return text[0] ? audit_write (op, op->user, text, err) : 0;
+}
+
+int audit_write (op_t *op, uint32_t user, const char *text, dfs_error_t *err)
+{
+    Dfs__RecAudit rec = DFS__REC_AUDIT__INIT;
+    uint8_t key[KEY_MAX];
+
     rec.time_ns = op->time;
-    rec.has_user = op->user != 0;
-    rec.user = op->user;
-    rec.what = text;
+    rec.has_user = user != 0;
+    rec.user = user;
+    rec.what = (char *)(uintptr_t)text;
     int rc = forget_old (op, err);
     return rc < 0 ? rc
                   : table_write (op, T_AUDIT, key, key_id (key, op->index), &rec.base,

@@ -7,6 +7,7 @@
 #include "broker/namespace/policy.h"
 #include "broker/namespace/rules.h"
 #include "broker/namespace/tables.h"
+#include "msgs/envelope.h"
 #include "msgs/grant.h"
 
 #define TEXT_MAX 255 /* of names */
@@ -82,6 +83,13 @@ const Dfs__Policy *catalog_policy (const catalog_t *self, uint32_t id)
         if (self->policies[i]->id == id)
             return self->policies[i];
     return NULL;
+}
+
+uint32_t catalog_base (const catalog_t *self, uint32_t id)
+{
+    const Dfs__Policy *policy = catalog_policy (self, id);
+
+    return policy && policy->variant_of ? policy->variant_of : id;
 }
 
 int catalog_assign (const catalog_t *self, uint32_t id, dfs_error_t *err)
@@ -211,7 +219,8 @@ int catalog_check_policy (const Dfs__Policy *p, dfs_error_t *err)
 static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)
 {
     return a->replicas == b->replicas && a->min_replicas == b->min_replicas &&
-           a->chunk_size == b->chunk_size && a->history_ns == b->history_ns;
+           a->chunk_size == b->chunk_size && a->history_ns == b->history_ns &&
+           a->variant_of == b->variant_of;
 }
 
 /* A new policy gets the next number. 1: it is there already. */
@@ -235,6 +244,20 @@ static int number_policy (op_t *op, Dfs__Policy *policy, dfs_error_t *err)
     return 0;
 }
 
+/* A policy is a variant from its creation on, or never. */
+static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
+                          dfs_error_t *err)
+{
+    const Dfs__Policy *old = catalog_policy (catalog, fresh->id);
+
+    if (old)
+        message_tell (fresh, variant_of, old->variant_of);
+    if (old || !fresh->variant_of)
+        return 0;
+    message_tell (fresh, variant_of, catalog_base (catalog, fresh->variant_of));
+    return catalog_assign (catalog, fresh->variant_of, err);
+}
+
 int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
 {
     Dfs__Policy fresh = *asked;
@@ -255,7 +278,9 @@ int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
     if (!catalog_policy (&op->ns->catalog, policy->id) &&
         op->ns->catalog.n_policies >= POLICIES_MAX)
         return fail (err, DFS_ETOOBIG, "too many policies");
-    rc = rules_take_over (op, &fresh, err);
+    rc = check_variant (&op->ns->catalog, &fresh, err);
+    if (rc == 0)
+        rc = rules_take_over (op, &fresh, err);
     if (rc < 0)
         return rc;
     rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);

@@ -35,5 +35,8 @@ int catalog_reload_user (op_t *op, uint32_t id, dfs_error_t *err);
 /* Every record of TABLE, unpacked into ARENA. */
 int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescriptor *type,
                  arena_t *arena, size_t max, void ***out, size_t *n, dfs_error_t *err);
+/* Returns the policy that decides the retention under policy ID: its base, or ID
+ * itself. */
+uint32_t catalog_base (const catalog_t *self, uint32_t id);
 
 #endif

@@ -73,7 +73,8 @@ void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_
     row_t *row = &self->rows[number % ROWS], *before;
     forget (self, row);
     before = map_get (self->last, dir);
-    *row = (row_t){.index = op->index, .dir = dir, .inode = inode, .len = len};
+    *row =
+        (row_t){.index = op->ns->applied + 1, .dir = dir, .inode = inode, .len = len};
     if (before) /* by its place: it is one of the last ROWS */
         row->before = number - (uint64_t)(row - before + ROWS) % ROWS;
     row->name = memory_zalloc (len);

@@ -42,23 +42,39 @@ static void take_content (Dfs__RecInode *to, const Dfs__RecInode *from)
     to->xattrs = from->xattrs;
 }
 
+int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
+                       dfs_error_t *err)
+{
+    uint64_t root = then->root;
+    int rc = 0;
+
+    if (root)
+        rc = rec->policy == then->policy
+                 ? page_share (op, root, 1, err)
+                 : remake_pages (op, then, rec->policy, &root, err);
+    take_content (rec, then);
+    rec->root = root;
+    rec->version = op->index;
+    set_field (rec, generation, op->index);
+    return rc;
+}
+
 int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *then, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     int rc = inode_must (op->view, op->scratch, id, &rec, err);
-    if (rc == 0)
+    if (rc == 0 &&
+        namespace_level (op->ns) < 3) { /* level 2 rolls the policy back too */
         rc = rules_leave (op, rec->policy, then->policy, err);
+        rec->policy = then->policy;
+    }
     if (rc == 0)
         rc = quota_check_size (op, rec, then->size, err);
-    if (rc == 0 && then->root)
-        rc = page_share (op, then->root, 1, err);
+    if (rc == 0)
+        rc = file_take_content (op, rec, then, err);
     if (rc < 0)
         return rc;
-    take_content (rec, then);
     rec->mode = then->mode;
-    rec->policy = then->policy;
-    rec->version = op->index;
-    set_field (rec, generation, op->index);
     answer (op, id, rec);
     return inode_replace (op, id, rec, err);
 }

@@ -34,7 +34,7 @@ int copied_note (op_t *op, uint64_t root, uint64_t source, uint64_t id,
 
     put64 (value, id);
     return table_store (op, T_COPIED, key, key_pair (key, root, source), value,
-                        sizeof value, PUT_NEW, err);
+                        sizeof value, PUT_ANY, err);
 }
 
 /* 1 with the first row of ROOT, 0, negative. */

@@ -156,13 +156,25 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
                : past_put (op, T_PAST_DENTRY, key, n, value, len, dir, inode, 0, err);
 }
 
-int dentry_remove (op_t *op, uint64_t parent, const void *name, size_t len,
-                   dfs_error_t *err)
+static int take_out (op_t *op, uint64_t parent, const void *name, size_t len,
+                     bool replaced, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t n = key_dentry (key, parent, name, len);
-    int rc = retire (op, key, n, false, err);
+    int rc = retire (op, key, n, replaced, err);
     return rc < 0 ? rc : table_del (op, T_DENTRY, key, n, err);
+}
+
+int dentry_remove (op_t *op, uint64_t parent, const void *name, size_t len,
+                   dfs_error_t *err)
+{
+    return take_out (op, parent, name, len, false, err);
+}
+
+int dentry_displace (op_t *op, uint64_t parent, const void *name, size_t len,
+                     dfs_error_t *err)
+{
+    return take_out (op, parent, name, len, true, err);
 }
 
 int dentry_replace (op_t *op, uint64_t parent, const void *name, size_t len,

@@ -53,6 +53,9 @@ int dentry_add (op_t *op, uint64_t parent, const void *name, size_t len, uint64_
 /* The record goes to the past. */
 int dentry_remove (op_t *op, uint64_t parent, const void *name, size_t len,
                    dfs_error_t *err);
+/* As dentry_remove, but the history shows the name as replaced. */
+int dentry_displace (op_t *op, uint64_t parent, const void *name, size_t len,
+                     dfs_error_t *err);
 /* Moves the record to the past and puts another inode in its place. */
 int dentry_replace (op_t *op, uint64_t parent, const void *name, size_t len,
                     uint64_t inode, Dfs__FileType type, dfs_error_t *err);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "broker/namespace/inode.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 
 sums_t sums_of (const Dfs__RecInode *rec)
@@ -83,6 +84,19 @@ int dirstat_whole (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
     if (rc == 0)
         out->n[D_PARENT] = rec->parent;
     return rc;
+}
+
+int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
+                       dfs_error_t *err)
+{
+    while (dir && dir != top) {
+        dirstat_t row;
+        int rc = dirstat_whole (view, arena, dir, &row, err);
+        if (rc < 0)
+            return rc;
+        dir = row.n[D_PARENT];
+    }
+    return dir != 0;
 }
 
 /* How many quotas ROW is. */
@@ -193,6 +207,11 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
 
     if (namespace_level (op->ns) < 2)
         return 0;
-    int rc = dirstat_write (op, dir, &nothing, err);
+    dirstat_t old;
+    int rc = dirstat_read (op->view, dir, &old, err);
+    if (rc >= 0)
+        rc = replace (op, dir, rc > 0, &old, &nothing, err);
+    if (rc == 0)
+        rc = settings_retire (op, dir, &old, err);
     return rc < 0 || op->detached ? rc : dirstat_change (op, parent, &less, err);
 }

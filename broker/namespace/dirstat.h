@@ -38,6 +38,10 @@ int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err);
 /* As dirstat_read, and never without the parent. 0 or negative. */
 int dirstat_whole (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
                    dfs_error_t *err);
+/* Returns 1 if the existing directory DIR is TOP or lies below it, else 0 or negative.
+ */
+int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
+                       dfs_error_t *err);
 /* Writes ROW; one that says nothing goes. */
 int dirstat_write (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err);
 /* BY more below DIR (0: nowhere) and all above it. */

@@ -132,7 +132,8 @@ static void go_down (const erase_t *e, uint64_t dir)
 static int gone_until (const erase_t *e, uint32_t policy, uint64_t *at,
                        dfs_error_t *err)
 {
-    const Dfs__Policy *found = catalog_policy (&e->op->ns->catalog, policy);
+    const Dfs__Policy *found = catalog_policy (
+        &e->op->ns->catalog, catalog_base (&e->op->ns->catalog, policy));
     uint64_t lock = found ? found->lock_ns : 0, index = 0;
 
     *at = e->job->at < e->op->index ? e->job->at : e->op->index;
@@ -300,7 +301,9 @@ static int check_lock (op_t *op, uint64_t inode, dfs_error_t *err)
     int rc = inode_must (op->view, op->scratch, inode, &rec, err);
     const Dfs__Policy *policy =
         rc < 0 ? NULL
-               : catalog_policy (&op->ns->catalog, rec->policy ? rec->policy : 1);
+               : catalog_policy (
+                     &op->ns->catalog,
+                     catalog_base (&op->ns->catalog, rec->policy ? rec->policy : 1));
 
     if (policy && policy->lock_ns)
         return fail (err, DFS_EPERM,

@@ -96,27 +96,6 @@ static int name_now (history_gather_t *g, uint64_t parent, uint64_t dir, char *o
     return rc;
 }
 
-/* The record of DIR, or its last one: then it is GONE. */
-static int last_inode (history_gather_t *g, uint64_t dir, Dfs__RecInode **out,
-                       bool *gone)
-{
-    uint8_t key[KEY_MAX];
-    const void *value;
-    size_t len;
-    uint64_t end;
-    view_t now = *g->view;
-    now.at = 0;
-    int rc = inode_read (&now, g->scratch, dir, out, g->err);
-    *gone = rc == 0;
-    if (rc != 0)
-        return rc;
-    rc = past_last (&now, T_PAST_INODE, key, key_id (key, dir), UINT64_MAX, &value,
-                    &len, &end, g->err);
-    if (rc > 0)
-        *out = dfs__rec_inode__unpack (arena_allocator (g->scratch), len, value);
-    return rc > 0 && !*out ? 0 : rc;
-}
-
 /* NAME in DIR as a path of today; where a directory is gone, that it had. */
 static int path_of (history_gather_t *g, uint64_t dir, const ProtobufCBinaryData *name,
                     ProtobufCBinaryData *out)
@@ -131,9 +110,9 @@ static int path_of (history_gather_t *g, uint64_t dir, const ProtobufCBinaryData
         Dfs__RecInode *rec;
         char part[NAME_MAX_LEN];
         size_t len = 0;
-        bool gone;
+        uint64_t gone;
         arena_reset (g->scratch);
-        int rc = last_inode (g, dir, &rec, &gone);
+        int rc = inode_latest (g->view, g->scratch, dir, &rec, &gone, g->err);
         uint64_t parent = rc > 0 ? rec->parent : 0;
         if (rc > 0 && parent)
             rc = g->called && !gone
@@ -236,8 +215,10 @@ static bool is_event (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec
 static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
 {
     uint64_t index = is_merge (rec) ? rec->version : rec->since;
-    Dfs__HistoryWhat what = rec->version == index ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
-                                                  : DFS__HISTORY_WHAT__HISTORY_CHANGED;
+    Dfs__HistoryWhat what = rec->restored == index ? DFS__HISTORY_WHAT__HISTORY_RESTORED
+                            : rec->version == index
+                                ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
+                                : DFS__HISTORY_WHAT__HISTORY_CHANGED;
     Dfs__HistoryRow *row = add (g, what, index, rec->by);
     if (row && rec->type == DFS__FILE_TYPE__FILE_REGULAR)
         set_field (row, size, rec->size);
@@ -308,6 +289,8 @@ static int add_own (history_gather_t *g, uint64_t *id, uint64_t from, uint64_t *
         origin = told ? 0 : rec->origin; /* that one was followed, too */
         at = rec->origin_at;
         until = told ? told->low : until;
+        if (rec->since == from && rec->restored == from)
+            from = 0; /* a restore brought the deleted inode back under this name */
         rc = older (g, *id, &until, &rec);
     }
     if (rc >= 0 && own.low < own.high)

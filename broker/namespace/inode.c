@@ -48,6 +48,21 @@ int inode_must (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
     return rc < 0 ? rc : 0;
 }
 
+int inode_latest (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
+                  uint64_t *end, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+    const void *value;
+    size_t len;
+    int rc = table_fetch (view, T_INODE, key, n, &value, &len, err);
+
+    *end = 0;
+    if (rc == 0)
+        rc = past_last (view, T_PAST_INODE, key, n, UINT64_MAX, &value, &len, end, err);
+    return rc <= 0 ? rc : unpack (view, arena, id, value, len, out, err);
+}
+
 int inode_version (view_t *view, arena_t *arena, uint64_t id, uint64_t version,
                    Dfs__RecInode **out, dfs_error_t *err)
 {
@@ -167,8 +182,10 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     const sums_t more = sums_of (rec);
     count (op, rec, 1);
     sign (op, rec);
-    int rc =
-        table_write (op, T_INODE, key, key_id (key, id), &rec->base, PUT_LAST, err);
+    const bool newest =
+        id + 1 == op->ns->counters[C_NEXT_INODE]; /* or it is restored */
+    int rc = table_write (op, T_INODE, key, key_id (key, id), &rec->base,
+                          newest ? PUT_LAST : PUT_NEW, err);
     if (rc == 0)
         rc = usage_change (op, NULL, rec, err);
     return rc < 0 || id == ROOT_INODE ? rc

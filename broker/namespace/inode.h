@@ -11,6 +11,10 @@ int inode_read (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
 /* As inode_read; a missing record breaks the view. Returns 0 or negative. */
 int inode_must (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
                 dfs_error_t *err);
+/* Reads the current record of inode ID, or else its last one, whatever view->at is.
+ * *END is the log index of its deletion, or 0. Returns 1, 0 or negative. */
+int inode_latest (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
+                  uint64_t *end, dfs_error_t *err);
 /* The current or past record of inode ID whose inode_layout is VERSION. Returns 1, 0 or
  * negative. */
 int inode_version (view_t *view, arena_t *arena, uint64_t id, uint64_t version,

@@ -8,9 +8,11 @@
 #include "broker/namespace/inode.h"
 #include "broker/namespace/job.h"
 #include "broker/namespace/restore.h"
+#include "broker/namespace/restore_gate.h"
 #include "broker/namespace/snapshot.h"
 #include "broker/namespace/tables.h"
 #include "broker/namespace/upload.h"
+#include "msgs/envelope.h"
 
 enum {
     REMOVE_RECORDS = 6, /* that taking one name away writes, at most */
@@ -67,8 +69,21 @@ static int remove_first (op_t *op, uint64_t *dir, dfs_error_t *err)
     return rc < 0 ? rc : inode_unlink (op, dentry->inode, *dir, err);
 }
 
-/* Goes on below ROOT at *CURRENT until the limit; 1 when ROOT itself is gone. */
-static int remove_below (op_t *op, uint64_t root, uint64_t *current, dfs_error_t *err)
+static int set_parent (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, dir, &rec, err);
+    if (rc < 0)
+        return rc;
+    message_tell (rec, parent, parent);
+    return inode_amend (op, dir, rec, err);
+}
+
+/* Goes on below ROOT at *CURRENT until the limit; 1 when ROOT itself is gone. A
+ * detached ROOT gets its PARENT back before it moves to the history, where it inherits
+ * permissions. */
+static int remove_below (op_t *op, uint64_t root, uint64_t parent, uint64_t *current,
+                         dfs_error_t *err)
 {
     op->untold = op->detached = true;
     while (op->records + REMOVE_RECORDS <= op->limit) {
@@ -78,7 +93,9 @@ static int remove_below (op_t *op, uint64_t root, uint64_t *current, dfs_error_t
         if (rc == 0)
             continue;
         if (*current == root) {
-            rc = inode_unlink (op, root, 0, err);
+            rc = parent ? set_parent (op, root, parent, err) : 0;
+            if (rc == 0)
+                rc = inode_unlink (op, root, 0, err);
             return rc < 0 ? rc : 1;
         }
         Dfs__RecInode *rec;
@@ -88,21 +105,6 @@ static int remove_below (op_t *op, uint64_t root, uint64_t *current, dfs_error_t
         *current = rec->parent;
     }
     return 0;
-}
-
-/* Who still has a directory of the tree under its number finds that it hangs nowhere.
- */
-static int detach (op_t *op, uint64_t root, dfs_error_t *err)
-{
-    Dfs__RecInode *rec;
-    if (namespace_level (op->ns) < 2)
-        return 0;
-    int rc = inode_must (op->view, op->scratch, root, &rec, err);
-    if (rc < 0)
-        return rc;
-    rec->has_parent = 0;
-    rec->parent = 0;
-    return inode_amend (op, root, rec, err);
 }
 
 int job_remove_tree (op_t *op, uint64_t root, dfs_error_t *err)
@@ -116,17 +118,19 @@ int job_remove_tree (op_t *op, uint64_t root, dfs_error_t *err)
     if (rc < 0)
         return rc;
     op->limit = REMOVE_AT_ONCE;
-    rc = remove_below (op, root, &current, err);
+    rc = remove_below (op, root, 0, &current, err);
     op->limit = limit;
     op->detached = false;
     if (rc != 0)
         return rc < 0 ? rc : 0;
-    if ((rc = detach (op, root, err)) < 0)
+    /* A walk that starts at an inode of the tree finds that it is detached. */
+    if (namespace_level (op->ns) >= 2 && (rc = set_parent (op, root, 0, err)) < 0)
         return rc;
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     job.kind = DFS__JOB_KIND__JOB_REMOVE_TREE;
     set_field (&job, root, root);
     set_field (&job, current, current);
+    set_field (&job, parent, rec->parent);
     return job_add (op, &job, err);
 }
 
@@ -163,10 +167,13 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         return fail (err, DFS_ENOENT, "no such job");
     if (rc < 0)
         return rc;
+    if (step->job != op->ns->counters[C_RESTORE_JOB] &&
+        restore_gate_history (op, err) < 0)
+        return DFS_EAGAIN;
     op->limit = step->max_records - 1; /* and the job's own record */
     switch (job->kind) {
     case DFS__JOB_KIND__JOB_REMOVE_TREE:
-        rc = remove_below (op, job->root, &job->current, err);
+        rc = remove_below (op, job->root, job->parent, &job->current, err);
         break;
     case DFS__JOB_KIND__JOB_UPLOAD:
         rc = upload_clear (op, job, err);
@@ -184,9 +191,11 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         rc = dirstat_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_RESTORE:
-        if (!restore_is_left (job, op->time))
+    case DFS__JOB_KIND__JOB_ROLLBACK:
+        if (!restore_needs_leader (job, op->time))
             return fail (err, DFS_EAGAIN, "its client goes on with it");
-        rc = restore_leave (op, job, err);
+        rc = job->restore ? restore_step (op, job, err)
+                          : restore_level2_abandon (op, job, err);
         break;
     default:
         return broken (op->view, err, DFS_EVERSION, "job of an unknown kind",

@@ -122,3 +122,25 @@ int links_find (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
 
     return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
 }
+
+int links_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
+                  uint64_t top, enum links_which which, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t dir = 0;
+
+    if (rec->nlink <= 1)
+        return dirstat_is_within (view, arena, rec->parent, top, err);
+    for (int i = 0; i < 1000; i++) {
+        MDB_val k, v;
+        int rc =
+            table_seek (view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v, err);
+        if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
+            return rc < 0 ? rc : which == LINKS_ALL;
+        dir = get64 ((const uint8_t *)k.mv_data + 8);
+        rc = dirstat_is_within (view, arena, dir, top, err);
+        if (rc < 0 || rc == (which == LINKS_ANY))
+            return rc;
+    }
+    return which == LINKS_ANY;
+}

@@ -22,4 +22,10 @@ int links_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64
 int links_find (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                 dfs_error_t *err);
 
+enum links_which { LINKS_ANY, LINKS_ALL };
+/* Returns 1 if any or all of the names of file ID lie below the directory TOP, else 0
+ * or negative. A file in more than 1,000 directories counts as partly inside. */
+int links_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
+                  uint64_t top, enum links_which which, dfs_error_t *err);
+
 #endif

@@ -11,7 +11,9 @@
 #include "broker/namespace/list_private.h"
 #include "broker/namespace/past.h"
 #include "broker/namespace/removed.h"
+#include "broker/namespace/restore_gate.h"
 #include "broker/namespace/rights.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 #include "broker/namespace/xattrs.h"
 #include "msgs/row.h"
@@ -48,6 +50,8 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
     rc = attributes_new (l->view, arena, inode, rec, l->asked->basic, out, l->err);
     if (rc == 0 && l->bounded)
         rc = rights_veil (l->view, l->scratch, l->asker, *out, l->err);
+    if (rc == 0 && !l->asked->basic)
+        rc = settings_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc < 0 || !l->asked->xattrs)
         return rc;
     return xattrs_tell (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
@@ -290,6 +294,8 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
                             WALK_FOLLOW, &at, err);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = refuse (err, DFS_ENOTDIR);
+    if (rc == 0 && asked->recursive)
+        rc = restore_gate_above (&snapshot.view, reader_scratch (self), at.inode, err);
     if (rc == 0)
         rc = bound (l, &snapshot.view, self, asked, at.inode, err);
     if (rc == 0) {

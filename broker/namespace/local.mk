@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 noinst_LIBRARIES += broker/libnamespace.a
 broker_libnamespace_a_SOURCES = \
+	broker/namespace/acl.c broker/namespace/acl.h \
 	broker/namespace/apply.c broker/namespace/apply.h \
 	broker/namespace/attr.c \
 	broker/namespace/attributes.c broker/namespace/attributes.h \
@@ -60,8 +61,14 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/removed.c broker/namespace/removed.h \
 	broker/namespace/requests.c broker/namespace/requests.h \
 	broker/namespace/restore.c broker/namespace/restore.h \
+	broker/namespace/restore_apply.c broker/namespace/restore_check.c \
+	broker/namespace/restore_find.c \
+	broker/namespace/restore_gate.c broker/namespace/restore_gate.h \
+	broker/namespace/restore_judge.c broker/namespace/restore_level2.c \
+	broker/namespace/restore_private.h broker/namespace/restore_walk.c \
+	broker/namespace/settings.c broker/namespace/settings.h \
 	broker/namespace/rights.c broker/namespace/rights.h \
-	broker/namespace/rights_op.c broker/namespace/rights_all.c \
+	broker/namespace/rights_op.c broker/namespace/rights_all.c broker/namespace/rights_veil.c \
 	broker/namespace/rules.c broker/namespace/rules.h \
 	broker/namespace/seed.c \
 	broker/namespace/snapshot.c broker/namespace/snapshot.h \
@@ -187,6 +194,16 @@ t_sim_past_sim_LDADD = broker/libcore.a $(ns_libs)
 UNIT_TESTS += t/unit/ns_history
 t_unit_ns_history_SOURCES = t/unit/ns_history.c $(ns_fixture)
 t_unit_ns_history_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/ns_restore
+t_unit_ns_restore_SOURCES = t/unit/ns_restore.c t/unit/ns_rollback.c t/unit/ns_rollback.h \
+	t/unit/ns_people.c t/unit/ns_people.h $(ns_fixture)
+t_unit_ns_restore_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/sim/restore_sim
+t_sim_restore_sim_SOURCES = t/sim/restore_sim.c t/unit/ns_rollback.c t/unit/ns_rollback.h \
+	t/unit/ns_ops.c t/unit/ns_ops.h $(ns_fixture)
+t_sim_restore_sim_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/ns_list
 t_unit_ns_list_SOURCES = t/unit/ns_list.c $(ns_fixture)

@@ -14,6 +14,7 @@
 #include "broker/namespace/quota.h"
 #include "broker/namespace/restore.h"
 #include "broker/namespace/rights.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 
 static int ready (namespace_t *ns, dfs_error_t *err)
@@ -55,6 +56,8 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
         rc = attributes_stat (&self->view, self->scratch, where, how, arena, attr, err);
     if (rc == 0)
         rc = rights_veil (&self->view, self->scratch, self->asker, *attr, err);
+    if (rc == 0)
+        rc = settings_describe (&self->view, self->scratch, self->asker, *attr, err);
     return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
                ? rc
                : quota_own (&self->view, program_owner (&self->catalog, self->asker),
@@ -89,9 +92,10 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
         rc = view_then (self, at, &past, err);
     if (rc == 0)
         rc = check (self, &past, where, how, err);
-    return rc < 0
-               ? rc
-               : attributes_stat (&past, self->scratch, where, how, arena, attr, err);
+    if (rc == 0)
+        rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
+    return rc < 0 ? rc
+                  : settings_describe (&past, self->scratch, self->asker, *attr, err);
 }
 
 int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,
@@ -241,7 +245,8 @@ int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t
 uint64_t namespace_next_job (namespace_t *self)
 {
     uint8_t key[KEY_MAX];
-    size_t len = 0;
+    size_t len =
+        key_id (key, self->counters[C_RESTORE_JOB]); /* the others wait for it */
     if (self->counters[C_JOBS] == 0 || state_begin (self, NULL) < 0)
         return 0;
     for (int i = 0; i < JOBS_LOOKED; i++) {
@@ -252,9 +257,11 @@ uint64_t namespace_next_job (namespace_t *self)
         arena_reset (self->leaf);
         Dfs__RecJob *job =
             dfs__rec_job__unpack (arena_allocator (self->leaf), v.mv_size, v.mv_data);
-        if (!job || job->kind != DFS__JOB_KIND__JOB_RESTORE ||
-            restore_is_left (job, self->counters[C_TIME]))
+        if (!job || (job->kind != DFS__JOB_KIND__JOB_RESTORE && !job->restore) ||
+            restore_needs_leader (job, self->counters[C_TIME]))
             return id;
+        if (job->restore)
+            return 0;
         len = key_id (key, id + 1); /* its client goes on with that one */
     }
     return 0;

@@ -7,6 +7,7 @@
 #include "broker/namespace/links.h"
 #include "broker/namespace/ops.h"
 #include "broker/namespace/quota.h"
+#include "broker/namespace/restore_gate.h"
 #include "msgs/path.h"
 
 void answer (op_t *op, uint64_t id, const Dfs__RecInode *rec)
@@ -186,6 +187,8 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
         return refuse (err, DFS_EISDIR);
     rc = check_version (rec, unlink->has_expected_version, unlink->expected_version,
                         err);
+    if (rc == 0 && directory)
+        rc = restore_gate_above (op->view, op->scratch, at.inode, err);
     if (rc < 0)
         return rc;
     answer (op, at.inode, rec);

@@ -76,7 +76,7 @@ static int load (namespace_t *self, dfs_error_t *err)
                 state->n_counters * sizeof *self->counters);
     }
     rc = state_load_seed (self, err);
-    self->view.counted = dirstat_counted (namespace_level (self), self->counters);
+    view_follow (&self->view, namespace_level (self), self->counters, C_COUNT);
     if (rc == 0)
         state_hash_remember (self);
     if (rc == 0)
@@ -255,6 +255,14 @@ void namespace_identity (const namespace_t *self, uint8_t cluster_id[16],
         return;
     memcpy (cluster_id, self->seed->cluster_id.data, 16);
     *incarnation = self->seed->incarnation;
+}
+
+void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n)
+{
+    view->level = level;
+    view->counted = C_COUNTING < n && dirstat_counted (level, counters);
+    view->restore_root = C_RESTORE_ROOT < n ? counters[C_RESTORE_ROOT] : 0;
+    view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
 }
 
 void namespace_totals (const namespace_t *self, namespace_totals_t *out)

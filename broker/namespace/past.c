@@ -6,7 +6,7 @@
 
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/page.h"
-#include "broker/namespace/rights.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 
 #define DEFAULT_POLICY 1
@@ -24,7 +24,7 @@ static size_t past_prefix (enum table table, const void *key, size_t key_len,
 
 static const Dfs__Policy *find_policy (const catalog_t *catalog, uint32_t policy)
 {
-    const Dfs__Policy *found = catalog_policy (catalog, policy);
+    const Dfs__Policy *found = catalog_policy (catalog, catalog_base (catalog, policy));
     if (!found)
         found = catalog_policy (catalog, DEFAULT_POLICY);
     return found;
@@ -69,8 +69,8 @@ static int keep (op_t *op, const past_row_t *row, uint32_t a, uint32_t b,
     if (namespace_level (op->ns) < 2)
         return table_write (op, T_PAST_LOG, row->key, row->len, &rec.base, PUT_NEW,
                             err);
-    a = a ? a : DEFAULT_POLICY;
-    b = b ? b : DEFAULT_POLICY;
+    a = a ? catalog_base (catalog, a) : DEFAULT_POLICY;
+    b = b ? catalog_base (catalog, b) : DEFAULT_POLICY;
     bool swap = past_history_max (catalog, b) > past_history_max (catalog, a);
     set_field (&rec, running_ns, op->ns->counters[C_RUNNING]);
     rec.has_bytes = bytes > 0;
@@ -193,6 +193,6 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     past_alter (op);
     op->ns->counters[C_PAST]--;
     if (rc == 0 && table == T_PAST_INODE)
-        rc = rights_forget (op, get64 (row->key + 9), err);
+        rc = settings_forget (op, get64 (row->key + 9), err);
     return rc < 0 ? rc : page_release (op, root, err);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "broker/namespace/catalog.h"
 #include "broker/namespace/dentry.h"
 #include "broker/namespace/inode.h"
 #include "broker/namespace/moment.h"
@@ -39,7 +40,8 @@ static uint64_t whole_of (view_t *view, uint32_t policy)
 
 static uint64_t whole_from (view_t *view, uint32_t policy)
 {
-    uint64_t all = whole_of (view, 0), own = whole_of (view, policy);
+    uint64_t all = whole_of (view, 0),
+             own = whole_of (view, catalog_base (view->catalog, policy));
     return own > all ? own : all;
 }
 

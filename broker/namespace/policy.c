@@ -54,6 +54,13 @@ int op_policy_remove (op_t *op, const Dfs__OpPolicyRemove *remove, dfs_error_t *
         return fail (err, DFS_ENOENT, "no policy %u", remove->id);
     if (policy->id == 1)
         return fail (err, DFS_EINVAL, "the default policy stays");
+    for (size_t i = 0; i < op->ns->catalog.n_policies; i++) {
+        const Dfs__Policy *other = op->ns->catalog.policies[i];
+        if (other->variant_of == policy->id)
+            return fail (err, DFS_EINUSE,
+                         "policy %.64s is a variant of it; remove that one first",
+                         other->name ? other->name : "?");
+    }
     if (remove->step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN)
         return policy->removing ? 0 : mark (op, policy, true, err);
     /* Somebody may have changed it meanwhile, and then put something under it. */

@@ -8,6 +8,7 @@
 #include "broker/namespace/history.h"
 #include "broker/namespace/people.h"
 #include "broker/namespace/rights.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 #include "msgs/keys.h"
 #include "msgs/token.h"
@@ -274,20 +275,22 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     dfs__users_reply__init (out);
     if (!may_find (catalog, program, asker))
         return fail (err, DFS_ENOENT, "there is no such key");
+    uint64_t dir = program->dir;
     int rc = state_begin (self, err);
     if (rc == 0)
-        rc = history_path (self, arena, program->dir, &path, err);
+        rc = settings_owner (&self->view, &dir, err);
+    if (rc == 0)
+        rc = history_path (self, arena, dir, &path, err);
     arena_reset (self->scratch);
     if (rc == 0)
         rc = walk_existing (&self->view, self->scratch,
                             (&(where_t){0, (const char *)path.data, path.len}), 0, &at,
                             err);
-    if (rc == 0 && at.inode != program->dir)
+    if (rc == 0 && at.inode != dir)
         rc = fail (err, DFS_ENOENT, "the directory of this key is gone");
     self->view.ways = self->ways;
     if (rc == 0)
-        rc = rights_least (&self->view, self->scratch, program->id, program->dir, &right,
-                           err);
+        rc = rights_least (&self->view, self->scratch, program->id, dir, &right, err);
     self->view.ways = NULL;
     if (rc < 0)
         return rc;

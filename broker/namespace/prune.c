@@ -10,6 +10,7 @@
 #include "broker/namespace/ops.h"
 #include "broker/namespace/page.h"
 #include "broker/namespace/past.h"
+#include "broker/namespace/restore_gate.h"
 #include "broker/namespace/snapshot.h"
 #include "broker/namespace/tables.h"
 
@@ -66,7 +67,7 @@ static bool op_due (const op_t *op, const Dfs__OpPrune *prune, uint32_t policy,
 bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
                           namespace_place_t *at)
 {
-    if (state_begin (self, NULL) < 0)
+    if (state_begin (self, NULL) < 0 || self->counters[C_RESTORE_JOB])
         return false;
     if (table_size (&self->view, T_REAP) > 0)
         return true;
@@ -197,6 +198,8 @@ int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
                      ENTRY_RECORDS);
     if (prune->has_from && prune->from.len > sizeof (namespace_place_t){0}.key)
         return fail (err, DFS_EINVAL, "place in the past is too long");
+    if (restore_gate_history (op, err) < 0)
+        return DFS_EAGAIN;
     op->limit = prune->max_records;
     bool gather = namespace_level (op->ns) >= 2; /* release 1 counts otherwise */
     int rc = gather ? contents_gather (op, err) : 0;

@@ -32,20 +32,6 @@ uint64_t quota_left (uint64_t limit, uint64_t has)
     return limit > has ? limit - has : 0;
 }
 
-/* DIR is ID or below it: 1, 0, negative. */
-static int is_below (op_t *op, uint64_t dir, uint64_t id, dfs_error_t *err)
-{
-    int rc = 0;
-
-    while (rc == 0 && dir && dir != id) {
-        dirstat_t row;
-        arena_reset (op->ns->item);
-        rc = dirstat_whole (op->view, op->ns->item, dir, &row, err);
-        dir = row.n[D_PARENT];
-    }
-    return rc < 0 ? rc : dir == id;
-}
-
 static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *err)
 {
     char quota[32], free[32], more[32];
@@ -66,6 +52,20 @@ static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *er
                  (unsigned long long)entries (by->n));
 }
 
+static bool row_exceeds (const dirstat_t *row, const sums_t *by)
+{
+    return quota_exceeds (row->n[D_QUOTA_BYTES], row->n[D_BYTES], by->n[D_BYTES]) ||
+           quota_exceeds (row->n[D_QUOTA_FILES], entries (row->n), entries (by->n));
+}
+
+int quota_check_own (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
+{
+    dirstat_t row;
+    int rc = op->ns->counters[C_QUOTAS] ? dirstat_read (op->view, dir, &row, err) : 0;
+
+    return rc <= 0 ? rc : row_exceeds (&row, by) ? refuse_quota (&row, by, err) : 0;
+}
+
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err)
 {
@@ -77,9 +77,8 @@ int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
         int rc = dirstat_whole (op->view, op->ns->item, dir, &row, err);
         if (rc < 0)
             return rc;
-        if (quota_exceeds (row.n[D_QUOTA_BYTES], row.n[D_BYTES], by->n[D_BYTES]) ||
-            quota_exceeds (row.n[D_QUOTA_FILES], entries (row.n), entries (by->n))) {
-            rc = from ? is_below (op, from, dir, err) : 0;
+        if (row_exceeds (&row, by)) {
+            rc = dirstat_is_within (op->view, op->ns->item, from, dir, err);
             return rc != 0 ? (rc < 0 ? rc : 0) : refuse_quota (&row, by, err);
         }
         dir = row.n[D_PARENT];

@@ -15,6 +15,8 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
  * that FROM is below, too, where it was until now (0: nowhere). */
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err);
+/* As quota_check, but only for the quota of DIR itself. */
+int quota_check_own (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
 /* As quota_check, for something new that is ITS, at AT in place of what is there, with
  * the directories that are missing on the way. */
 int quota_check_new (op_t *op, const place_t *at, const sums_t *its, dfs_error_t *err);

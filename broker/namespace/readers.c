@@ -153,8 +153,8 @@ int reader_take (namespace_reader_t *self, uint64_t index, snapshot_t *out,
         return err ? err->code : DFS_EINTERNAL;
     Dfs__RecState *state;
     int rc = state_read (&out->view, self->scratch, &state, err);
-    out->view.counted = rc > 0 && C_COUNTING < state->n_counters &&
-                        dirstat_counted (state->format, state->counters);
+    if (rc > 0)
+        view_follow (&out->view, state->format, state->counters, state->n_counters);
     if (rc == 0)
         rc = fail (err, DFS_EUNAVAIL, "the namespace is empty");
     if (rc > 0 && index && state->applied != index)

@@ -1,438 +1,451 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpRestore: what was at a path is there again. A file takes one entry. A tree is built
- * under no name, by as many entries as it takes, and one entry puts it in its place. */
+/* Drives a restore through its passes. A small restore takes one log entry. A larger
+ * one is a job, and only one of those runs at a time.
+ *
+ * The client sends the entries of the passes that change nothing; if it disappears, the
+ * leader cancels the job. Once the check pass has succeeded the restore is decided, and
+ * the leader completes it even without the client. */
 #include "broker/namespace/restore.h"
 
 #include <string.h>
 
+#include "broker/namespace/audit.h"
 #include "broker/namespace/copied.h"
 #include "broker/namespace/dirstat.h"
 #include "broker/namespace/history.h"
+#include "broker/namespace/inode.h"
 #include "broker/namespace/job.h"
-#include "broker/namespace/links.h"
-#include "broker/namespace/ops.h"
-#include "broker/namespace/page.h"
+#include "broker/namespace/moment.h"
 #include "broker/namespace/past.h"
-#include "broker/namespace/quota.h"
+#include "broker/namespace/restore_gate.h"
+#include "broker/namespace/restore_private.h"
 #include "broker/namespace/rights.h"
 #include "broker/namespace/tables.h"
-#include "msgs/path.h"
+#include "common/units.h"
+#include "msgs/check.h"
+#include "msgs/envelope.h"
 
 enum {
     STEP_MIN = 256,
-    NAME_RECORDS = 8,   /* that bringing one name back writes, at most */
-    PLACE_RECORDS = 40, /* of names above, and of the job */
+    STEP_MAX = 4096, /* leaves room for one change of policy within ENTRY_RECORDS */
+    NAME_BUDGET = 32 * 1024 * 1024,
 };
-#define LEFT_NS (600ULL * 1000000000) /* after that nobody goes on with it */
+#define ABANDONED_NS        (30 * SEC) /* other clients' changes wait meanwhile */
+#define LEVEL2_ABANDONED_NS (600 * SEC)
 
-typedef struct restore {
-    op_t *op;
-    view_t then;
-    place_t to;
-    Dfs__RecJob *job;
-    arena_t *leaf; /* of a name at a time */
-} restore_t;
+enum {
+    FIND = DFS__RESTORE_PASS__RESTORE_FIND,
+    CHECK = DFS__RESTORE_PASS__RESTORE_CHECK,
+    REMOVE = DFS__RESTORE_PASS__RESTORE_REMOVE,
+    ADD = DFS__RESTORE_PASS__RESTORE_ADD,
+};
+static const pass_t *const passes[] = {[FIND] = &restore_find_pass,
+                                       [CHECK] = &restore_check_pass,
+                                       [REMOVE] = &restore_remove_pass,
+                                       [ADD] = &restore_add_pass};
 
-/* --- one inode --- */
-
-/* A new inode like SOURCE, whose record was REC; a directory is empty. */
-static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
-                       uint64_t parent, uint64_t *id, dfs_error_t *err)
+bool restore_is_decided (const op_t *op, const Dfs__OpRestore *ask)
 {
-    op_t *op = r->op;
-    Dfs__RecInode copy = *rec;
-    int rc = rec->root ? page_share (op, rec->root, 1, err) : 0;
-    if (rc < 0)
-        return rc;
-    *id = op->ns->counters[C_NEXT_INODE]++;
-    copy.nlink = 1;
-    copy.since = copy.version = op->index;
-    copy.ctime_ns = op->time;
-    copy.has_orphan = copy.has_orphan_owner = 0;
-    copy.orphan = false;
-    links_begin (op, &copy, parent);
-    copy.subdirs = 0;
-    copy.has_linked = 0;
-    copy.linked = false;
-    set_field (&copy, origin, source);
-    set_field (&copy, origin_at, r->then.at);
-    rc = inode_add (op, *id, &copy, err);
-    return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
-               ? rc
-               : rights_copy (op, source, *id, err);
+    return namespace_level (op->ns) >= 3 && ask->job & RESTORE_DECIDED;
 }
 
-/* One more name, in DIR, for file ID, which this restore has made. */
-static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
+bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
 {
-    Dfs__RecInode *rec;
-    int rc = inode_must (op->view, op->scratch, id, &rec, err);
-
-    if (rc == 0)
-        rc = links_add (op, id, rec, dir, err);
-    if (rc < 0)
-        return rc;
-    rec->nlink++;
-    return inode_amend (op, id, rec, err);
+    if (!job->restore)
+        return job->seen_ns + LEVEL2_ABANDONED_NS < now;
+    return job->restore->index || job->seen_ns + ABANDONED_NS < now;
 }
 
-/* What SOURCE was, for a name in DIR of the new tree: hard links stay links. */
-static int bring_back (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
-                       uint64_t dir, uint64_t *id, dfs_error_t *err)
-{
-    uint64_t root = r->job->root;
-    bool meets = copied_may_meet (rec);
-    int rc = meets ? copied_find (r->op, root, source, id, err) : 0;
+/* --- the passes --- */
 
-    if (rc != 0)
-        return rc < 0 ? rc : link_again (r->op, *id, dir, err);
-    rc = copy_inode (r, source, rec, dir, id, err);
-    return rc < 0 || !meets ? rc : copied_note (r->op, root, source, *id, err);
+static int refuse_present (dfs_error_t *err)
+{
+    return fail (err, DFS_EEXIST,
+                 "the path exists; name a point in time to restore it to");
 }
 
-/* TO, a place whose missing directories are made, is inode ID from here on. */
-static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
-                         dfs_error_t *err)
+static int set_point (restore_t *r, uint64_t at, dfs_error_t *err)
 {
-    Dfs__RecInode *rec;
-    int rc = make_parents (op, to, err);
-    if (rc == 0)
-        rc = inode_must (op->view, op->scratch, id, &rec, err);
-    if (rc == 0)
-        rc = type == DFS__FILE_TYPE__FILE_DIRECTORY
-                 ? dirstat_move (op, id, 0, to->parent, err)
-                 : links_move (op, id, rec, 0, to->parent, err);
-    if (rc == 0) {
-        links_begin (op, rec, to->parent);
-        rc = inode_amend (op, id, rec, err);
-    }
-    if (rc < 0 || !to->inode || to->type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        return rc < 0 ? rc : place_inode (op, to, id, type, err);
-    rc = dentry_replace (op, to->parent, to->name, to->name_len, id, type, err);
-    if (rc == 0)
-        rc = touch_directory (op, to->parent, NULL,
-                              (type == DFS__FILE_TYPE__FILE_DIRECTORY) - 1, err);
-    return rc < 0 ? rc : job_remove_tree (op, to->inode, err);
-}
+    int rc = past_view (r->op->view, at, r->op->ns->applied, &r->then, err);
 
-/* --- a tree --- */
-
-/* The path of what was done last in JOB->after: the directory at hand ends in a slash
- * when nothing of it was. */
-static size_t last_part (const Dfs__RecJob *job)
-{
-    size_t n = job->after.len;
-    while (n > 0 && job->after.data[n - 1] != '/')
-        n--;
-    return n;
-}
-
-static int set_after (restore_t *r, size_t keep, const void *name, size_t len,
-                      bool down, dfs_error_t *err)
-{
-    ProtobufCBinaryData *after = &r->job->after;
-    if (keep + len + down > PATH_MAX_LEN)
-        return refuse (err, DFS_ENAMETOOLONG);
-    memcpy (after->data + keep, name, len);
-    if (down)
-        after->data[keep + len] = '/';
-    after->len = keep + len + down;
-    r->job->has_after = 1;
-    return 0;
-}
-
-/* A directory more in the one at hand. */
-static int count_subdir (restore_t *r, uint64_t dir, dfs_error_t *err)
-{
-    Dfs__RecInode *rec;
-    int rc = inode_must (r->op->view, r->op->scratch, dir, &rec, err);
-    if (rc < 0 || !rec->has_subdirs)
-        return rc;
-    rec->subdirs++;
-    return inode_amend (r->op, dir, rec, err);
-}
-
-/* The next name of the directory at hand. 1: the tree is there. */
-static int next_name (restore_t *r, dfs_error_t *err)
-{
-    Dfs__RecJob *job = r->job;
-    op_t *op = r->op;
-    size_t depth = job->n_made, part = last_part (job), len;
-    uint64_t dir = job->made[depth - 1], id = 0;
-    past_names_t names;
-    Dfs__RecDentry *dentry;
-    Dfs__RecInode *rec;
-    const void *value;
-    size_t room = op->limit - op->records, max = room;
-    past_names (&names, job->sources[depth - 1], job->after.data + part,
-                job->after.len - part);
-    int rc =
-        past_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry, err);
-    op->records += (unsigned)(room - max); /* no past makes it endless */
-    if (rc < 0)
-        return rc;
-    if (rc == 0) { /* up: the directory is the last thing done there */
-        job->n_made = job->n_sources = depth - 1;
-        job->after.len = part ? part - 1 : 0;
-        return depth == 1;
-    }
-    bool down = rc == 1 && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    uint64_t source = rc == 1 ? dentry->inode : 0;
-    Dfs__FileType type = rc == 1 ? dentry->type : DFS__FILE_TYPE__FILE_NONE;
-    rc = set_after (r, part, names.key + 8, names.len - 8, down, err);
-    if (rc < 0 || !source)
-        return rc;
-    if (down && depth == JOB_DEPTH)
-        return refuse (err, DFS_ENAMETOOLONG);
-    rc = inode_must (&r->then, op->scratch, source, &rec, err);
-    if (rc == 0 && down)
-        rc = past_absent (&r->then, r->leaf, source, err);
-    if (rc == 0)
-        rc = bring_back (r, source, rec, dir, &id, err);
-    if (rc == 0)
-        rc = dentry_add (op, dir, names.key + 8, names.len - 8, id, type, err);
-    if (rc < 0 || !down)
-        return rc;
-    job->sources[depth] = source;
-    job->made[depth] = id;
-    job->n_made = job->n_sources = depth + 1;
-    return count_subdir (r, dir, err);
-}
-
-/* As much of the tree as the entry takes. 1: all of it is there. */
-static int build (restore_t *r, dfs_error_t *err)
-{
-    int rc = 0;
-    r->op->untold = true;
-    while (rc == 0 && r->op->records + NAME_RECORDS + PLACE_RECORDS <= r->op->limit)
-        rc = next_name (r, err);
-    r->op->untold = false;
+    set_field (r->job, at, at);
+    message_tell (r->report, at, at);
+    message_tell (r->report, at_ns, r->then.at_ns);
     return rc;
 }
 
-static int write_job (restore_t *r, uint64_t id, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    set_field (r->job, seen_ns, r->op->time);
-    set_field (r->op->result, goes_on, id);
-    return table_write (r->op, T_JOB, key, key_id (key, id), &r->job->base, PUT_ANY,
-                        err);
-}
-
-int restore_leave (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
-{
-    job->kind = DFS__JOB_KIND__JOB_REMOVE_TREE;
-    set_field (job, current, job->root);
-    job->n_made = job->n_sources = 0;
-    job->has_after = job->has_to = 0;
-    return copied_end (op, job->root, err);
-}
-
-/* What was built goes again, bit by bit; who asks is told WHY. */
-static int give_up (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error_t *err)
-{
-    Dfs__RecJob *job = r->job;
-    Dfs__OpResult *result = r->op->result;
-    int rc = restore_leave (r->op, job, err);
-    if (rc == 0)
-        rc = write_job (r, id, err);
-    set_field (result, code, why->code);
-    result->text = arena_dup (r->op->scratch, why->text, strlen (why->text));
-    result->has_goes_on = result->has_version = result->has_inode = 0;
-    return rc;
-}
-
-/* What was built fits where it goes. */
-static int check_quota (restore_t *r, uint64_t root, dfs_error_t *err)
-{
-    dirstat_t row;
-    sums_t its = {.n[D_DIRECTORIES] = 1};
-    int rc = dirstat_read (r->op->view, root, &row, err);
-
-    for (int i = 0; i < D_SUMS; i++)
-        its.n[i] += row.n[i];
-    return rc < 0 ? rc : quota_check_new (r->op, &r->to, &its, err);
-}
-
-/* Goes on with the tree under job ID (0: it has none yet), and puts it in place. */
-static int go_on (restore_t *r, uint64_t id, dfs_error_t *err)
+static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
 {
     op_t *op = r->op;
-    uint8_t key[KEY_MAX];
-    dfs_error_t why = {0};
-    uint64_t root = r->job->root;
-    int rc = build (r, &why);
-    if (rc == 1 && check_quota (r, root, &why) < 0)
-        rc = why.code;
-    if (op->view->broken)
-        return fail (err, why.code, "%s", why.text);
-    if (rc == 1) {
-        if (id) {
-            op->ns->counters[C_JOBS]--;
-            rc = table_del (op, T_JOB, key, key_id (key, id), err);
-        } else
-            rc = 0;
-        if (rc == 0)
-            rc = copied_end (op, root, err);
-        return rc < 0 ? rc
-                      : put_in_place (op, &r->to, root, DFS__FILE_TYPE__FILE_DIRECTORY,
-                                      err);
-    }
-    if (!id) {
-        rc = rc < 0 ? rc : 0;
-        int added = job_add (op, r->job, err);
-        id = op->result->job;
-        op->result->has_job = 0;
-        if (added < 0)
-            return added;
-    }
-    return rc < 0 ? give_up (r, id, &why, err) : write_job (r, id, err);
+
+    r->job = job;
+    r->state = job->restore;
+    if (!r->state)
+        return broken (op->view, err, DFS_EDAMAGED, "job is malformed", job->index);
+    r->report = r->state->report;
+    r->reads_all =
+        rights_whole (op->view, op->scratch, r->state->user, DFS__RIGHT__RIGHT_READ);
+    int rc = restore_widen (r, err);
+    return rc < 0 ? rc : set_point (r, job->at, err);
 }
 
-static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *from,
-                       const Dfs__RecInode *rec, dfs_error_t *err)
+static int start (restore_t *r, int pass, dfs_error_t *err)
 {
-    op_t *op = r->op;
-    Dfs__RecJob *job = r->job = arena_alloc (op->scratch, sizeof *job);
-    int rc = past_absent (&r->then, r->leaf, from->inode, err);
-    if (rc < 0)
-        return rc;
-    dfs__rec_job__init (job);
-    job->kind = DFS__JOB_KIND__JOB_RESTORE;
-    set_field (job, session, op->session);
-    set_field (job, at, r->then.at);
-    job->sources = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->sources);
-    job->made = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->made);
-    job->after.data = arena_alloc (op->scratch, PATH_MAX_LEN + 1);
-    job->to = ask->to;
-    job->has_to = 1;
-    set_field (job, to_base, ask->to_base);
-    job->sources[0] = from->inode;
-    job->n_sources = job->n_made = 1;
-    rc = copy_inode (r, from->inode, rec, 0, &job->made[0], err);
-    set_field (job, root, job->made[0]);
-    set_field (op->result, inode, job->root);
-    return rc < 0 ? rc : go_on (r, 0, err);
+    r->state->pass = (Dfs__RestorePass)pass;
+    return restore_start (r, passes[pass], err);
 }
 
-/* --- beginning, and going on --- */
-
-/* The moment, and what was there then. */
-static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
-                        Dfs__RecInode **rec, dfs_error_t *err)
+static int walk_on (restore_t *r, dfs_error_t *err)
 {
-    op_t *op = r->op;
-    uint64_t at = ask->at;
-    if (!at) {
-        last_t last;
-        bool deep =
-            rights_whole (op->view, op->scratch, op->user, DFS__RIGHT__RIGHT_READ);
-        int rc = history_last (op->view, op->scratch, WHERE (ask), 0, deep, &last, err);
-        if (rc == 0 && last.at == 0)
-            rc = fail (err, DFS_EEXIST, "is there; name a moment to go back to");
-        if (rc < 0)
-            return rc;
-        at = last.at;
-        *from = (place_t){.inode = last.dentry->inode, .type = last.dentry->type};
-    }
-    int rc = past_view (op->view, at, op->index - 1, &r->then, err);
-    if (rc == 0 && ask->at)
-        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, from, err);
-    return rc < 0 ? rc : inode_must (&r->then, op->scratch, from->inode, rec, err);
+    return restore_walk (r, passes[r->state->pass], err);
 }
 
-static int find_target (restore_t *r, const where_t *where, bool no_replace,
+static int find_target (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
                         dfs_error_t *err)
 {
-    int rc = walk (r->op->view, r->op->scratch, where, WALK_PARENTS, &r->to, err);
-    if (rc == 0 && r->to.name_len == 0)
-        rc = fail (err, DFS_EINVAL,
-                   "the root cannot be replaced: restore what was in it, by name");
-    return rc == 0 && r->to.inode && no_replace ? refuse (err, DFS_EEXIST) : rc;
+    int rc = walk (r->op->view, r->op->scratch, WHERE_TO (ask), WALK_PARENTS, to, err);
+
+    if (rc == 0 && to->name_len == 0 &&
+        (to->type != DFS__FILE_TYPE__FILE_DIRECTORY || to->inode != r->state->source))
+        return fail (err, DFS_EINVAL,
+                     "the root cannot be replaced by another file or directory");
+    return rc == 0 && to->inode && ask->no_replace ? refuse (err, DFS_EEXIST) : rc;
+}
+
+static void set_target (restore_t *r, const place_t *to)
+{
+    const ProtobufCBinaryData name = {to->name_len, (uint8_t *)(uintptr_t)to->name};
+
+    set_field (r->job, to_base, to->rest_len ? 0 : to->parent);
+    set_field (r->job, to, name);
+    set_field (r->state, target, to->inode);
+}
+
+/* Runs the passes that change nothing. Returns 1 with the target's place if the restore
+ * can be done, 0 if the entry is full, or a negative code. */
+static int examine (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
+                    dfs_error_t *err)
+{
+    Dfs__RecRestore *state = r->state;
+    int rc = find_target (r, ask, to, err);
+
+    if (rc == 0 && (to->inode != state->target ||
+                    (to->rest_len ? 0 : to->parent) != r->job->to_base))
+        rc = fail (err, DFS_ECONFLICT,
+                   "the path changed during the restore; nothing was restored");
+    if (rc == 0 && (int)state->pass == FIND) {
+        if ((rc = walk_on (r, err)) <= 0)
+            return rc;
+        const uint64_t at = restore_found (r);
+        state->n_runs = 0;
+        rc = at ? set_point (r, at, err) : refuse_present (err);
+        if (rc == 0)
+            rc = start (r, CHECK, err);
+    }
+    if (rc < 0 || (rc = walk_on (r, err)) <= 0)
+        return rc;
+    if (!ask->at && !state->deleted && !r->report->back && !r->report->failed)
+        return refuse_present (err);
+    if (state->first_code && !ask->partial)
+        return fail (err, state->first_code, "%s", state->first_text);
+    rc = restore_check_totals (r, to, err);
+    return rc < 0 ? rc : 1;
+}
+
+/* Runs the passes that modify the tree, after the decision if TO is not NULL. Returns 1
+ * at their end, 0 if the entry is full, or a negative code, which breaks the namespace.
+ */
+static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t index = op->index;
+    const uint32_t user = op->user;
+    int rc = 0;
+
+    op->index = r->state->index;
+    op->user = r->state->user; /* the leader's own entries have no user */
+    if (to && (rc = restore_parents (r, path, to, err)) == 0) {
+        set_target (r, to);
+        rc = start (r, r->state->removes ? REMOVE : ADD, err);
+    }
+    if (rc == 0 && (int)r->state->pass == REMOVE && (rc = walk_on (r, err)) > 0)
+        rc = start (r, ADD, err);
+    if (rc == 0 && (int)r->state->pass == ADD)
+        rc = walk_on (r, err);
+    op->index = index;
+    op->user = user;
+    past_alter (op);
+    if (rc >= 0 && r->protected &&
+        audit_write (op, r->state->user,
+                     "restore: made directories private for their private content",
+                     err) < 0)
+        rc = err->code;
+    op->view->broken |= rc < 0;
+    return rc;
+}
+
+/* --- the job --- */
+
+/* Tells walks and pruning about the running job ID, or 0. A dry run blocks no walk. */
+static void publish (restore_t *r, uint64_t id)
+{
+    uint64_t *counters = r->op->ns->counters;
+    const Dfs__RecRestore *state = r->state;
+
+    counters[C_RESTORE_JOB] = id;
+    counters[C_RESTORE_INDEX] = id ? state->index : 0;
+    counters[C_RESTORE_ROOT] = !id || state->dry_run ? 0
+                               : state->index        ? r->job->made[0]
+                                                     : state->target;
+}
+
+/* Moves the notes of this entry to its result, which also gets the counts so far. */
+static void reply (restore_t *r)
+{
+    op_t *op = r->op;
+
+    op->result->restore = arena_dup (op->scratch, r->report, sizeof *r->report);
+    r->report->n_notes = 0;
+    if (r->state->index)
+        set_field (op->result, version, r->state->index);
+}
+
+static int suspend (restore_t *r, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    uint64_t id = op->ns->counters[C_RESTORE_JOB];
+    uint8_t key[KEY_MAX];
+
+    set_field (r->job, seen_ns, op->time);
+    int rc =
+        id ? table_write (op, T_JOB, key, key_id (key, id), &r->job->base, PUT_ANY, err)
+           : job_add (op, r->job, err);
+    id = id ? id : op->result->job;
+    op->result->has_job = r->state->index != 0; /* the leader has work now */
+    op->result->job = id;
+    set_field (op->result, goes_on,
+               r->state->index ? r->state->index | RESTORE_DECIDED : id);
+    publish (r, id);
+    return rc;
+}
+
+static int release (restore_t *r, dfs_error_t *err)
+{
+    publish (r, 0);
+    return copied_end (r->op, r->state->key, err);
+}
+
+/* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if it continues,
+ * or the code of WHY. A refusal goes into the result, because the entry may have
+ * written records. */
+static int conclude (restore_t *r, int outcome, const dfs_error_t *why,
+                     dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t id = op->ns->counters[C_RESTORE_JOB];
+    uint8_t key[KEY_MAX];
+
+    if (op->view->broken)
+        return fail (err, why->code, "%s", why->text);
+    reply (r);
+    if (outcome == 0)
+        return suspend (r, err);
+    if (outcome < 0) {
+        set_field (op->result, code, outcome);
+        op->result->text = arena_dup (op->scratch, why->text, strlen (why->text));
+    }
+    int rc = id ? table_del (op, T_JOB, key, key_id (key, id), err) : 0;
+    op->ns->counters[C_JOBS] -= id != 0;
+    return rc < 0 ? rc : release (r, err);
+}
+
+static int advance (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    place_t to;
+    int rc;
+
+    if (r->state->index)
+        rc = modify (r, NULL, NULL, &why);
+    else if ((rc = examine (r, ask, &to, &why)) > 0 && !r->state->dry_run) {
+        set_field (r->state, index, r->op->index);
+        rc = modify (r, WHERE (ask), &to, &why);
+    }
+    return conclude (r, rc, &why, err);
+}
+
+int restore_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
+    int rc = attach (&r, job, err);
+
+    op->limit = op->limit < STEP_MAX ? op->limit : STEP_MAX;
+    if (rc == 0)
+        rc = r.state->index ? modify (&r, NULL, NULL, err) : 1;
+    if (rc == 0)
+        publish (&r, op->ns->counters[C_RESTORE_JOB]);
+    else if (rc > 0 && release (&r, err) < 0)
+        rc = err->code;
+    arena_destroy (&r.arena);
+    return rc;
+}
+
+/* --- the first entry --- */
+
+/* The inodes of a tree that is still being removed cannot come back yet. */
+static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    int rc;
+
+    for (uint64_t id = 0;
+         (rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err)) > 0;
+         id = get64 (k.mv_data) + 1) {
+        arena_reset (op->ns->leaf);
+        const Dfs__RecJob *job =
+            dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);
+        if (!job)
+            return broken (op->view, err, DFS_EDAMAGED, "job does not unpack", id);
+        if (job->kind == DFS__JOB_KIND__JOB_REMOVE_TREE
+                ? job->index > at
+                : job->kind != DFS__JOB_KIND__JOB_UPLOAD &&
+                      job->kind != DFS__JOB_KIND__JOB_COPIED &&
+                      job->kind != DFS__JOB_KIND__JOB_SNAPSHOT)
+            return fail (err, DFS_EAGAIN,
+                         "the restore waits for other work on the metadata");
+    }
+    return rc;
+}
+
+/* Finds the source of a restore that names no point in time. A directory needs the find
+ * pass. It may still exist if all of its files were deleted. */
+static int find_deleted (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
+                         dfs_error_t *err)
+{
+    op_t *op = r->op;
+    dirstat_t row = {{0}};
+    last_t last;
+    int rc =
+        history_last (op->view, op->scratch, WHERE (ask), 0, r->reads_all, &last, err);
+
+    if (rc < 0)
+        return rc;
+    *from = (place_t){
+        .parent = last.dir, .inode = last.dentry->inode, .type = last.dentry->type};
+    const bool directory = from->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    if (last.at == 0 && directory &&
+        (rc = dirstat_read (op->view, from->inode, &row, err)) < 0)
+        return rc;
+    if (last.at == 0 && (!directory || row.n[D_FILES] || row.n[D_OTHERS]))
+        return refuse_present (err);
+    if (directory && !last.dentry->has_to_name)
+        r->state->pass = (Dfs__RestorePass)FIND;
+    message_tell (r->state, deleted, last.at ? last.at + 1 : 0);
+    return set_point (r, last.at ? last.at : op->ns->applied, err);
+}
+
+static int find_source (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    place_t from;
+    int rc = ask->at ? set_point (r, ask->at, err) : find_deleted (r, ask, &from, err);
+
+    if (rc == 0 && ask->at)
+        rc = rights_check (&r->then, op->scratch, op->user, WHERE (ask), 0, USE_LOOK,
+                           err);
+    if (rc == 0 && ask->at)
+        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, &from, err);
+    if (rc < 0)
+        return rc;
+    r->state->source = from.inode;
+    r->state->source_type = from.type;
+    message_tell (r->state, source_parent, from.parent);
+    return wait_for_jobs (op, (int)r->state->pass == FIND ? 0 : r->job->at, err);
+}
+
+static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *ask)
+{
+    Dfs__RecJob *job = message_new (op->scratch, rec_job);
+    Dfs__RecRestore *state = job->restore = message_new (op->scratch, rec_restore);
+
+    job->kind = DFS__JOB_KIND__JOB_ROLLBACK;
+    set_field (job, session, op->session);
+    job->at = op->ns->applied;
+    state->pass = (Dfs__RestorePass)CHECK;
+    state->user = op->user;
+    state->key = op->index | RESTORE_DECIDED; /* in `copied`, it is no inode number */
+    state->n_sums = 2;
+    state->report = message_new (op->scratch, restore_report);
+    message_tell (state, dry_run, ask->dry_run);
+    return job;
 }
 
 static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
 {
-    op_t *op = r->op;
-    place_t from;
-    Dfs__RecInode *rec;
-    uint64_t id;
-    int rc = find_source (r, ask, &from, &rec, err);
-    if (rc == 0)
-        rc = find_target (r, WHERE_TO (ask), ask->no_replace, err);
-    if (rc < 0)
-        return rc;
-    set_field (op->result, version, op->index);
-    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        return start_tree (r, ask, &from, rec, err);
-    if (rec->type == DFS__FILE_TYPE__FILE_REGULAR && r->to.inode == from.inode)
-        return file_go_back (op, from.inode, rec, err);
-    const sums_t its = sums_of (rec);
-    rc = quota_check_new (op, &r->to, &its, err);
-    if (rc == 0)
-        rc = copy_inode (r, from.inode, rec, 0, &id, err);
-    if (rc == 0)
-        set_field (op->result, inode, id);
-    return rc < 0 ? rc : put_in_place (op, &r->to, id, rec->type, err);
-}
-
-/* What the directories under way had is still kept. */
-static int check_kept (restore_t *r, dfs_error_t *err)
-{
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < r->job->n_sources; i++) {
-        arena_reset (r->leaf);
-        rc = past_absent (&r->then, r->leaf, r->job->sources[i], err);
-    }
-    return rc;
-}
-
-static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
-{
-    op_t *op = r->op;
-    const uint64_t id = ask->job;
-    uint8_t key[KEY_MAX];
-    int rc = table_read (op->view, T_JOB, key, key_id (key, id),
-                         &dfs__rec_job__descriptor, op->scratch, &r->job, err);
-    if (rc == 0)
-        return fail (err, DFS_ESTALE, "that restore has ended");
-    if (rc < 0)
-        return rc;
-    Dfs__RecJob *job = r->job;
-    if (job->session != op->session || job->kind != DFS__JOB_KIND__JOB_RESTORE)
-        return fail (err, DFS_EINVAL, "no restore of this client");
-    /* They may put it where they say: that is what was asked of their rights. */
-    if (job->to_base != ask->to_base || job->to.len != ask->to.len ||
-        memcmp (job->to.data, ask->to.data, ask->to.len) != 0)
-        return fail (err, DFS_EINVAL, "that restore goes elsewhere");
-    rc = job_widen (op, job, err);
-    if (rc == 0)
-        rc = past_view (op->view, job->at, op->index - 1, &r->then, err);
-    if (rc < 0)
-        return rc;
     dfs_error_t why = {0};
-    if (find_target (r, WHERE_TO (ask), ask->no_replace, &why) < 0 ||
-        check_kept (r, &why) < 0)
-        return op->view->broken ? fail (err, why.code, "%s", why.text)
-                                : give_up (r, id, &why, err);
-    set_field (op->result, version, op->index);
-    set_field (op->result, inode, job->root);
-    return go_on (r, id, err);
+    place_t to;
+    int rc = restore_gate_history (r->op, err);
+
+    if (rc == 0)
+        rc = attach (r, new_job (r->op, ask), err);
+    if (rc == 0)
+        rc = find_source (r, ask, err);
+    if (rc == 0)
+        rc = find_target (r, ask, &to, err);
+    if (rc < 0)
+        return rc;
+    set_target (r, &to);
+    const bool same_path = ask->path_base == ask->to_base &&
+                           ask->path.len == ask->to.len &&
+                           memcmp (ask->path.data, ask->to.data, ask->to.len) == 0;
+    message_tell (r->state, in_place, same_path || to.inode == r->state->source);
+    rc = start (r, (int)r->state->pass, &why);
+    return rc < 0 ? conclude (r, rc, &why, err) : advance (r, ask, err);
+}
+
+/* --- the client's later entries --- */
+
+static int resume (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t *counters = op->ns->counters;
+    const bool decided = restore_is_decided (op, ask);
+    uint8_t key[KEY_MAX];
+    Dfs__RecJob *job;
+
+    if (decided && counters[C_RESTORE_INDEX] != (ask->job & ~RESTORE_DECIDED)) {
+        set_field (op->result, version,
+                   ask->job & ~RESTORE_DECIDED); /* the leader has finished it */
+        return 0;
+    }
+    int rc = table_read (op->view, T_JOB, key,
+                         key_id (key, decided ? counters[C_RESTORE_JOB] : ask->job),
+                         &dfs__rec_job__descriptor, op->scratch, &job, err);
+    if (rc <= 0)
+        return rc < 0 ? rc
+                      : fail (err, DFS_ESTALE,
+                              "the restore was cancelled after a long pause; nothing "
+                              "was restored");
+    if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* it began before the upgrade */
+        return restore_level2 (op, ask, err);
+    if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
+        return fail (err, DFS_EINVAL, "the restore belongs to another client");
+    rc = attach (r, job, err);
+    return rc < 0 ? rc : advance (r, ask, err);
 }
 
 int op_restore (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err)
 {
-    restore_t r = {.op = op, .leaf = op->ns->leaf};
+    if (namespace_level (op->ns) < 3)
+        return restore_level2 (op, ask, err);
     if (ask->max_records < STEP_MIN || ask->max_records > ENTRY_RECORDS)
         return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
                      ENTRY_RECORDS);
-    op->limit = ask->max_records;
-    int rc = ask->job ? step (&r, ask, err) : begin (&r, ask, err);
+    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
+    op->limit = ask->max_records < STEP_MAX ? ask->max_records : STEP_MAX;
+    int rc = ask->job ? resume (&r, ask, err) : begin (&r, ask, err);
     op->limit = ENTRY_RECORDS;
+    arena_destroy (&r.arena);
     return rc;
-}
-
-bool restore_is_left (const Dfs__RecJob *job, uint64_t now)
-{
-    return job->kind == DFS__JOB_KIND__JOB_RESTORE && job->seen_ns + LEFT_NS < now;
 }

@@ -9,7 +9,7 @@
 #include "broker/namespace/parts.h"
 #include "broker/namespace/people.h"
 #include "broker/namespace/programs.h"
-#include "broker/namespace/quota.h"
+#include "broker/namespace/settings.h"
 #include "broker/namespace/tables.h"
 #include "common/memory.h"
 #include "common/units.h"
@@ -46,27 +46,49 @@ static int said (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user
     return right;
 }
 
+/* Permissions are not versioned: a directory in the history has those of its successor,
+ * and inherits from its latest parent. */
+static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
+{
+    return view->at ? settings_owner (view, dir, err) : 0;
+}
+
+/* Replaces *DIR by its parent, or by 0. */
+static int go_up (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t end;
+    int rc = *dir == ROOT_INODE ? 0
+             : view->at && view->level >= 3
+                 ? inode_latest (view, arena, *dir, &rec, &end, err)
+                 : inode_read (view, arena, *dir, &rec, err);
+
+    *dir = rc > 0 ? rec->parent : 0;
+    return rc < 0 ? rc : resolve (view, dir, err);
+}
+
 /* DIR is ABOVE, or below it: 1, 0, negative. */
 static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
                      dfs_error_t *err)
 {
-    for (unsigned depth = 0; dir != above && depth < DEPTH_MAX; depth++) {
-        Dfs__RecInode *rec;
-        int rc = dir == ROOT_INODE ? 0 : inode_read (view, arena, dir, &rec, err);
-        if (rc <= 0)
-            return rc;
-        dir = rec->parent;
-    }
-    return dir == above;
+    int rc = settings_owner (view, &above, err);
+
+    if (rc == 0)
+        rc = resolve (view, &dir, err);
+    for (unsigned depth = 0; rc == 0 && dir && dir != above && depth < DEPTH_MAX;
+         depth++)
+        rc = go_up (view, arena, &dir, err);
+    return rc < 0 ? rc : dir == above;
 }
 
 static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                       int *right, dfs_error_t *err)
 {
     *right = people_admin (view->catalog, user) ? MANAGE : 0;
+    if (*right < MANAGE && resolve (view, &dir, err) < 0)
+        return DFS_EDAMAGED;
     for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX; depth++) {
         Dfs__RecAcl *acl;
-        Dfs__RecInode *rec;
         int rc = read_acl (view, arena, dir, &acl, err);
         if (rc < 0)
             return rc;
@@ -74,10 +96,8 @@ static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
         *right = here > *right ? here : *right;
         if ((rc > 0 && acl->closed) || dir == ROOT_INODE)
             return 0;
-        rc = inode_read (view, arena, dir, &rec, err);
-        if (rc <= 0)
+        if ((rc = go_up (view, arena, &dir, err)) < 0)
             return rc;
-        dir = rec->parent;
     }
     return 0;
 }
@@ -169,9 +189,12 @@ static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **ou
     const Dfs__User *program = program_find (view->catalog, user);
     if (program) {
         int right;
-        rc = rights_at (view, arena, user, program->dir, &right, err);
+        uint64_t top = program->dir;
+        rc = settings_owner (view, &top, err);
+        if (rc == 0)
+            rc = rights_at (view, arena, user, top, &right, err);
         if (rc == 0 && right >= READ)
-            rc = add_way (view, arena, program->dir, out, n, &cap, err);
+            rc = add_way (view, arena, top, out, n, &cap, err);
         if (rc < 0)
             return rc;
     }
@@ -425,7 +448,7 @@ int rights_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t 
         rc = walk (&asked, arena, &bytes, WALK_PARENTS, &at, err);
     }
     view->broken |= asked.broken && !view->at;
-    if (rc == DFS_EELSEWHERE) /* who may do what there is said there */
+    if (rc == DFS_EELSEWHERE || rc == DFS_EAGAIN) /* it is decided there, or later */
         return rc;
     if (rc < 0 && !at.parent && !at.inode) /* no path, or its base is gone */
         return rc;
@@ -438,34 +461,6 @@ int rights_check (view_t *view, arena_t *arena, uint32_t user, const where_t *wh
                   unsigned flags, enum use use, dfs_error_t *err)
 {
     return rights_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
-}
-
-int rights_veil (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                 dfs_error_t *err)
-{
-    int right = 0, rc = 0;
-
-    if ((!attr->below && !attr->n_quotas) || rights_whole (view, arena, user, READ))
-        return 0;
-    if (attr->below)
-        rc = rights_at (view, arena, user, attr->inode, &right, err);
-    if (right < READ)
-        attr->below = NULL;
-    for (size_t i = 0; rc == 0 && i < attr->n_quotas; i++) {
-        Dfs__Below *b = attr->quotas[i]->below;
-        rc = rights_at (view, arena, user, attr->quotas[i]->inode, &right, err);
-        if (rc < 0 || right >= READ)
-            continue;
-        uint64_t files = b->files + b->directories + b->others;
-        uint64_t bytes_left = quota_left (b->quota_bytes, b->bytes);
-        uint64_t files_left = quota_left (b->quota_files, files);
-        b->bytes = b->has_quota_bytes && bytes_left == 0; /* a quota of 0 is none */
-        b->quota_bytes = b->bytes ? 1 : bytes_left;
-        b->files = b->has_quota_files && files_left == 0;
-        b->quota_files = b->files ? 1 : files_left;
-        b->chunks = b->directories = b->others = 0;
-    }
-    return rc;
 }
 
 int rights_follow (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)

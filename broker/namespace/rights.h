@@ -66,9 +66,5 @@ int rights_lose (op_t *op, dfs_error_t *err);
  * lose a right. */
 int rights_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err);
-/* What was said at DIR goes with the last that is known of it. */
-int rights_forget (op_t *op, uint64_t dir, dfs_error_t *err);
-/* Directory TO says what FROM does. */
-int rights_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
 
 #endif

@@ -2,6 +2,7 @@
 /* The right that each operation needs, and the operation that gives rights. */
 #include <string.h>
 
+#include "broker/namespace/acl.h"
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/home.h"
 #include "broker/namespace/inode.h"
@@ -9,6 +10,7 @@
 #include "broker/namespace/past.h"
 #include "broker/namespace/people.h"
 #include "broker/namespace/programs.h"
+#include "broker/namespace/restore.h"
 #include "broker/namespace/rights.h"
 #include "broker/namespace/tables.h"
 
@@ -162,6 +164,8 @@ int rights_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     if (people_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN)
         return fail (err, DFS_EPERM, "a gateway changes only what others ask it to");
+    if (what->op_case == DFS__OP__OP_RESTORE && restore_is_decided (op, what->restore))
+        return 0;
     rc = home_check (op, &need.where, need.flags, need.use, err);
     if (rc == 0)
         rc = home_check (op, &need.to, need.to_flags, need.other, err);
@@ -186,45 +190,9 @@ int rights_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 
 /* --- what is said at a directory --- */
 
-static int read_row (op_t *op, uint64_t dir, Dfs__RecAcl *out, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    Dfs__RecAcl *found;
-    int rc = table_read (op->view, T_ACL, key, key_id (key, dir),
-                         &dfs__rec_acl__descriptor, op->scratch, &found, err);
-
-    dfs__rec_acl__init (out);
-    if (rc > 0)
-        *out = *found;
-    return rc;
-}
-
-static int write_row (op_t *op, uint64_t dir, const Dfs__RecAcl *row, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-
-    return table_write (op, T_ACL, key, key_id (key, dir), &row->base, PUT_ANY, err);
-}
-
-/* Of all rights: BY more directories are private; LOST: somebody has less now. */
-static int note (op_t *op, int by, bool lost, dfs_error_t *err)
-{
-    Dfs__RecAcl all;
-    int rc = read_row (op, 0, &all, err);
-
-    if (rc < 0 || (rc > 0 && by == 0 && !lost))
-        return rc < 0 ? rc : 0;
-    set_field (&all, privates, all.privates + (uint64_t)by);
-    if (lost) {
-        set_field (&all, lost, op->index);
-        op->ns->touched.all = true; /* clients keep what they know no longer */
-    }
-    return write_row (op, 0, &all, err);
-}
-
 int rights_lose (op_t *op, dfs_error_t *err)
 {
-    return note (op, 0, true, err);
+    return acl_count (op, 0, true, err);
 }
 
 /* *DIR becomes the directory above it; 0: there is none. */
@@ -246,7 +214,7 @@ static int find_said (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
     *closed = false;
     for (unsigned depth = 0; rc == 0 && *dir; depth++) {
         Dfs__RecAcl acl;
-        rc = read_row (op, *dir, &acl, err);
+        rc = acl_read (op, *dir, &acl, err);
         *closed = rc > 0 && acl.closed;
         if (rc < 0 || *closed || acl.n_shares > 0)
             return rc < 0 ? rc : 0;
@@ -316,7 +284,7 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
         rc = fail (err, DFS_EINVAL, "%s is a gateway, and only speaks for others",
                    ask->who);
     if (rc == 0)
-        rc = read_row (op, at.inode, &acl, err);
+        rc = acl_read (op, at.inode, &acl, err);
     if (rc < 0)
         return rc;
     bool was_private = acl.closed, lost = false;
@@ -362,41 +330,9 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);
-    rc = write_row (op, at.inode, &acl, err);
-    return rc < 0 ? rc : note (op, acl.closed - was_private, lost, err);
-}
-
-int rights_forget (op_t *op, uint64_t dir, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    size_t len = key_id (key, dir), n;
-    const void *value;
-    uint64_t end;
-    Dfs__RecAcl acl;
-    int rc = table_size (op->view, T_ACL) > 0 ? read_row (op, dir, &acl, err) : 0;
-
-    if (rc <= 0)
-        return rc;
-    rc = table_fetch (op->view, T_INODE, key, len, &value, &n, err);
-    if (rc == 0)
-        rc = past_last (op->view, T_PAST_INODE, key, len, UINT64_MAX, &value, &n, &end,
-                        err);
-    if (rc != 0)
-        return rc < 0 ? rc : 0;
-    rc = table_del (op, T_ACL, key, len, err);
-    return rc < 0 || !acl.closed ? rc : note (op, -1, false, err);
-}
-
-int rights_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
-{
-    Dfs__RecAcl acl;
-    int rc = read_row (op, from, &acl, err);
-
-    acl.home = NULL; /* nobody brings anything there */
-    acl.has_keeper = 0;
-    if (rc > 0)
-        rc = write_row (op, to, &acl, err);
-    return rc < 0 || !acl.closed ? rc < 0 ? rc : 0 : note (op, 1, false, err);
+    inode_touch (op, at.inode); /* mirrors record permissions */
+    rc = acl_write (op, at.inode, &acl, err);
+    return rc < 0 ? rc : acl_count (op, acl.closed - was_private, lost, err);
 }
 
 /* --- questions --- */

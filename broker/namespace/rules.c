@@ -108,8 +108,9 @@ int rules_take_over (op_t *op, Dfs__Policy *fresh, dfs_error_t *err)
 
 int rules_leave (op_t *op, uint32_t from, uint32_t to, dfs_error_t *err)
 {
-    const Dfs__Policy *old = catalog_policy (&op->ns->catalog, from);
-    const Dfs__Policy *next = catalog_policy (&op->ns->catalog, to);
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__Policy *old = catalog_policy (catalog, catalog_base (catalog, from));
+    const Dfs__Policy *next = catalog_policy (catalog, catalog_base (catalog, to));
     return from == to || !old || !next || next->lock_ns >= old->lock_ns
                ? 0
                : fail (err, DFS_EPERM,
@@ -124,6 +125,11 @@ int op_policy_past (op_t *op, const Dfs__OpPolicyPast *ask, dfs_error_t *err)
     char left[32];
     if (!old)
         return fail (err, DFS_ENOENT, "no policy %u", ask->id);
+    if (old->variant_of)
+        return fail (err, DFS_EINVAL,
+                     "this policy has the history, snapshots and lock of policy %u; "
+                     "change that one",
+                     old->variant_of);
     Dfs__Policy policy = *old;
     if (ask->has_history_ns)
         policy.history_ns = ask->history_ns;

@@ -94,7 +94,7 @@ bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy
 {
     snapshot_row_t row = {.index = at};
     while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has (row.rec, policy))
+        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)))
             return true;
     return false;
 }
@@ -117,7 +117,8 @@ void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256])
             break; /* they come by index: the rest is farther */
         if (far >= best)
             continue; /* of the same moment */
-        if ((policy && !snapshot_has (row.rec, policy)) || row.rec->reader)
+        if ((policy && !snapshot_has (row.rec, catalog_base (view->catalog, policy))) ||
+            row.rec->reader)
             continue;
         best = far;
         memcpy (name, row.name, sizeof row.name);
@@ -251,7 +252,9 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
                                     : op->time;
     rec.has_rule = rec.rule = ask->has_boundary_ns;
     rec.n_policies = ask->n_policies;
-    rec.policies = ask->policies;
+    rec.policies = arena_need (op->scratch, ask->n_policies * sizeof *rec.policies + 1);
+    for (size_t i = 0; i < ask->n_policies; i++)
+        rec.policies[i] = catalog_base (&op->ns->catalog, ask->policies[i]);
     rec.has_ends = ask->for_ns != 0;
     rec.ends = ask->for_ns ? running + ask->for_ns : 0;
     rec.has_locked = ask->lock_ns != 0;

@@ -3,6 +3,7 @@
  * somebody wants gone. */
 #include <string.h>
 
+#include "broker/namespace/catalog.h"
 #include "broker/namespace/planted.h"
 #include "broker/namespace/snapshot_rows.h"
 #include "broker/namespace/tables.h"
@@ -189,7 +190,8 @@ bool snapshot_spared (view_t *view, arena_t *arena, uint64_t at, uint32_t policy
 {
     snapshot_row_t row = {.index = at};
     while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has (row.rec, policy) && row.rec->spared >= until)
+        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)) &&
+            row.rec->spared >= until)
             return true;
     return false;
 }

@@ -55,6 +55,7 @@ enum table {
     T_QUOTA,    /* inode of a directory that has one */
     T_USAGE,    /* user u32 */
     T_COPIED,   /* root of a tree that is restored, inode of then */
+    T_SUCCESSOR, /* inode of a directory */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -87,6 +88,9 @@ enum counter {
     C_QUOTAS,    /* directories that have one */
     C_HISTORY_BYTES, /* of RecPast.bytes in due... */
     C_KEPT_BYTES,    /* ...and in kept */
+    C_RESTORE_JOB,   /* the running JOB_ROLLBACK, or 0 */
+    C_RESTORE_ROOT,  /* the inode whose tree it blocks, or 0 */
+    C_RESTORE_INDEX, /* the log index of its first change, or 0 */
     C_COUNT,
 };
 
@@ -163,6 +167,9 @@ typedef struct view {
     uint32_t asker;      /* a walk goes no way that this user may not see; 0: any */
     bool broken;         /* a failure that is not the caller's */
     bool counted;        /* dirstat has all that there is */
+    uint32_t level;      /* the format level in force */
+    bool changing;       /* an operation other than a restore is being applied */
+    uint64_t restore_root, restore_index; /* the counters of these names */
     ways_t *ways;        /* as they were found last, for a question; else NULL */
     uint64_t ways_epoch; /* another one when they may have changed */
     catalog_t *catalog;
@@ -258,6 +265,9 @@ int state_load_seed (namespace_t *ns, dfs_error_t *err);
 /* Begins the write transaction where there is none: it belongs to the thread that does.
  */
 int state_begin (namespace_t *ns, dfs_error_t *err);
+/* Copies into VIEW what walks need of the N COUNTERS of a state at LEVEL. */
+void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n);
+
 /* Marks the view as broken and returns CODE. */
 int broken (view_t *view, dfs_error_t *err, int code, const char *what, uint64_t id);
 

@@ -4,6 +4,7 @@
 #include "broker/namespace/dentry.h"
 #include "broker/namespace/inode.h"
 #include "broker/namespace/past.h"
+#include "broker/namespace/restore_gate.h"
 #include "broker/namespace/rights.h"
 #include "broker/namespace/tables.h"
 #include "msgs/path.h"
@@ -135,7 +136,9 @@ static int stand_at (view_t *view, arena_t *arena, uint64_t id, place_t *out,
                      dfs_error_t *err)
 {
     Dfs__RecInode *rec;
-    int rc = inode_read (view, arena, id, &rec, err);
+    int rc = restore_gate_inode (view, arena, id, err);
+    if (rc == 0)
+        rc = inode_read (view, arena, id, &rec, err);
     if (rc == 0)
         return fail (err, DFS_ESTALE, "inode %llu is gone", (unsigned long long)id);
     if (rc < 0)
@@ -170,8 +173,12 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
     for (;;) {
         while (p < end && *p == '/')
             p++;
-        if (p == end)
-            return 0;
+        if (out->inode == view->restore_root && restore_gate_closed (view))
+            return restore_gate_refuse (err);
+        if (p == end) /* a file may have another name in the tree */
+            return out->type == DFS__FILE_TYPE__FILE_DIRECTORY
+                       ? 0
+                       : restore_gate_inode (view, arena, out->inode, err);
         if (out->type == DFS__FILE_TYPE__FILE_REGULAR && flags & WALK_LIFT) {
             *out = (place_t){.parent = out->parent,
                              .name = out->name,

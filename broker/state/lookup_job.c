@@ -19,7 +19,8 @@
 
 static size_t attr_bytes (const Dfs__Attr *attr)
 {
-    return attr->n_xattrs || attr->n_quotas
+    return attr->n_xattrs || attr->n_quotas || attr->shares_hash || attr->quota_bytes ||
+                   attr->quota_files
                ? dfs__attr__get_packed_size (attr)
                : ATTR_BYTES + (attr->has_target ? attr->target.len : 0) +
                      (attr->owner ? strlen (attr->owner) : 0);
@@ -50,6 +51,8 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
         r->code = room ? namespace_stat_at (tables->ns, ask->at, &where, how, job->out,
                                             &r->attr, err)
                        : fail (err, DFS_ETOOBIG, "answer is full, ask again");
+        if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
+            return DFS_EAGAIN;
         if (r->code < 0) {
             r->attr = NULL;
             /* The code says it all for what is simply not there. */
@@ -217,6 +220,8 @@ static int do_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             message_add (job->out, reply, results, message_new (job->out, open_result));
         int code = open_one (tables, job, i, &room, r, err);
 
+        if (code == DFS_EAGAIN && i == 0) /* it waits for a restore */
+            return code;
         if (code == DFS_EAGAIN) { /* no room for this one, nor for the rest */
             reply->n_results = i;
             break;
