@@ -138,7 +138,7 @@ test_expect_success 'bounds and hours are taken as people write them, and what m
     says () { text=$1 && shift && test_expect_code 2 "$@" 2>err && cat err && grep -q -e "$text" err; } &&
     follow --bandwidth 0 && says "which --bandwidth gives" follow --hours 22-6 && says "at least 64KiB" follow --bandwidth 1KiB &&
     says "is not a size" follow --bandwidth 5Mbit && says "such as 08:00-18:00" follow --bandwidth 5MiB --hours 8-25 &&
-    says "go with .tree follow" dfs-client admin tree go /docs --hours 8-18 && says "goes with .tree take" follow --lost &&
+    says "goes with .tree follow" dfs-client admin tree go /docs --hours 8-18 && says "goes with .tree take" follow --lost &&
     follow --bandwidth 64KiB --hours 22-6 && dfs-client trees >out && cat out && grep -q "^/docs: at most 64.0 KiB/s, in the hours 22-6$" out &&
     follow --hours 0-24
 '

@@ -47,7 +47,7 @@ test_expect_success '--missing brings a directory back once, also beside one tha
     for f in src/a "src/b c" src.old/a src-2/a; do echo "$f" >"beside/$f" || return 1; done &&
     dfs-client put -q -r beside / && dfs-client put -q new /beside/last && at=$(version /beside/last) &&
     dfs-client rm -r /beside/src /beside/src.old /beside/src-2 &&
-    dfs-client restore --missing --at $at /beside >out && grep "^3 brought back" out &&
+    dfs-client restore --missing --at $at /beside >out && grep "^4 files brought back" out &&
     dfs-client get -q -r /beside beside.back && rm beside.back/last && diff -r beside beside.back
 '
 
@@ -68,6 +68,7 @@ test_expect_success 'the root goes back, but for what is as it was, and that is 
 test_expect_success 'history tells who did what, also under other names' '
     dfs-client mv /tree/large /moved && dfs-client history /moved >out && cat out &&
     grep "admin .* moved from /tree/large" out && test $(grep -c written out) -ge 2 &&
+    test $(grep -c "admin .* restored$" out) -eq 3 &&
     dfs-client history --json /tree/large >out && grep "\"what\": \"moved to\"" out &&
     test_expect_code 3 dfs-client history /never
 '

@@ -28,10 +28,10 @@ const tool_option_t admin_options[] = {
     {KEY_MIN_REPLICAS, "min-replicas", "N",
      "policy: fewer copies than that are refused (default: replicas, at most 2)"},
     {KEY_CHUNK_SIZE, "chunk-size", "SIZE", "policy: size of chunks"},
-    {PAST_HISTORY, "history", "TIME", "policy set: how long old versions stay"},
-    {PAST_MAX, "history-max", "TIME", "policy set: ... and while there is room"},
-    {PAST_KEEP, "keep", "RULES", "policy set: snapshots, as hourly=24,daily=14"},
-    {PAST_LOCK, "lock", "TIME", "policy set: so long nobody can shorten its history"},
+    {PAST_HISTORY, "history", "TIME", "policy: how long old versions stay"},
+    {PAST_MAX, "history-max", "TIME", "policy: ... and while there is room"},
+    {PAST_KEEP, "keep", "RULES", "policy: snapshots, as hourly=24,daily=14"},
+    {PAST_LOCK, "lock", "TIME", "policy: so long nobody can shorten its history"},
     {PEOPLE_WRITE, "write", "DIR", "user add: may read and change what is there"},
     {PEOPLE_READ, "read", "DIR", "user add: may read what is there"},
     {PEOPLE_ADMIN, "admin", NULL, "user add: may do everything"},
@@ -267,6 +267,12 @@ static void apply_wish (dfs_policy_t *policy, const wish_t *wish)
         tool_usage ("--min-replicas: more than the copies there are");
 }
 
+static int no_policy (const char *name)
+{
+    tool_error (name, "no such policy");
+    return dfs_error_status (DFS_ENOENT);
+}
+
 static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
 {
     dfs_policy_t policy = {0};
@@ -285,16 +291,13 @@ static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     snprintf (policy.name, sizeof policy.name, "%s", operands[0]);
     policy.min_replicas = wish->replicas < 2 ? wish->replicas : 2;
     apply_wish (&policy, wish);
+    admin_past_prepare (&policy, &wish->past);
     if (dfs_policy_set (dfs, &policy, &err) < 0)
         return tool_fail (operands[0], &err);
     admin_warn_few (dfs, &policy);
-    return 0;
-}
-
-static int no_policy (const char *name)
-{
-    tool_error (name, "no such policy");
-    return dfs_error_status (DFS_ENOENT);
+    if (admin_past_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
+        return no_policy (operands[0]);
+    return admin_past_set (dfs, &policy, &wish->past);
 }
 
 static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
@@ -351,23 +354,6 @@ static int do_assign (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     return status;
 }
 
-uint32_t admin_policy_of (dfs_t *dfs, uint32_t replicas)
-{
-    wish_t wish = {.replicas = replicas};
-    dfs_policy_t policy;
-    char name[32], *operand = name;
-
-    snprintf (name, sizeof name, "copies-%u", replicas);
-    if (find_policy (dfs, name, &policy) && policy.replicas == replicas)
-        return policy.id;
-    int status = do_create (dfs, &wish, &operand, 1);
-    if (status != 0)
-        exit (status);
-    if (!find_policy (dfs, name, &policy))
-        exit (no_policy (name));
-    return policy.id;
-}
-
 static int do_upgrade (dfs_t *dfs, const wish_t *wish, char **operands, int n)
 {
     (void)operands;
@@ -420,20 +406,40 @@ static void refuse_action (char **words, int n)
     tool_usage ("unknown action '%s'", words[0]);
 }
 
+static uint32_t replica_count (const char *option, const char *value)
+{
+    uint32_t count = (uint32_t)tool_number (option, value, REPLICAS_MAX);
+
+    if (count == 0)
+        tool_usage ("%s: from 1 to %d", option, REPLICAS_MAX);
+    return count;
+}
+
+static uint64_t chunk_size (const char *value)
+{
+    uint64_t size = tool_size ("--chunk-size", value);
+
+    if (size < 64 * KIB || size > 64 * MIB)
+        tool_usage ("--chunk-size: from 64KiB to 64MiB");
+    return size;
+}
+
 int verb_admin (int argc, char **argv)
 {
     wish_t wish = {0};
     const char *value;
     int key, used;
 
-    while ((key = tool_next (argc, argv, &value)) != -1)
+    bool given[sizeof admin_options / sizeof admin_options[0]] = {false};
+    while ((key = tool_next (argc, argv, &value)) != -1) {
+        for (size_t i = 0; admin_options[i].name; i++)
+            given[i] |= admin_options[i].key == key;
         if (key == KEY_REPLICAS)
-            wish.replicas = (uint32_t)tool_number ("--replicas", value, REPLICAS_MAX);
+            wish.replicas = replica_count ("--replicas", value);
         else if (key == KEY_MIN_REPLICAS)
-            wish.min_replicas =
-                (uint32_t)tool_number ("--min-replicas", value, REPLICAS_MAX);
+            wish.min_replicas = replica_count ("--min-replicas", value);
         else if (key == KEY_CHUNK_SIZE)
-            wish.chunk_size = tool_size ("--chunk-size", value);
+            wish.chunk_size = chunk_size (value);
         else if (key >= PAST_HISTORY && key <= PAST_OLDER)
             admin_past_wish (&wish.past, key, value);
         else if (key >= PEOPLE_WRITE && key <= PEOPLE_USERS)
@@ -450,7 +456,11 @@ int verb_admin (int argc, char **argv)
             wish.follow = true;
         else
             wish.recursive = true;
+    }
     tool_operands (argc, 1, INT32_MAX);
+    for (size_t i = 0; admin_options[i].name; i++)
+        if (given[i])
+            admin_check_option (argv + optind, argc - optind, admin_options[i].name);
     /* They may be asked for when nobody leads. */
     if (strcmp (argv[optind], "brokers") == 0)
         return admin_brokers (argv + optind + 1, argc - optind - 1);
@@ -475,8 +485,6 @@ int verb_admin (int argc, char **argv)
         refuse_action (argv + optind, argc - optind);
     optind += used;
     tool_operands (argc, action->min, action->max);
-    if (wish.chunk_size && (wish.chunk_size < 64 * KIB || wish.chunk_size > 64 * MIB))
-        tool_usage ("--chunk-size: from 64KiB to 64MiB");
     dfs_t *dfs = tool_open ();
     int status = action->run (dfs, &wish, argv + optind, argc - optind);
     dfs_close (&dfs);

@@ -75,11 +75,27 @@ void admin_past_wish (past_wish_t *wish, int key, const char *value)
     take (wish);
 }
 
+void admin_past_prepare (dfs_policy_t *policy, const past_wish_t *wish)
+{
+    const dfs_policy_past_t past = take (wish);
+
+    if (wish->history)
+        policy->history_ns = past.history_ns;
+    if (wish->lock && past.lock_ns > policy->history_ns)
+        tool_usage (
+            "--lock: the history must last at least as long; give --history too");
+}
+
+bool admin_past_given (const past_wish_t *wish)
+{
+    return wish->history || wish->history_max || wish->keep || wish->lock;
+}
+
 int admin_past_set (dfs_t *dfs, const dfs_policy_t *policy, const past_wish_t *wish)
 {
     dfs_policy_past_t past = take (wish);
     dfs_error_t err = {0};
-    if (!wish->history && !wish->history_max && !wish->keep && !wish->lock)
+    if (!admin_past_given (wish))
         return 0;
     return dfs_policy_past_set (dfs, policy->id, &past, &err) < 0
                ? tool_fail (policy->name, &err)
@@ -116,7 +132,10 @@ void admin_past_row (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
     add_duration (table,
                   past.history_max_ns > past.history_ns ? past.history_max_ns : 0);
     add_duration (table, past.lock_ns);
-    table_row (table, len ? keep : "-", NULL);
+    if (past.variant_of)
+        table_add (table, "as policy %" PRIu64, past.variant_of);
+    else
+        table_row (table, len ? keep : "-", NULL);
 }
 
 void admin_past_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
@@ -131,6 +150,8 @@ void admin_past_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
                          out_number (past.history_max_ns / SEC));
     json_object_set_new (object, "lock_seconds", out_number (past.lock_ns / SEC));
     json_object_set_new (object, "keep", keep);
+    if (past.variant_of)
+        json_object_set_new (object, "variant_of", out_number (past.variant_of));
 }
 
 typedef struct removed_sum {
@@ -165,6 +186,11 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
     if (locks_check (dfs, path, &err) < 0 ||
         dfs_removed (dfs, path, true, add_removed, &sum, &err) < 0)
         return tool_fail (path, &err);
+    if (tool_common.json) {
+        out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (path), "names",
+                             out_number (sum.names), "bytes", out_number (sum.bytes)));
+        return 0;
+    }
     printf ("%s: %" PRIu64 " removed name%s (%s) would go, and what was replaced\n",
             path, sum.names, sum.names == 1 ? "" : "s",
             units_format_size (size, sizeof size, sum.bytes));

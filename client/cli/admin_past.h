@@ -16,6 +16,8 @@ typedef struct past_wish {
 /* Options, and taking them: ends the program with a message when VALUE is wrong. */
 enum { PAST_HISTORY = 300, PAST_MAX, PAST_KEEP, PAST_LOCK, PAST_OLDER };
 void admin_past_wish (past_wish_t *wish, int key, const char *value);
+/* WISH has an option that admin_past_set stores. */
+bool admin_past_given (const past_wish_t *wish);
 /* Returns the exit status. */
 int admin_past_set (dfs_t *dfs, const dfs_policy_t *policy, const past_wish_t *wish);
 /* What POLICY says of it, in the last four columns of TABLE, or in OBJECT. */
@@ -26,5 +28,8 @@ void admin_past_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
 int admin_history (char **words, int n, const past_wish_t *wish, bool dry_run);
 /* A policy is taken as it is: workers may be added later. */
 void admin_warn_few (dfs_t *dfs, const dfs_policy_t *policy);
+/* Gives a new POLICY its history. Ends the program with a message if WISH contradicts
+ * itself. */
+void admin_past_prepare (dfs_policy_t *policy, const past_wish_t *wish);
 
 #endif

@@ -11,6 +11,7 @@
 #include "client/link/compare.h"
 #include "client/link/known.h"
 #include "client/link/pace.h"
+#include "client/link/settings.h"
 #include "client/link/trees.h"
 #include "clusters.h"
 #include "common/error.h"
@@ -126,7 +127,7 @@ static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
         else if (rc == 0)
             rc = check_place (dfs, name, source, path, err);
         tree.home = tree.lost = tree.late = false;
-        tree.version = tree.time_ns = 0;
+        tree.version = tree.time_ns = tree.omitted = 0;
     } else if (other)
         rc = fail (err, DFS_EEXIST, "%s %s %s:%s: 'admin tree forget' ends that", path,
                    tree.home ? "is the home of" : "follows", tree.cluster, tree.source);
@@ -237,6 +238,8 @@ static int forget (dfs_t *dfs, const trees_wish_t *wish, const char *path,
     tree_clear (&tree);
     rc = tree_forget (dfs, path, err);
     if (rc == 0)
+        rc = link_settings_remove (dfs, path, err);
+    if (rc == 0)
         rc = home_set (dfs, path, "", err);
     return rc == DFS_ENOENT ? 0 : rc;
 }
@@ -304,10 +307,6 @@ int admin_tree (const trees_wish_t *wish, char **operands, int n)
                 : i == sizeof actions / sizeof *actions || n != 2)
         tool_usage ("tree follow CLUSTER:PATH [PATH], mount CLUSTER:PATH [PATH], spread "
                     "PATH CLUSTER…, check PATH, take PATH, forget PATH, or go PATH");
-    if (pair != follow && (wish->bandwidth || wish->hours))
-        tool_usage ("--bandwidth and --hours go with 'tree follow'");
-    if (wish->lost && strcmp (what, "take") != 0)
-        tool_usage ("--lost goes with 'tree take'");
     dfs_t *dfs = tool_open ();
     if (spreads)
         status = spread (dfs, operands + 1, n - 1);

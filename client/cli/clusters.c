@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin_tree.h"
 #include "client/lib/dfs_people.h"
 #include "client/link/known.h"
 #include "clusters_users.h"
@@ -147,17 +148,28 @@ static int card (const people_wish_t *wish, const char *name)
     char *line = NULL;
     int status = 0;
 
-    if (invite (dfs, wish, name, &line, &err) < 0)
+    dfs_rights_t rights = {0};
+    /* With an administrator's card the other cluster can take over, and this one then
+     * follows. */
+    if (invite (dfs, wish, name, &line, &err) < 0 ||
+        dfs_rights (dfs, "/", name, &rights, NULL, NULL, &err) < 0 ||
+        (rights.admin && admin_tree_user (dfs, &err) < 0))
         status = tool_fail (name, &err);
     else {
-        printf ("%s\n", line);
+        if (tool_common.json)
+            out_json (json_pack ("{s:o, s:b, s:s}", "name", out_text (name), "admin",
+                                 rights.admin, "card", line));
+        else
+            printf ("%s\n", line);
         fflush (stdout);
         if (!tool_common.quiet)
             fprintf (stderr,
                      "One cluster can take this card, once: dfs-client admin cluster "
-                     "add CARD\nIt comes in as user %s, who may read and write what is "
-                     "shared with that name.\n",
-                     name);
+                     "add CARD\nIt authenticates as %s, %s.\n",
+                     name,
+                     rights.admin ? "an administrator of this cluster"
+                                  : "a user with access only to the directories shared "
+                                    "with that name");
     }
     free (line);
     dfs_close (&dfs);
@@ -332,8 +344,6 @@ int admin_cluster (const people_wish_t *wish, char **operands, int n)
 {
     const char *what = n ? operands[0] : "list";
 
-    if (wish->users && strcmp (what, "add") != 0)
-        tool_usage ("--users goes with 'cluster add'");
     if (strcmp (what, "list") == 0 && n <= 1)
         return list ();
     if (strcmp (what, "card") == 0 && n <= 2)

@@ -14,6 +14,7 @@
 #include "descend.h"
 #include "lookups.h"
 #include "obstacle.h"
+#include "omitted.h"
 #include "paths.h"
 #include "progress.h"
 #include "verbs.h"
@@ -59,7 +60,9 @@ static void clone_done (const dfs_change_t *change, void *arg)
     if (obstacle_is_target (target.code))
         tool_worst (&copy->status, tool_fail (change->other, &target));
     else if (target.code < 0)
-        tool_worst (&copy->status, tool_fail (change->path, &change->err));
+        tool_worst (&copy->status,
+                    tool_fail (target.code == DFS_EQUOTA ? change->other : change->path,
+                               &change->err));
 }
 
 static void clone (copy_t *copy, const char *from, const char *to)
@@ -146,7 +149,29 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
     return rc;
 }
 
-static int each (const char *rel, const dfs_stat_t *st, void *arg)
+/* The user can read the source anyway, so a copy that cannot be private only gets a
+ * warning. */
+static void make_private (const copy_t *copy, const char *to)
+{
+    dfs_error_t err = {0};
+
+    if (dfs_share_private (copy->dfs, to, true, &err) < 0)
+        tool_error (to, "warning: its source is private, but it is not: %s", err.text);
+}
+
+static bool is_private (dfs_t *dfs, const char *path)
+{
+    dfs_stat_t st = {0};
+    list_extra_t extra = {0};
+    int code;
+
+    stat_hashed (dfs, &path, 1, true, &st, &extra, &code, NULL);
+    dfs_stat_clear (&st);
+    return extra.is_private;
+}
+
+static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                 void *arg)
 {
     copy_t *copy = arg;
     if (descend_skips (&copy->way, rel))
@@ -155,6 +180,8 @@ static int each (const char *rel, const dfs_stat_t *st, void *arg)
     int rc = 0;
     if (st->type == DFS_DIRECTORY) {
         rc = copy_directory (copy, rel, to, false, st);
+        if (rc == 0 && extra->is_private && !extra->denied)
+            make_private (copy, to);
         if (descend_skips (&copy->way, rel))
             rc = 0; /* the rest of the tree has its place */
     } else if (!claims_taken (&copy->claims, from, to, &copy->status)) {
@@ -176,7 +203,6 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
                        const dfs_stat_t *st)
 {
     dfs_error_t err = {0};
-    dfs_list_options_t options = {.recursive = true};
     if (path_is_within (to, from)) { /* would never end */
         tool_error (from, "cannot be copied into itself");
         tool_worst (&copy->status, dfs_error_status (DFS_ELOOP));
@@ -186,7 +212,9 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
         copy->from = from;
         copy->to = to;
         copy->told = false;
-        if (dfs_list (copy->source, from, &options, each, copy, &err) < 0 &&
+        if (is_private (copy->source, from))
+            make_private (copy, to);
+        if (omitted_list (copy->source, from, each, copy, &copy->status, &err) < 0 &&
             !copy->told)
             tool_worst (&copy->status, tool_fail (from, &err));
         set_times (copy);

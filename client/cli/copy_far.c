@@ -12,6 +12,7 @@
 #include "client/link/known.h"
 #include "clusters.h"
 #include "common/units.h"
+#include "omitted.h"
 #include "paths.h"
 #include "progress.h"
 #include "tool.h"
@@ -105,6 +106,8 @@ static void copy (copying_t *self, const char *from, const char *to,
         link_apply (&source, &dest, plan ? plan : &found, &options, &done, &err) < 0 &&
         self->status == 0)
         rc = err.code;
+    for (size_t i = 0; i < found.omitted.n; i++)
+        omitted_report (from, found.omitted.paths[i], &self->status);
     link_plan_clear (&found);
     add_up (&self->sum, &done);
     if (rc < 0)

@@ -13,6 +13,7 @@
 #include "common/filetime.h"
 #include "get_tree.h"
 #include "obstacle.h"
+#include "omitted.h"
 #include "paths.h"
 #include "progress.h"
 #include "tool.h"
@@ -104,9 +105,11 @@ static void get_file (tree_t *tree, const char *remote, const char *local)
         get_batch_add (tree->batch, remote, local, -1, 0, UINT64_MAX);
 }
 
-static int each (const char *rel, const dfs_stat_t *st, void *arg)
+static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                 void *arg)
 {
     tree_t *tree = arg;
+    (void)extra;
     if (tree->skip && path_is_within (rel, tree->skip))
         return 0;
     char *local = path_join (tree->dest, rel);
@@ -175,7 +178,7 @@ void get_tree (get_batch_t *batch, const char *source, const dfs_stat_t *st,
     if (!tool_common.quiet && isatty (STDERR_FILENO))
         rc = dfs_list (lister, source, &options, measure, batch, &err);
     if (rc == 0)
-        rc = dfs_list (lister, source, &options, each, &tree, &err);
+        rc = omitted_list (lister, source, each, &tree, &batch->status, &err);
     get_batch_flush (batch);
     if (rc < 0 && !batch->canceled && !progress_interrupted ()) {
         err.code = rc;

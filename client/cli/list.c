@@ -193,6 +193,9 @@ int verb_ls (int argc, char **argv)
         tool_help (); /* alone it says nothing about a list */
     if (deleted && tool_common.at)
         tool_usage ("--deleted shows what is gone now: it goes without --at");
+    if (deleted &&
+        (lister.itself || lister.sorted.by != SORTED_NAME || lister.sorted.reverse))
+        tool_usage ("--deleted lists in name order; it goes without -d, -t, -S and -r");
     if (deleted)
         return removed_show (n ? argv + optind : nothing, n ? n : 1,
                              lister.options.recursive);

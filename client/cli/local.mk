@@ -18,6 +18,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin_backup.c client/cli/admin_backup.h \
 	client/cli/again.c client/cli/again.h \
 	client/cli/admin_reclaim.c client/cli/admin_reclaim.h \
+	client/cli/admin_options.c \
 	client/cli/admin_brokers.c client/cli/admin_past.c client/cli/admin_past.h \
 	client/cli/admin_tree.c client/cli/admin_tree.h \
 	client/cli/admin_upgrade.c \
@@ -50,13 +51,16 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/paths.c client/cli/paths.h \
 	client/cli/people.c client/cli/people.h \
 	client/cli/put.c \
+	client/cli/omitted.c client/cli/omitted.h \
 	client/cli/put_batch.c client/cli/put_batch.h \
+	client/cli/put_replicas.c client/cli/put_replicas.h \
 	client/cli/put_tree.c client/cli/put_tree.h \
 	client/cli/removed.h client/cli/restore.c \
 	client/cli/share.c client/cli/snapshot.c client/cli/sorted.c client/cli/sorted.h \
 	client/cli/spread.c client/cli/spread.h client/cli/stat.c \
 	client/cli/terminal.c client/cli/terminal.h \
 	client/cli/tree_check.c client/cli/tree_check.h \
+	client/cli/tree_settings.c client/cli/tree_settings.h \
 	client/cli/tree_take.c client/cli/tree_take.h \
 	client/cli/trees.c client/cli/trees.h \
 	client/cli/verbs.c client/cli/verbs.h \

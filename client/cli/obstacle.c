@@ -56,6 +56,8 @@ int obstacle_fail (dfs_t *dfs, const char *from, const char *to, const dfs_error
     dfs_error_t why = {.code = err->code};
     if (obstacle_is_target (err->code))
         return tool_fail (to, &why);
+    if (err->code == DFS_EQUOTA)
+        return tool_fail (to, err);
     if ((err->code != DFS_ENOENT && err->code != DFS_ENOTDIR) ||
         (from && !is_there (dfs, from)))
         return tool_fail (from ? from : to, err);

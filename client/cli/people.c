@@ -258,11 +258,10 @@ int admin_user (const people_wish_t *wish, char **operands, int n)
     bool forgets = strcmp (what, "forget") == 0;
     if (forgets && n < 3)
         tool_usage ("'user forget NAME MACHINE…': which one? 'user list' has them");
-    if (strcmp (what, "add") != 0 &&
-        (wish->admin || wish->gateway || wish->write || wish->read))
-        tool_usage ("--admin, --gateway, --write and --read go with 'user add'");
     if (wish->gateway && (wish->admin || wish->write || wish->read))
         tool_usage ("--gateway: it may what those may for whom it speaks");
+    if (wish->for_ns && (wish->key || wish->here))
+        tool_usage ("--for limits an invitation; --key and --here create none");
     if ((wish->key || wish->here) && n != 2)
         tool_usage ("--key and --here are for one user");
     dfs_t *dfs = tool_open ();

@@ -225,11 +225,7 @@ static int run (order_t *order, char **sources, int n, const char *dest)
     target_t target = {0};
     dfs_t *dfs = tool_open ();
     put_batch_init (&batch, dfs, order->flags, order->chunk_size);
-    if (order->replicas) {
-        batch.options.policy = admin_policy_of (dfs, order->replicas);
-        batch.options.replicas = order->replicas;
-        batch.assign = true;
-    }
+    batch.replicas.count = batch.options.replicas = order->replicas;
     progress_begin (order->flags & DFS_PUT_APPEND ? "append" : "put",
                     tool_common.quiet);
     batch.status = find_target (dfs, order->flags, dest, n > 1, &target);

@@ -42,6 +42,12 @@ void put_batch_add (put_batch_t *self, const char *source, int fd, const char *d
     if (source && claims_taken (&self->claims, source, dest, &self->status))
         return;
     claims_take (&self->claims, dest);
+    if (self->replicas.count) {
+        uint32_t policy = put_replicas_policy (&self->replicas, self->dfs, dest);
+        if (policy != self->options.policy)
+            put_batch_flush (self);
+        self->options.policy = policy;
+    }
     dfs_put_item_t *item = &self->items[self->n++];
     *item = (dfs_put_item_t){
         .source = source ? strdup (source) : NULL,
@@ -114,7 +120,7 @@ static void finish (put_batch_t *self, dfs_put_item_t *item)
     if (item->error.code == DFS_ECHANGED && !tool_common.quiet)
         tool_error (source_name (item), "changed while it was read: %s",
                     item->error.text);
-    if (self->assign)
+    if (self->replicas.count)
         assign_policy (self, item->dest);
     self->files++;
     self->bytes += item->size;

@@ -10,6 +10,7 @@
 #include "claims.h"
 #include "client/lib/dfs.h"
 #include "output.h"
+#include "put_replicas.h"
 
 #define PUT_BATCH 512
 
@@ -22,7 +23,7 @@ typedef struct put_batch {
     bool tree;  /* a file that cannot be read is one of many: exit 1 */
     bool canceled;
     const char *first_copy; /* the operand whose tree had no place before, or NULL */
-    bool assign; /* files that are there already come under the policy as well */
+    put_replicas_t replicas;
     uint64_t short_files;              /* stored with fewer copies than asked for */
     uint32_t copies, wanted;           /* of the worst of them */
     uint64_t files, bytes, sent;       /* done */

@@ -10,17 +10,20 @@
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
 #include "compare.h"
+#include "msgs/path.h"
 #include "output.h"
 #include "paths.h"
 #include "verbs.h"
 
-enum { KEY_TO = 256, KEY_MISSING, KEY_DRY };
+enum { KEY_TO = 256, KEY_MISSING, KEY_DRY, KEY_PARTIAL };
 
 const tool_option_t restore_options[] = {
-    {TOOL_AT, "at", "WHEN", "as it was then (default: before it was removed)"},
-    {KEY_TO, "to", "DEST", "beside what is there, under this path"},
-    {KEY_MISSING, "missing", NULL, "only what is gone; touches nothing that is there"},
-    {KEY_DRY, "dry-run", NULL, "say what would happen, and do nothing"},
+    {TOOL_AT, "at", "WHEN",
+     "restore this point in time (default: before the deletion began)"},
+    {KEY_TO, "to", "DEST", "restore to this path instead of in place"},
+    {KEY_MISSING, "missing", NULL, "restore only deleted files, and change no others"},
+    {KEY_PARTIAL, "partial", NULL, "skip the files that cannot be restored"},
+    {KEY_DRY, "dry-run", NULL, "show the effect, and change nothing"},
     {0, NULL, NULL, NULL},
 };
 
@@ -28,8 +31,57 @@ typedef struct restorer {
     dfs_t *dfs, *then;
     uint64_t at; /* 0: before it was removed */
     const char *to;
-    bool missing, dry;
+    bool missing, dry, partial;
 } restorer_t;
+
+/* --- one request --- */
+
+typedef struct outcome {
+    const char *path;
+    bool silent;
+    dfs_restore_report_t report;
+    uint64_t version;
+} outcome_t;
+
+static void print_note (enum dfs_restore_note kind, const char *below,
+                        const char *reason, void *arg)
+{
+    const outcome_t *outcome = arg;
+    char *path = path_join (outcome->path, below);
+
+    tool_error (path, "%s%s",
+                kind == DFS_RESTORE_FAILED   ? "cannot be restored: "
+                : kind == DFS_RESTORE_EXEMPT ? "is not restored, because "
+                                             : "",
+                reason);
+    free (path);
+}
+
+static int request (const restorer_t *self, dfs_restore_options_t options,
+                    outcome_t *outcome, dfs_error_t *err)
+{
+    options.flags |= self->partial ? DFS_RESTORE_PARTIAL : 0;
+    options.report = &outcome->report;
+    options.note = outcome->silent ? NULL : print_note;
+    options.arg = outcome;
+    return dfs_restore (self->dfs, outcome->path, &options, &outcome->version, err);
+}
+
+/* Reports the result RC of a request, and returns the exit status. */
+static int report_status (const restorer_t *self, const outcome_t *outcome, int rc,
+                          const dfs_error_t *err)
+{
+    const uint64_t failed = outcome->report.failed;
+
+    if (rc < 0 && (!failed || self->partial))
+        return tool_fail (outcome->path, err);
+    if (rc < 0)
+        tool_error (outcome->path, "nothing was restored; --partial restores the rest");
+    else if (failed)
+        tool_error (outcome->path, "%" PRIu64 " path%s not restored", failed,
+                    failed == 1 ? " is" : "s are");
+    return rc < 0 ? dfs_error_status (rc) : failed ? TOOL_EXIT_FAILED : 0;
+}
 
 /* --- what is different --- */
 
@@ -91,29 +143,39 @@ static int tell_plan (const restorer_t *self, const char *path, const difference
     return 0;
 }
 
-/* Everything that is gone, from the top: a directory comes back with all in it. */
+/* Restores each topmost missing name; a directory comes back with its content. */
 static int restore_missing (const restorer_t *self, const char *path,
                             const differences_t *d)
 {
+    const dfs_restore_options_t options = {.at = self->at, .no_replace = true};
     int status = 0;
-    uint64_t n = 0;
-    const char *whole = NULL;
+    uint64_t files = 0;
+    const char *top = NULL;
+    bool counted =
+        false; /* the files below TOP are; brokers count from format level 3 on */
+
     for (size_t i = 0; i < d->n; i++) {
         const difference_t *row = &d->rows[i];
-        if (row->kind != DIFFERENCE_NEW || (whole && path_is_within (row->path, whole)))
+        if (row->kind != DIFFERENCE_NEW)
             continue;
-        char *one = path_join (path, row->path);
-        dfs_restore_options_t options = {.at = self->at, .no_replace = true};
-        dfs_error_t err = {0};
-        if (dfs_restore (self->dfs, one, &options, NULL, &err) < 0)
-            tool_worst (&status, tool_fail (one, &err));
-        else
-            n++;
-        if (row->type == DFS_DIRECTORY)
-            whole = row->path;
-        free (one);
+        if (!top || !path_is_within (row->path, top)) {
+            char *one = path_join (path, row->path);
+            outcome_t outcome = {.path = one};
+            dfs_error_t err = {0};
+            int rc = request (self, options, &outcome, &err);
+            tool_worst (&status, report_status (self, &outcome, rc, &err));
+            files += rc < 0 ? 0 : outcome.report.files;
+            counted = rc < 0 || outcome.report.at;
+            top = row->path;
+            free (one);
+        }
+        files += !counted && row->type != DFS_DIRECTORY;
     }
-    tool_say ("%" PRIu64 " brought back\n", n);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o,s:o}", "path", out_text (path), "back",
+                             out_number (files)));
+    else
+        tool_say ("%" PRIu64 " file%s brought back\n", files, files == 1 ? "" : "s");
     return status;
 }
 
@@ -131,26 +193,62 @@ static int by_difference (const restorer_t *self, const char *path)
 
 /* --- a path as a whole --- */
 
-static int restore_whole (const restorer_t *self, const char *path)
+static void print_json (const char *dest, const outcome_t *outcome)
 {
-    dfs_restore_options_t options = {.at = self->at, .to = self->to};
-    const char *dest = self->to ? self->to : path;
-    dfs_stat_t st = {0};
-    dfs_error_t err = {0};
-    uint64_t version = 0;
-    bool there = dfs_stat (self->dfs, dest, false, &st, NULL) == 0;
-    dfs_stat_clear (&st);
-    if (dfs_restore (self->dfs, path, &options, &version, &err) < 0)
-        return tool_fail (path, &err);
-    char *quoted = tool_quoted (dest), *shown = tool_shown (dest);
-    if (there)
-        tool_say ("%s is back; to undo it: dfs-client restore --at %" PRIu64 " %s\n",
-                  shown, version - 1, quoted);
+    const dfs_restore_report_t *report = &outcome->report;
+    json_t *o = json_object ();
+
+    json_object_set_new (o, "path", out_text (dest));
+    json_object_set_new (o, "version", out_number (outcome->version));
+    json_object_set_new (o, "at", out_number (report->at));
+    json_object_set_new (o, "files", out_number (report->files));
+    json_object_set_new (o, "back", out_number (report->back));
+    json_object_set_new (o, "changed", out_number (report->changed));
+    json_object_set_new (o, "gone", out_number (report->gone));
+    json_object_set_new (o, "failed", out_number (report->failed));
+    out_json (o);
+}
+
+static void print_result (const char *dest, bool existed, const outcome_t *outcome)
+{
+    const dfs_restore_report_t *report = &outcome->report;
+    char *quoted = tool_quoted (dest), *shown = tool_shown (dest), time[64];
+
+    tool_say ("%s is back", shown);
+    if (report->at)
+        tool_say (" as of %s%sversion %" PRIu64 ", with %" PRIu64 " file%s",
+                  report->at_ns ? out_time (report->at_ns, time, sizeof time) : "",
+                  report->at_ns ? ", " : "", report->at, report->files,
+                  report->files == 1 ? "" : "s");
+    if (existed)
+        tool_say ("; to undo it: dfs-client restore --at %" PRIu64 " %s\n",
+                  outcome->version - 1, quoted);
     else
-        tool_say ("%s is back; to undo it: dfs-client rm -r %s\n", shown, quoted);
+        tool_say ("; to undo it: dfs-client rm -r %s\n", quoted);
     free (quoted);
     free (shown);
-    return 0;
+}
+
+static int restore_root (const restorer_t *self);
+
+static int restore_whole (const restorer_t *self, const char *path)
+{
+    const char *dest = self->to ? self->to : path;
+    outcome_t outcome = {.path = path};
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    bool existed = dfs_stat (self->dfs, dest, false, &st, NULL) == 0;
+
+    dfs_stat_clear (&st);
+    int rc = request (self, (dfs_restore_options_t){.at = self->at, .to = self->to},
+                      &outcome, &err);
+    if (rc == DFS_EINVAL && strcmp (path, "/") == 0 && !self->to)
+        return restore_root (self);
+    if (rc == 0 && tool_common.json)
+        print_json (dest, &outcome);
+    else if (rc == 0)
+        print_result (dest, existed, &outcome);
+    return report_status (self, &outcome, rc, &err);
 }
 
 /* The last version that had PATH, which is not there any more. */
@@ -160,7 +258,7 @@ static int keep_removal (const dfs_event_t *event, void *arg)
     return 1;
 }
 
-/* --- everything --- */
+/* --- the root, which brokers below format level 3 cannot restore in one request --- */
 
 /* A name of the root that is different: it comes back whole, or goes. */
 static int restore_name (const restorer_t *self, const char *name, bool then)
@@ -224,7 +322,8 @@ static int restore_root (const restorer_t *self)
         return tool_fail ("/", &err);
     char **names = changed_names (&found, &n);
     for (size_t i = 0; i < n; i++)
-        if (i == 0 || strcmp (names[i], names[i - 1]) != 0)
+        if ((i == 0 || strcmp (names[i], names[i - 1]) != 0) &&
+            strcmp (names[i], PATH_SYSTEM_NAME) != 0)
             tool_worst (&status,
                         restore_name (self, names[i], was_there (self, names[i])));
     for (size_t i = 0; i < n; i++)
@@ -237,25 +336,46 @@ static int restore_root (const restorer_t *self)
     return status;
 }
 
-static int restore_one (restorer_t *self, const char *path)
+/* Finds the last version that had PATH, for a user or a cluster without dry runs. */
+static int find_removal (const restorer_t *self, const char *path, uint64_t *at,
+                         dfs_error_t *err)
 {
-    dfs_error_t err = {0};
     dfs_stat_t st = {0};
+
+    if (dfs_stat (self->dfs, path, false, &st, NULL) < 0)
+        return dfs_history (self->dfs, path, true, 1, keep_removal, at, err);
+    dfs_stat_clear (&st);
+    return fail (err, DFS_EEXIST,
+                 "the path exists; name a point in time to restore it to");
+}
+
+static int restore_one (const restorer_t *self, const char *path)
+{
+    outcome_t trial = {.path = path, .silent = self->missing};
+    dfs_error_t err = {0};
+    restorer_t own = *self;
+    int rc = 0, status = 0;
+
     if (!self->missing && !self->dry)
-        return strcmp (path, "/") == 0 && !self->to ? restore_root (self)
-                                                    : restore_whole (self, path);
-    if (!self->at) {
-        uint64_t last = 0;
-        if (dfs_stat (self->dfs, path, false, &st, NULL) == 0) {
-            dfs_stat_clear (&st);
-            tool_error (path, "is there; --at says what to go back to");
-            return dfs_error_status (DFS_EEXIST);
-        }
-        if (dfs_history (self->dfs, path, true, 1, keep_removal, &last, &err) < 0)
-            return tool_fail (path, &err);
-        dfs_read_at (self->then, last);
+        return restore_whole (self, path);
+    if (!self->missing || !self->at)
+        rc = request (
+            self, (dfs_restore_options_t){.at = self->at, .flags = DFS_RESTORE_DRY_RUN},
+            &trial, &err);
+    const bool answered = trial.report.at && rc != DFS_EEXIST;
+    if (answered && !self->missing) {
+        status = report_status (self, &trial, rc, &err);
+        if (rc < 0)
+            return status;
     }
-    return by_difference (self, path);
+    if (!self->at) {
+        own.at = trial.report.at;
+        if (!answered && find_removal (self, path, &own.at, &err) < 0)
+            return tool_fail (path, &err);
+        dfs_read_at (self->then, own.at);
+    }
+    tool_worst (&status, by_difference (&own, path));
+    return status;
 }
 
 int verb_restore (int argc, char **argv)
@@ -269,6 +389,8 @@ int verb_restore (int argc, char **argv)
             to = path_remote (value);
         else if (key == KEY_MISSING)
             self.missing = true;
+        else if (key == KEY_PARTIAL)
+            self.partial = true;
         else
             self.dry = true;
     tool_operands (argc, 1, to ? 1 : INT32_MAX);

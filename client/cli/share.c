@@ -111,6 +111,13 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
                              first.is_private));
     else
         json_decref (said.rows);
+    if (rc == 0 && here.is_private && !tool_common.json) {
+        char *shown = tool_shown (path);
+        printf (
+            "%s is private: permissions from the directories above it do not apply\n",
+            shown);
+        free (shown);
+    }
     if (rc == 0 && why && !tool_common.json)
         tool_say ("%s may %s\n", why,
                   first.admin    ? "do everything, as an administrator"
@@ -135,9 +142,10 @@ int verb_share (int argc, char **argv)
         else if (key == KEY_WHY)
             why = value;
         else {
-            right = key == KEY_ADD     ? DFS_RIGHT_ADD
-                    : key == KEY_WRITE ? DFS_RIGHT_WRITE
-                                       : DFS_RIGHT_MANAGE;
+            enum dfs_right asked = key == KEY_ADD     ? DFS_RIGHT_ADD
+                                   : key == KEY_WRITE ? DFS_RIGHT_WRITE
+                                                      : DFS_RIGHT_MANAGE;
+            right = asked > right ? asked : right; /* each includes the lower ones */
             says = true;
         }
     tool_operands (argc, 1, INT32_MAX);
@@ -158,6 +166,19 @@ int verb_share (int argc, char **argv)
     return status;
 }
 
+/* A permission can also come from a group or from a directory above. */
+static void warn_remaining (dfs_t *dfs, const char *path, const char *who)
+{
+    dfs_rights_t rights = {0};
+    char *quoted = tool_quoted (path);
+
+    if (dfs_rights (dfs, path, who, &rights, NULL, NULL, NULL) == 0 && rights.right)
+        tool_error (path,
+                    "%s can still %s here; 'dfs-client share %s --why %s' shows why",
+                    who, names[rights.right], quoted, who);
+    free (quoted);
+}
+
 int verb_unshare (int argc, char **argv)
 {
     dfs_error_t err = {0};
@@ -173,6 +194,8 @@ int verb_unshare (int argc, char **argv)
         rc = dfs_share_private (dfs, path, false, &err);
     for (int i = optind + 1; rc == 0 && i < argc; i++)
         rc = dfs_share (dfs, path, argv[i], DFS_RIGHT_NONE, &err);
+    for (int i = optind + 1; rc == 0 && i < argc; i++)
+        warn_remaining (dfs, path, argv[i]);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);

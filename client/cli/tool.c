@@ -430,7 +430,7 @@ void tool_say (const char *fmt, ...)
         return;
     va_list ap;
     va_start (ap, fmt);
-    vprintf (fmt, ap);
+    vfprintf (tool_common.json ? stderr : stdout, fmt, ap);
     va_end (ap);
 }
 

@@ -93,7 +93,7 @@ void tool_error (const char *path, const char *fmt, ...)
 int tool_fail (const char *path, const dfs_error_t *err);
 /* The text of ERR begins with PATH: that is what it is about. */
 bool tool_names (const dfs_error_t *err, const char *path);
-/* On stdout unless -q. */
+/* Prints on stdout, or on stderr with --json. Prints nothing with -q. */
 void tool_say (const char *fmt, ...) __attribute__ ((format (printf, 1, 2)));
 /* Keeps the first failure: *STATUS = NEW unless it is set already. */
 void tool_worst (int *status, int new_status);

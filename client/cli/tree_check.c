@@ -15,11 +15,20 @@
 #include "paths.h"
 #include "tool.h"
 
+typedef struct printer {
+    const char *top, *label;
+    json_t *list; /* with --json */
+} printer_t;
+
 static void show (const char *path, void *arg)
 {
-    char *whole = path_join (arg, path), *shown = tool_shown (whole);
+    const printer_t *printer = arg;
+    char *whole = path_join (printer->top, path), *shown = tool_shown (whole);
 
-    printf ("differs: %s\n", shown);
+    if (printer->list)
+        json_array_append_new (printer->list, out_text (whole));
+    else
+        printf ("%s: %s\n", printer->label, shown);
     free (shown);
     free (whole);
 }
@@ -39,7 +48,16 @@ static int compare (const tree_t *tree, link_checked_t *checked, dfs_error_t *er
 
     dfs_read_at (here, tree->whole);
     dfs_read_at (there, tree->version);
-    int rc = link_check (&from, &to, show, tree->path, checked, err);
+    printer_t differs = {tree->path, "differs",
+                         tool_common.json ? json_array () : NULL};
+    printer_t omitted = {tree->path, "omitted",
+                         tool_common.json ? json_array () : NULL};
+    int rc = link_check (&from, &to, show, &differs, checked, err);
+    for (size_t i = 0; i < checked->omitted.n; i++)
+        show (checked->omitted.paths[i], &omitted);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:o, s:o}", "names", out_number (checked->names),
+                             "differs", differs.list, "omitted", omitted.list));
     dfs_close (&there);
     dfs_close (&here);
     return rc;
@@ -60,7 +78,13 @@ int tree_check (dfs_t *dfs, const char *path, dfs_error_t *err)
         rc = fail (err, DFS_EUNAVAIL, "was never whole here: its first copy has not ended");
     else
         rc = compare (&tree, &checked, err);
-    if (rc == 0 && checked.differs == 0)
+    if (rc == 0 && checked.differs == 0 && checked.omitted.n > 0)
+        rc = fail (err, DFS_EPERM,
+                   "the mirror omits %zu director%s that it may not read at %s; the "
+                   "rest is equal",
+                   checked.omitted.n, checked.omitted.n == 1 ? "y" : "ies",
+                   tree.cluster);
+    else if (rc == 0 && checked.differs == 0)
         tool_say ("%s is as %s:%s was at %s: %" PRIu64 " names and their contents\n", path,
                   tree.cluster, tree.source, out_time (tree.time_ns, when, sizeof when),
                   checked.names);
@@ -72,6 +96,7 @@ int tree_check (dfs_t *dfs, const char *path, dfs_error_t *err)
                        "compares all of it now, and mends that",
                        checked.differs, checked.names, tree.cluster, tree.source);
     }
+    link_paths_clear (&checked.omitted);
     tree_clear (&tree);
     return rc;
 }

@@ -21,10 +21,12 @@
 #include "output.h"
 #include "progress.h"
 #include "tool.h"
+#include "tree_settings.h"
 
 #define LOOK    (200 * MS)
 #define QUIET   (45 * SEC) /* a dfs-link that is dead has lost its lock by then */
 #define PATIENT (60 * SEC) /* for a dfs-link that gets nowhere */
+#define STARTUP (15 * SEC) /* in which a running dfs-link reports */
 #define TRIES   10         /* to carry over what changed, beside those who write there */
 
 static void pause_ns (uint64_t ns)
@@ -49,7 +51,7 @@ static int become_home (tree_t *tree, void *arg, dfs_error_t *err)
  * of its lock. */
 static int wait_quiet (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .owner = 2, .flock = true};
+    dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
     uint64_t until = clock_mono () + QUIET;
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
@@ -74,6 +76,8 @@ static int take_here (dfs_t *dfs, const tree_t *tree, bool lost, dfs_error_t *er
         rc = tree_change (dfs, tree->path, become_home, &lost, err);
     if (rc == 0)
         rc = wait_quiet (dfs, tree->path, err);
+    if (rc == 0) /* before users can write */
+        rc = tree_settings_adopt (dfs, tree, err);
     return rc < 0 ? rc : home_set (dfs, tree->path, "", err);
 }
 
@@ -119,6 +123,43 @@ static int catch_up (dfs_t *dfs, dfs_t *there, const tree_t *tree, dfs_error_t *
     return rc;
 }
 
+/* A dfs-link holds a write lock on its mirror. Other users may test only a read lock.
+ */
+static bool is_locked (dfs_t *dfs, const char *path)
+{
+    dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
+    dfs_stat_t st = {0};
+    const bool locked =
+        dfs_stat (dfs, path, false, &st, NULL) == 0 &&
+        dfs_lock (dfs, st.inode, &lock, false, true, NULL) == DFS_EINUSE;
+
+    dfs_stat_clear (&st);
+    return locked;
+}
+
+/* Waits until a dfs-link reports on the mirror at PATH. NAME is that cluster in
+ * messages. */
+static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error_t *err)
+{
+    for (uint64_t until = clock_mono () + STARTUP;; pause_ns (LOOK)) {
+        tree_t now;
+        int rc = tree_load (dfs, path, &now, err);
+        const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
+        const bool waits = rc == 0 && (!runs || now.trouble) && clock_mono () < until;
+        if (rc == 0 && !runs)
+            rc = fail (err, DFS_EUNAVAIL,
+                       "no dfs-link is running at %.64s; there, 'admin tree follow' "
+                       "creates its key and 'dfs-cluster start' starts it",
+                       name);
+        else if (rc == 0 && now.trouble)
+            rc = fail (err, DFS_EUNAVAIL, "the dfs-link at %.64s is stuck: %.380s",
+                       name, now.trouble);
+        tree_clear (&now);
+        if (!waits)
+            return rc;
+    }
+}
+
 /* There it follows from now on. */
 static int make_follower (dfs_t *dfs, dfs_t *there, const tree_t *tree,
                           const char *own_name, dfs_error_t *err)
@@ -136,6 +177,8 @@ static int make_follower (dfs_t *dfs, dfs_t *there, const tree_t *tree,
         tree_set (&its.cluster, own_name);
         tree_set (&its.source, tree->path);
         its.home = its.lost = its.late = false;
+        its.seen_ns = its.omitted = 0;
+        tree_set (&its.trouble, NULL);
         its.version = now.version;
         its.time_ns = clock_wall ();
         char id[33];
@@ -156,8 +199,10 @@ static int hand_over (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
 
     if (asprintf (&home, "%s:%s", name, tree->path) < 0)
         abort ();
+    int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
-    int rc = home_set (there, tree->source, home, err);
+    if (rc == 0)
+        rc = home_set (there, tree->source, home, err);
     if (rc == DFS_EPERM)
         rc = fail (err, rc,
                    "%s does not let this cluster do that: it needs a card that was made "
@@ -178,6 +223,20 @@ static int hand_over (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
     free (home);
     free (name);
     return rc;
+}
+
+static void report_old_primary (const tree_t *tree)
+{
+    dfs_t *there = clusters_open (tree->cluster);
+    dfs_error_t err = {0};
+
+    if (await_link (there, tree->source, tree->cluster, &err) == 0)
+        tool_say ("%s is the home now, and %s:%s follows\n", tree->path, tree->cluster,
+                  tree->source);
+    else
+        tool_error (tree->path, "is the home now, but %s:%s does not follow yet: %s",
+                    tree->cluster, tree->source, err.text);
+    dfs_close (&there);
 }
 
 int tree_take (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
@@ -210,8 +269,7 @@ int tree_take (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
                   "it is back: there, 'admin tree follow'\n",
                   path, out_time (tree.time_ns, when, sizeof when), tree.cluster);
     else if (rc == 0)
-        tool_say ("%s is the home now, and %s:%s follows\n", path, tree.cluster,
-                  tree.source);
+        report_old_primary (&tree);
     tree_clear (&tree);
     return rc;
 }
@@ -238,8 +296,11 @@ static int plan_return (const link_tree_t *base, const link_tree_t *mine,
         link_merge_narrow (&my_plan, &their_plan);
         rc = link_settle (theirs, base, &their_plan, err);
     }
-    if (rc == 0)
+    if (rc == 0) {
         link_merge (&names, &my_plan, &their_plan, name, out);
+        out->privates = my_plan.privates;
+        my_plan.privates = (link_paths_t){0};
+    }
     link_names_clear (&names);
     link_plan_clear (&my_plan);
     link_plan_clear (&their_plan);
@@ -302,6 +363,9 @@ int tree_return (dfs_t *dfs, const char *name, const char *source, const char *p
         planned = clusters_open (name);
         progress_begin ("follow", tool_common.quiet);
         rc = home_set (dfs, path, home, err); /* nothing new comes meanwhile */
+        if (rc == 0 && its.omitted)
+            rc = tree_settings_send_omitted (&(link_tree_t){dfs, path},
+                                             &(link_tree_t){there, its.path}, err);
         for (int i = 1; rc == 0; i++) {
             rc = carry_over (dfs, there, planned, &its, path, err);
             if (rc != DFS_ECONFLICT || i == TRIES)

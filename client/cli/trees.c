@@ -19,6 +19,7 @@
 #include "output.h"
 #include "table.h"
 #include "tool.h"
+#include "tree_settings.h"
 #include "verbs.h"
 
 #define SILENT   (60 * SEC) /* no dfs-link is there */
@@ -168,6 +169,7 @@ static json_t *as_json (const row_t *row)
                                           : copy           ? trees_state (copy)
                                           : row->copy.late ? "late"
                                                            : "home"));
+    json_object_set_new (o, "omitted", out_number (far->omitted));
     if (far->trouble)
         json_object_set_new (o, "trouble", out_text (far->trouble));
     if (tree->bandwidth)
@@ -224,7 +226,7 @@ static void tell_late (const tree_t *tree, const char *path)
 }
 
 /* What the table has no room for: why it is stuck, and what the line is given. */
-static void tell_more (const row_t *row)
+static void tell_more (dfs_t *dfs, const row_t *row)
 {
     const tree_t *tree = row->tree, *copy = copy_of (row);
     char *path = tool_shown (tree->path), size[32];
@@ -233,6 +235,11 @@ static void tell_more (const row_t *row)
     if (trouble)
         printf ("%s: %s\n", path, trouble);
     free (trouble);
+    if (copy && copy->omitted)
+        printf ("%s: the mirror omits %" PRIu64 " director%s that it may not read\n",
+                path, copy->omitted, copy->omitted == 1 ? "y" : "ies");
+    if (tree->omitted && !tree->home)
+        tree_settings_print_omitted (dfs, tree);
     if (has_other (row) && row->err.code)
         printf ("%s: how far the copy is, cannot be told: %s\n", path, row->err.text);
     else if (has_other (row) && !copy)
@@ -246,7 +253,7 @@ static void tell_more (const row_t *row)
     free (path);
 }
 
-static void print_text (const row_t *rows, size_t n)
+static void print_text (dfs_t *dfs, const row_t *rows, size_t n)
 {
     table_t *table = table_new ("lllllll", stdout);
 
@@ -255,7 +262,7 @@ static void print_text (const row_t *rows, size_t n)
         show (table, &rows[i]);
     table_destroy (&table);
     for (size_t i = 0; i < n; i++)
-        tell_more (&rows[i]);
+        tell_more (dfs, &rows[i]);
 }
 
 /* --- status --- */
@@ -318,7 +325,7 @@ int verb_trees (int argc, char **argv)
             json_array_append_new (array, as_json (&rows[i]));
         out_json (array);
     } else if (status == 0 && trees.n > 0)
-        print_text (rows, trees.n);
+        print_text (dfs, rows, trees.n);
     for (size_t i = 0; i < trees.n; i++)
         tree_clear (&rows[i].copy);
     free (rows);

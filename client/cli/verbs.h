@@ -63,8 +63,8 @@ int admin_upgrade (dfs_t *dfs, bool dry_run);
 /* Puts PATH under POLICY; RECURSIVE: with all in it. Returns the exit status. */
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive);
 
-/* The policy with REPLICAS copies that is named so ("copies-3"), made if need be; ends
- * the program with a message when there can be none. */
-uint32_t admin_policy_of (dfs_t *dfs, uint32_t replicas);
+/* Ends the program with a message unless the action in the N WORDS takes the long
+ * OPTION. */
+void admin_check_option (char *const *words, int n, const char *option);
 
 #endif

@@ -11,6 +11,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
+#include "omitted.h"
 #include "output.h"
 #include "programs.h"
 #include "paths.h"
@@ -196,9 +197,11 @@ static void verify_file (verifier_t *v, char *path)
     tool_start (v->dfs, file_run, file, file_done);
 }
 
-static int verify_entry (const char *rel, const dfs_stat_t *st, void *arg)
+static int verify_entry (const char *rel, const dfs_stat_t *st,
+                         const list_extra_t *extra, void *arg)
 {
     verifier_t *v = arg;
+    (void)extra;
     if (st->type == DFS_FILE)
         verify_file (v, path_join (v->top, rel));
     return progress_interrupted () ? DFS_ECANCELED : 0;
@@ -349,7 +352,6 @@ int verb_verify (int argc, char **argv)
     verifier_t v = {.lock = PTHREAD_MUTEX_INITIALIZER};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    dfs_list_options_t options = {.recursive = true, .brief = true};
     while (tool_next (argc, argv, NULL) != -1)
         continue;
     tool_operands (argc, 0, 1);
@@ -363,7 +365,7 @@ int verb_verify (int argc, char **argv)
     if (rc == 0)
         rc = dfs_stat (dfs, top, true, &st, &err);
     if (rc == 0 && st.type == DFS_DIRECTORY)
-        rc = dfs_list (dfs, top, &options, verify_entry, &v, &err);
+        rc = omitted_list (dfs, top, verify_entry, &v, &v.status, &err);
     else if (rc == 0)
         verify_file (&v, strdup (top));
     tool_finish (dfs);

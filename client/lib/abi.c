@@ -28,4 +28,5 @@ FROZEN (dfs_reclaim_copy_t, 24);
 FROZEN (dfs_reclaim_chunk_t, 168);
 /* Of release 2: */
 FROZEN (dfs_attr_t, 152);
+FROZEN (dfs_restore_options_t, 88);
 #endif

@@ -100,3 +100,13 @@ void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to)
     to->has_atime_ns = (fields & DFS_ATTR_ATIME) != 0;
     to->atime_ns = (uint64_t)from->atime_ns;
 }
+
+list_extra_t attr_to_extra (const Dfs__Attr *attr)
+{
+    return (list_extra_t){.xattrs = attr->xattrs_hash,
+                          .is_private = attr->closed,
+                          .denied = attr->denied,
+                          .shares = attr->shares_hash,
+                          .quota_bytes = attr->quota_bytes,
+                          .quota_files = attr->quota_files};
+}

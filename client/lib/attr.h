@@ -4,6 +4,7 @@
 #define CLIENT_LIB_ATTR_H
 
 #include "client/lib/dfs.h"
+#include "client/lib/list.h"
 #include "msgs/control.pb-c.h"
 
 /* All but the target of a symlink. */
@@ -16,5 +17,6 @@ void attr_take (const Dfs__Attr *from, dfs_attr_t *to);
 void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to);
 /* Identifies the extent list that a read handle for ATTR refers to. */
 uint64_t attr_layout (const Dfs__Attr *attr);
+list_extra_t attr_to_extra (const Dfs__Attr *attr);
 
 #endif

@@ -129,6 +129,11 @@ typedef struct dfs_policy {
     bool removing; /* a removal has begun and not ended: nothing more is put under it */
 } dfs_policy_t;
 
+/* Finds or creates the variant of POLICY with that many REPLICAS. A variant shares the
+ * history, the snapshots and the lock of POLICY. DFS_EVERSION below format level 3. */
+int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
+                        uint32_t *variant, dfs_error_t *err);
+
 /* Moves everything off a worker (DRAIN), or takes it back; dfs_status tells how far it
  * is. */
 int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err);

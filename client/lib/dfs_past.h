@@ -65,14 +65,43 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
                  int (*each) (const dfs_removed_t *removed, void *arg), void *arg,
                  dfs_error_t *err);
 
+/* The outcome of a restore. The counts are of names other than directories. All fields
+ * are 0 below format level 3. */
+typedef struct dfs_restore_report {
+    uint64_t at, at_ns; /* the version that was restored, and its time */
+    uint64_t files;     /* in the restored tree */
+    uint64_t back, changed, gone;
+    uint64_t failed; /* files and directories that cannot be restored */
+    uint64_t reserved[8];
+} dfs_restore_report_t;
+
+enum dfs_restore_note {
+    DFS_RESTORE_FAILED = 1, /* the path cannot be restored */
+    DFS_RESTORE_EXEMPT,     /* it stays as it is, because another cluster owns it */
+    DFS_RESTORE_PROTECTED,  /* the directory becomes private */
+};
+/* PATH is relative to the restored path. REASON is a message for a person. */
+typedef void (dfs_restore_note_f) (enum dfs_restore_note kind, const char *path,
+                                   const char *reason, void *arg);
+
+enum {
+    DFS_RESTORE_PARTIAL = 1, /* skip the paths that cannot be restored */
+    DFS_RESTORE_DRY_RUN = 2, /* only check and report */
+};
+
 typedef struct dfs_restore_options {
-    uint64_t at; /* version of which it is taken; 0: as it was before it was removed */
+    uint64_t at; /* the version to restore; 0: the last one before its deletion began */
     const char *to;  /* where it goes; NULL: where it was */
     bool no_replace; /* DFS_EEXIST when something is there */
-    uint64_t reserved[8];
+    uint64_t flags;  /* DFS_RESTORE_…; they need format level 3 */
+    dfs_restore_report_t *report; /* may be NULL; it is filled in even on failure */
+    dfs_restore_note_f *note;     /* may be NULL */
+    void *arg;
+    uint64_t reserved[4];
 } dfs_restore_options_t;
-/* Brings back what was at PATH, a file or a tree, whole or not at all. What is in its
- * place goes to the past. *VERSION, if not NULL, is that of the change. */
+/* Restores the file or tree at PATH, atomically. Permissions, quotas and policies keep
+ * their current values. The replaced state moves to the history. *VERSION, if not NULL,
+ * is that of the change. */
 int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *options,
                  uint64_t *version, dfs_error_t *err);
 
@@ -98,7 +127,9 @@ typedef struct dfs_policy_past {
         monthly; /* so many of these moments are kept, in UTC */
     bool keep;   /* dfs_policy_past_set: changes these four */
     uint64_t history_max_ns; /* longer than history: while there is room */
-    uint64_t reserved[7];
+    uint64_t
+        variant_of; /* dfs_policy_past: the policy whose values these are; 0: its own */
+    uint64_t reserved[6];
 } dfs_policy_past_t;
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err);

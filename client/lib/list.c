@@ -174,7 +174,8 @@ static int show (listing_t *self, list_hashed_f *each, void *arg, dfs_error_t *e
             target[entry->attr->target.len] = 0;
             st.target = target;
         }
-        int rc = each (path, &st, entry->attr->xattrs_hash, arg);
+        const list_extra_t extra = attr_to_extra (entry->attr);
+        int rc = each (path, &st, &extra, arg);
         if (rc != 0) {
             fail (err, rc, "listing was ended");
             return rc;
@@ -252,11 +253,12 @@ typedef struct program {
     void *arg;
 } program_t;
 
-static int tell (const char *path, const dfs_stat_t *st, uint64_t xattrs, void *arg)
+static int tell (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+                 void *arg)
 {
     const program_t *program = arg;
 
-    (void)xattrs;
+    (void)extra;
     return program->each (path, st, program->arg);
 }
 

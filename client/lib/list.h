@@ -14,13 +14,23 @@
  * whose budget is MESSAGE_ARENA. */
 void listing_keep (dfs_t *dfs, arena_t *arena);
 
-/* dfs_list and dfs_stat_many, which tell XATTRS as well: a hash of all extended
- * attributes, the same in every cluster; 0: there are none. */
-typedef int (list_hashed_f) (const char *path, const dfs_stat_t *st, uint64_t xattrs,
-                             void *arg);
+/* The attributes that dfs_stat_t lacks. */
+typedef struct list_extra {
+    uint64_t xattrs; /* a hash of the extended attributes, the same in every cluster; 0:
+                        none */
+    /* The current settings of a directory. Brokers of release 2 send none. */
+    bool is_private;
+    bool denied;     /* the user may not read it */
+    uint64_t shares; /* a hash of its own permissions; 0: none */
+    uint64_t quota_bytes, quota_files;
+} list_extra_t;
+
+/* As dfs_list and dfs_stat_many, with the EXTRA attributes. */
+typedef int (list_hashed_f) (const char *path, const dfs_stat_t *st,
+                             const list_extra_t *extra, void *arg);
 int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
                  list_hashed_f *each, void *arg, dfs_error_t *err);
 int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, uint64_t *xattrs, int *codes, dfs_error_t *err);
+                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
 
 #endif

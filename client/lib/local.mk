@@ -38,7 +38,7 @@ libdfs_sources = \
 	client/lib/home.c client/lib/home.h \
 	client/lib/guests.c client/lib/guests.h client/lib/invite.h \
 	client/lib/history.c client/lib/backup.c client/lib/join.c \
-	client/lib/past.c client/lib/past.h client/lib/dfs_past.h client/lib/restore.c \
+	client/lib/past.c client/lib/past.h client/lib/dfs_past.h client/lib/policy_variant.c client/lib/restore.c \
 	client/lib/snapshot.c client/lib/stat.c \
 	client/lib/login.c client/lib/people.c client/lib/programs.c client/lib/rights.c \
 	client/lib/dfs_people.h \

@@ -17,5 +17,7 @@ int past_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err);
 /* Asks ENV and waits. *REPLY is a copy, to be freed by dfs__envelope__free_unpacked. */
 int past_question (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
                    dfs_error_t *err);
+/* Returns the policy ID of a broker's list, or NULL. */
+const Dfs__Policy *past_find_policy (const Dfs__AdminReply *all, uint32_t id);
 
 #endif

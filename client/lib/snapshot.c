@@ -128,6 +128,14 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
 
 /* --- rules --- */
 
+const Dfs__Policy *past_find_policy (const Dfs__AdminReply *all, uint32_t id)
+{
+    for (size_t i = 0; i < all->n_policies; i++)
+        if (all->policies[i]->id == id)
+            return all->policies[i];
+    return NULL;
+}
+
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err)
 {
@@ -140,16 +148,18 @@ int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
     int rc = past_question (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY)
         rc = fail (err, DFS_EPROTO, "broker answered another question");
-    const Dfs__Policy *found = NULL;
-    for (size_t i = 0; rc == 0 && i < reply->admin_reply->n_policies; i++)
-        if (reply->admin_reply->policies[i]->id == policy)
-            found = reply->admin_reply->policies[i];
+    const Dfs__Policy *found =
+        rc == 0 ? past_find_policy (reply->admin_reply, policy) : NULL;
+    const uint32_t base = found ? found->variant_of : 0;
+    if (base)
+        found = past_find_policy (reply->admin_reply, base);
     if (rc == 0 && !found)
         rc = fail (err, DFS_ENOENT, "no policy %u", policy);
     if (rc == 0) {
         *past = (dfs_policy_past_t){.history_ns = found->history_ns,
                                     .lock_ns = found->lock_ns,
-                                    .history_max_ns = found->history_max_ns};
+                                    .history_max_ns = found->history_max_ns,
+                                    .variant_of = base};
         if (found->keep) {
             past->hourly = found->keep->hourly;
             past->daily = found->keep->daily;

@@ -27,7 +27,7 @@ typedef struct stats {
     size_t n, next, done, flight;
     bool follow;
     dfs_stat_t *st;
-    uint64_t *xattrs; /* hashes; NULL: nobody wants them */
+    list_extra_t *extra; /* hashes; NULL: nobody wants them */
     int *codes;
     dfs_error_t err; /* of the first that failed */
 } stats_t;
@@ -62,8 +62,8 @@ static void take_stats (stat_batch_t *batch, const Dfs__StatReply *reply)
         attr_to_stat (result->attr, &stats->st[at]);
         attr_target (result->attr, &stats->st[at]);
         stats->st[at].inode ^= stats->op.dfs->tag;
-        if (stats->xattrs)
-            stats->xattrs[at] = result->attr->xattrs_hash;
+        if (stats->extra)
+            stats->extra[at] = attr_to_extra (result->attr);
     }
 }
 
@@ -195,34 +195,34 @@ static void stat_there (dfs_t *dfs, const size_t *which, const char *const *path
 {
     stats_t *stats = arg;
     dfs_stat_t *st = calloc (n, sizeof *st);
-    uint64_t *xattrs = calloc (n, sizeof *xattrs);
+    list_extra_t *extra = calloc (n, sizeof *extra);
     int *codes = calloc (n, sizeof *codes);
     dfs_error_t err = {0};
 
-    assert (st && xattrs && codes);
+    assert (st && extra && codes);
     for (size_t i = 0; i < n; i++)
         codes[i] = DFS_EUNAVAIL;
-    if (stat_hashed (dfs, paths, n, stats->follow, st, xattrs, codes, &err) < 0)
+    if (stat_hashed (dfs, paths, n, stats->follow, st, extra, codes, &err) < 0)
         stats->err = err;
     for (size_t i = 0; i < n; i++) {
         stats->st[which[i]] = st[i];
         stats->codes[which[i]] = codes[i];
-        if (stats->xattrs)
-            stats->xattrs[which[i]] = xattrs[i];
+        if (stats->extra)
+            stats->extra[which[i]] = extra[i];
     }
     free (st);
-    free (xattrs);
+    free (extra);
     free (codes);
 }
 
 int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, uint64_t *xattrs, int *codes, dfs_error_t *err)
+                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     stats_t stats = {.paths = paths,
                      .n = n,
                      .follow = follow,
                      .st = st,
-                     .xattrs = xattrs,
+                     .extra = extra,
                      .codes = codes};
     const route_items_t items = {.n = n,
                                  .path = stat_elsewhere,

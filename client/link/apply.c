@@ -27,6 +27,8 @@ typedef struct apply {
     int code; /* the first failure */
     dfs_error_t error;
     atomic_bool canceled;
+    link_paths_t
+        exposed; /* directories that could not be made private; they get no content */
 } apply_t;
 
 static const char *dest_of (const link_change_t *change)
@@ -317,6 +319,13 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
 
 static bool is_wanted (const apply_t *self, const link_change_t *change)
 {
+    for (size_t i = 0; i < self->exposed.n; i++) {
+        const char *dir = self->exposed.paths[i];
+        size_t len = strlen (dir);
+        if (len == 0 ||
+            (strncmp (change->path, dir, len) == 0 && change->path[len] == '/'))
+            return false;
+    }
     return !change->there || !self->options->no_clobber;
 }
 
@@ -347,6 +356,24 @@ static void change_names (apply_t *self, const link_plan_t *plan, enum link_act 
     settle (self, 1);
 }
 
+static void protect (apply_t *self, const link_plan_t *plan)
+{
+    for (size_t i = 0; i < plan->privates.n && !self->canceled; i++) {
+        char *path = link_path (self->to->path, plan->privates.paths[i]);
+        dfs_error_t why, err;
+        if (dfs_share_private (self->to->dfs, path, true, &why) < 0 &&
+            why.code != DFS_ENOENT) {
+            fail (&err, why.code,
+                  "its files are not copied, because it cannot be made private: %.300s",
+                  why.text);
+            failed (self, path, &err);
+            link_paths_add (&self->exposed, plan->privates.paths[i]);
+        }
+        free (path);
+        settle (self, 1);
+    }
+}
+
 static void remove_gone (apply_t *self, const link_plan_t *plan, bool replaced)
 {
     if (self->options->remove)
@@ -375,6 +402,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     count (plan, &self);
     remove_gone (&self, plan, true);
     change_names (&self, plan, LINK_MAKE, true);
+    protect (&self, plan);
     copy_files (&self, plan);
     change_names (&self, plan, LINK_MAKE, false);
     change_names (&self, plan, LINK_ATTRIBUTES, false);
@@ -383,6 +411,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
         remove_gone (&self, plan, false);
     change_names (&self, plan, LINK_ATTRIBUTES, true);
     window_destroy (&self.window);
+    link_paths_clear (&self.exposed);
     if (self.code == 0 && options->remove)
         done->removed = plan->removed;
     if (self.canceled)

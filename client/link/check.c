@@ -24,6 +24,10 @@ int link_check (const link_tree_t *from, const link_tree_t *to,
         differs (change->path, arg);
         checked->differs++;
     }
+    for (size_t i = 0; rc == 0 && i < plan.privates.n; i++, checked->differs++)
+        differs (plan.privates.paths[i], arg);
+    checked->omitted = plan.omitted;
+    plan.omitted = (link_paths_t){0};
     link_plan_clear (&plan);
     return rc;
 }

@@ -8,6 +8,8 @@
 typedef struct link_checked {
     uint64_t names;   /* that the copy has */
     uint64_t differs; /* that are not as at home, or only at one of them */
+    link_paths_t
+        omitted; /* directories that cannot be read at home; the caller clears it */
 } link_checked_t;
 
 /* Compares names, attributes and the digests of contents of TO with FROM. DIFFERS is told the

@@ -17,6 +17,7 @@ typedef struct level {
     link_change_t change; /* its attributes, when something happens in it */
     bool touched;
     bool differs; /* by itself: not only what is in it */
+    bool denied;  /* its listing is incomplete, so nothing is removed from it */
 } level_t;
 
 typedef struct later {
@@ -112,13 +113,6 @@ static link_change_t change_of (enum link_act act, const char *path,
     return change;
 }
 
-static void change_clear (link_change_t *change)
-{
-    free (change->path);
-    free (change->target);
-    free (change->as);
-}
-
 /* Takes CHANGE. */
 static void add_change (comparison_t *self, const link_change_t *change)
 {
@@ -170,21 +164,25 @@ static void leave (comparison_t *self)
         add_change (self, &level->change);
         self->sure -= !level->differs; /* names that go later touch it again */
     } else
-        change_clear (&level->change);
+        link_change_clear (&level->change);
 }
 
 static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
-                   uint64_t xattrs, const pulled_t *there)
+                   const list_extra_t *extra, const pulled_t *there)
 {
+    if (extra->is_private && !(there && there->is_private))
+        link_paths_add (&self->plan->privates, path);
+    if (extra->denied)
+        link_paths_add (&self->plan->omitted, path);
     link_change_t change = change_of (LINK_ATTRIBUTES, path, st);
 
     if (there)
         change.set = difference (there, st);
-    change.xattrs = xattrs != (there ? there->xattrs : 0);
+    change.xattrs = extra->xattrs != (there ? there->xattrs : 0);
     bool differs = change.set || change.xattrs;
     self->levels =
         grow (self->levels, self->depth, &self->levels_cap, sizeof *self->levels);
-    self->levels[self->depth++] = (level_t){change, differs, differs};
+    self->levels[self->depth++] = (level_t){change, differs, differs, extra->denied};
     /* What is done in it changes its time. */
     self->levels[self->depth - 1].change.set |= DFS_ATTR_MTIME;
 }
@@ -200,6 +198,10 @@ static void pass (comparison_t *self, const char *path)
         while (self->depth > 1 &&
                !is_below (next->path, self->levels[self->depth - 1].change.path))
             leave (self);
+        if (self->depth > 0 && self->levels[self->depth - 1].denied) {
+            step (self);
+            continue;
+        }
         touch (self);
         drop_next (self, false);
     }
@@ -260,10 +262,18 @@ static bool put_off (comparison_t *self, const char *path, const dfs_stat_t *st,
 
 /* Both sides are at PATH, which the source has. */
 static int meet (comparison_t *self, const char *path, const dfs_stat_t *st,
-                 uint64_t xattrs)
+                 const list_extra_t *extra)
 {
+    const link_scope_t *scope = self->scope;
+    const uint64_t xattrs = extra->xattrs;
+
     if (is_own (self, path))
         return 0;
+    int rc = st->type == DFS_DIRECTORY && scope->settings
+                 ? scope->settings (path, extra, scope->arg)
+                 : 0;
+    if (rc < 0)
+        return rc;
     if (self->scope->newest && st->inode > *self->scope->newest)
         *self->scope->newest = st->inode;
     pass (self, path);
@@ -290,28 +300,28 @@ static int meet (comparison_t *self, const char *path, const dfs_stat_t *st,
         }
     }
     if (st->type == DFS_DIRECTORY && !later)
-        enter (self, path, st, xattrs, there);
+        enter (self, path, st, extra, there);
     if (there)
         step (self);
     return self->scope->most && self->sure >= self->scope->most ? FULL : 0;
 }
 
-static int meet_below (const char *path, const dfs_stat_t *st, uint64_t xattrs,
-                       void *arg)
+static int meet_below (const char *path, const dfs_stat_t *st,
+                       const list_extra_t *extra, void *arg)
 {
     comparison_t *self = arg;
     char *whole = link_path (self->top, path);
-    int rc = meet (self, whole, st, xattrs);
+    int rc = meet (self, whole, st, extra);
 
     free (whole);
     return rc;
 }
 
 /* A directory as it must be. */
-static int look (dfs_t *dfs, const char *path, dfs_stat_t *st, uint64_t *xattrs,
+static int look (dfs_t *dfs, const char *path, dfs_stat_t *st, list_extra_t *extra,
                  dfs_error_t *err)
 {
-    int code, rc = stat_hashed (dfs, &path, 1, false, st, xattrs, &code, err);
+    int code, rc = stat_hashed (dfs, &path, 1, false, st, extra, &code, err);
 
     return rc == 0 && st->type != DFS_DIRECTORY
                ? fail (err, DFS_ENOTDIR, "%s is no directory", path)
@@ -328,7 +338,7 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
     char *source = link_path (from->path, top), *dest = link_path (to->path, top);
     pull_what_t what = {self->recursive, dir->names, dir->n};
     dfs_stat_t st = {0}, there = {0};
-    uint64_t its = 0, had = 0;
+    list_extra_t its = {0}, had = {0};
     int rc = look (from->dfs, source, &st, &its, err);
     int found = rc < 0  ? rc
                 : fresh ? DFS_ENOENT
@@ -336,21 +346,23 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
 
     self->top = top;
     if (found == 0)
-        self->there = pull_new (to->dfs, dest, top, &what, &there, had);
+        self->there = pull_new (to->dfs, dest, top, &what, &there, &had);
     else if (found == DFS_ENOENT) {
         self->recursive = true;
         what = (pull_what_t){.recursive = true};
     } else
         rc = found;
     if (rc == 0)
-        rc = meet (self, top, &st, its);
+        rc = meet (self, top, &st, &its);
     if (rc == 0)
         rc = pull_list (from->dfs, source, &what, meet_below, self, err);
+    if (rc == DFS_EPERM && its.denied && *top)
+        rc = 0;
     if (rc == 0)
         pass (self, NULL);
     while (self->depth > 0)
         if (rc == FULL) /* they come when all that is in them is there */
-            change_clear (&self->levels[--self->depth].change);
+            link_change_clear (&self->levels[--self->depth].change);
         else
             leave (self);
     int listed = pull_end (&self->there, rc < 0 ? NULL : err);
@@ -428,39 +440,4 @@ int link_compare (const link_tree_t *from, const link_tree_t *to, link_plan_t *p
                   dfs_error_t *err)
 {
     return link_compare_in (from, to, &(link_scope_t){0}, plan, err);
-}
-
-void link_dirs_free (link_dir_t *dirs, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; dirs[i].names && k < dirs[i].n; k++)
-            free (dirs[i].names[k]);
-        free (dirs[i].names);
-        free (dirs[i].path);
-    }
-    free (dirs);
-}
-
-void link_plan_drop (link_plan_t *plan, bool (*drop) (const link_change_t *change, void *arg),
-                     void *arg)
-{
-    size_t left = 0;
-
-    for (size_t i = 0; i < plan->n_changes; i++)
-        if (drop (&plan->changes[i], arg))
-            change_clear (&plan->changes[i]);
-        else
-            plan->changes[left++] = plan->changes[i];
-    plan->n_changes = left;
-}
-
-void link_plan_clear (link_plan_t *plan)
-{
-    for (size_t i = 0; i < plan->n_changes; i++)
-        change_clear (&plan->changes[i]);
-    for (size_t i = 0; i < plan->n_gone; i++)
-        free (plan->gone[i].path);
-    free (plan->changes);
-    free (plan->gone);
-    *plan = (link_plan_t){0};
 }

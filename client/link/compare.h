@@ -6,6 +6,7 @@
 #define CLIENT_LINK_COMPARE_H
 
 #include "client/lib/dfs.h"
+#include "client/lib/list.h"
 
 enum link_act {
     LINK_MAKE,      /* a directory, symlink or special file */
@@ -36,11 +37,19 @@ typedef struct link_gone {
     bool replaced; /* something of another type comes in its place */
 } link_gone_t;
 
+typedef struct link_paths {
+    char **paths; /* below the top */
+    size_t n, cap;
+} link_paths_t;
+
 typedef struct link_plan {
     link_change_t *changes; /* directories before what is in them */
     size_t n_changes;
     link_gone_t *gone; /* trees and files that only the copy has */
     size_t n_gone;
+    link_paths_t privates; /* directories that are private only at the source */
+    link_paths_t omitted;  /* directories that cannot be read at the source; the copy
+                              keeps its content */
     uint64_t there;   /* names that the copy has */
     uint64_t removed; /* of those, that go */
     bool more; /* it is not all: to be compared again when this is done */
@@ -76,11 +85,18 @@ typedef struct link_scope {
     /* Not NULL: is told of the directories of FROM, and returns whether that INODE was at
      * PATH before. One that was not is compared with all below it. */
     bool (*directory) (const char *path, uint64_t inode, void *arg);
+    /* Not NULL: gets the settings of each directory of FROM. It returns 0 or a negative
+     * code. */
+    int (*settings) (const char *path, const list_extra_t *extra, void *arg);
     void *arg;
     uint64_t *newest; /* not NULL: is raised to the highest inode of FROM that was met */
 } link_scope_t;
 int link_compare_in (const link_tree_t *from, const link_tree_t *to,
                      const link_scope_t *scope, link_plan_t *plan, dfs_error_t *err);
+/* Adds a copy of PATH. */
+void link_paths_add (link_paths_t *list, const char *path);
+void link_paths_clear (link_paths_t *list);
+void link_change_clear (link_change_t *change);
 void link_plan_clear (link_plan_t *plan);
 /* Takes the changes for which DROP is true out of PLAN. */
 void link_plan_drop (link_plan_t *plan, bool (*drop) (const link_change_t *change, void *arg),

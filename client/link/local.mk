@@ -1,6 +1,7 @@
 # How trees of other clusters come here.
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
+	client/link/plan.c client/link/settings.c client/link/settings.h \
 	client/link/apply.c client/link/apply.h \
 	client/link/check.c client/link/check.h \
 	client/link/compare.c client/link/compare.h \
@@ -24,6 +25,7 @@ t_unit_link_pace_LDADD = $(t_unit_link_compare_LDADD)
 t_unit_link_rules_LDADD = $(t_unit_link_compare_LDADD)
 t_unit_link_compare_LDADD = client/link/liblink.a msgs/libmsgs.la $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
-client_dfs_link_SOURCES = client/link/main.c client/link/follower.c client/link/follower.h
+client_dfs_link_SOURCES = client/link/main.c client/link/follower.c client/link/follower.h \
+	client/link/follower_private.h client/link/follower_round.c
 client_dfs_link_LDADD = client/link/liblink.a client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS)

@@ -43,24 +43,25 @@ static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t 
 {
     dfs_stat_t *st = calloc (n, sizeof *st);
     const char *paths[ASKED] = {NULL};
-    uint64_t xattrs[ASKED] = {0};
+    list_extra_t *extra = calloc (n, sizeof *extra);
     int codes[ASKED], rc = 0;
 
-    assert (st && n <= ASKED);
+    assert (st && extra && n <= ASKED);
     for (size_t i = 0; i < n; i++) {
         paths[i] = link_path (path, names[i]);
         codes[i] = DFS_EUNAVAIL;
     }
-    stat_hashed (dfs, paths, n, false, st, xattrs, codes, err);
+    stat_hashed (dfs, paths, n, false, st, extra, codes, err);
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && codes[i] == 0)
-            rc = each (names[i], &st[i], xattrs[i], arg);
+            rc = each (names[i], &st[i], &extra[i], arg);
         else if (rc == 0 && codes[i] != DFS_ENOENT)
             rc = fail (err, codes[i], "%.200s: %s", paths[i], dfs_error_text (codes[i]));
         dfs_stat_clear (&st[i]);
         free ((char *)(uintptr_t)paths[i]);
     }
     free (st);
+    free (extra);
     return rc;
 }
 
@@ -87,7 +88,8 @@ static void pulled_clear (pulled_t *entry)
 
 /* --- the thread --- */
 
-static int add (const char *path, const dfs_stat_t *st, uint64_t xattrs, void *arg)
+static int add (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+                void *arg)
 {
     pull_t *self = arg;
     pulled_t entry = {.path = link_path (self->top, path),
@@ -100,7 +102,8 @@ static int add (const char *path, const dfs_stat_t *st, uint64_t xattrs, void *a
                       .size = st->size,
                       .inode = st->inode,
                       .version = st->version,
-                      .xattrs = xattrs,
+                      .xattrs = extra->xattrs,
+                      .is_private = extra->is_private,
                       .has_tree = st->has_tree};
 
     assert (entry.target || !st->target);
@@ -136,7 +139,8 @@ static void *run (void *arg)
 /* --- who reads --- */
 
 pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
-                  const pull_what_t *what, const dfs_stat_t *st, uint64_t xattrs)
+                  const pull_what_t *what, const dfs_stat_t *st,
+                  const list_extra_t *extra)
 {
     pull_t *self = calloc (1, sizeof *self);
 
@@ -148,7 +152,7 @@ pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
     pthread_mutex_init (&self->lock, NULL);
     pthread_cond_init (&self->room, NULL);
     pthread_cond_init (&self->names, NULL);
-    add ("", st, xattrs, self);
+    add ("", st, extra, self);
     int rc = pthread_create (&self->thread, NULL, run, self);
     assert (rc == 0);
     (void)rc;

@@ -16,7 +16,7 @@ typedef struct pulled {
     uint64_t mtime_ns, size, inode, version;
     uint64_t xattrs; /* as client/lib/list.h has it */
     uint8_t tree[32];
-    bool has_tree;
+    bool has_tree, is_private;
 } pulled_t;
 
 /* What is listed: all that is in a directory, with RECURSIVE below it as well; or, where
@@ -32,10 +32,11 @@ int pull_list (dfs_t *dfs, const char *path, const pull_what_t *what,
                list_hashed_f *each, void *arg, dfs_error_t *err);
 
 /* Directory PATH of DFS, which is called TOP in the tree and has the attributes ST and
- * XATTRS: first itself, then WHAT is in it. What is borrowed must stay until pull_end.
+ * EXTRA: first itself, then WHAT is in it. What is borrowed must stay until pull_end.
  */
 pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
-                  const pull_what_t *what, const dfs_stat_t *st, uint64_t xattrs);
+                  const pull_what_t *what, const dfs_stat_t *st,
+                  const list_extra_t *extra);
 /* The next one, borrowed until pull_next; NULL at the end, and after a failure. */
 const pulled_t *pull_peek (pull_t *self);
 void pull_next (pull_t *self);

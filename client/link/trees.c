@@ -21,10 +21,11 @@ static const struct {
 } fields[] = {
 #define TEXT(name)   {#name, offsetof (tree_t, name), true}
 #define NUMBER(name) {#name, offsetof (tree_t, name), false}
-    TEXT (path),          TEXT (cluster),       TEXT (source),      TEXT (hours),
-    TEXT (trouble),       TEXT (id),            NUMBER (version),     NUMBER (time_ns),   NUMBER (bandwidth),
-    NUMBER (remove_max),  NUMBER (seen_ns),     NUMBER (files_left), NUMBER (bytes_left),
-    NUMBER (rate),        NUMBER (whole),       NUMBER (check),
+    TEXT (path),         TEXT (cluster),      TEXT (source),    TEXT (hours),
+    TEXT (trouble),      TEXT (id),           NUMBER (version), NUMBER (time_ns),
+    NUMBER (bandwidth),  NUMBER (remove_max), NUMBER (seen_ns), NUMBER (files_left),
+    NUMBER (bytes_left), NUMBER (rate),       NUMBER (whole),   NUMBER (check),
+    NUMBER (omitted),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 

@@ -28,6 +28,7 @@ typedef struct tree {
     /* as dfs-link told it last */
     uint64_t seen_ns; /* that it was there; 0: never */
     uint64_t files_left, bytes_left, rate;
+    uint64_t omitted; /* directories that it may not read at the primary */
     char *trouble; /* why it gets nowhere, or NULL */
     uint64_t record; /* version of the file; 0: there is none */
 } tree_t;

@@ -189,7 +189,11 @@ static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     else
         rc = stat_past (&work, name, &origin, &attr);
     if (rc < 0) {
-        work_answer (&work, rc == DFS_ESTALE ? DFS_ENOENT : rc);
+        /* A point in time before the history is a name that .at does not have. */
+        const bool absent =
+            rc == DFS_ESTALE ||
+            (rc == DFS_EPRUNED && work.node->origin.moment == PAST_DOORS);
+        work_answer (&work, absent ? DFS_ENOENT : rc);
         return;
     }
     past_fill_entry (work.mount, origin, &attr, &entry);

@@ -94,6 +94,16 @@ int dfs_repair_resume (dfs_t *dfs, dfs_error_t *err)
     return 0;
 }
 
+int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
+                        uint32_t *variant, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)policy;
+    (void)replicas;
+    *variant = 0;
+    return fail (err, DFS_EVERSION, "the fake is at level 1");
+}
+
 int dfs_policies (dfs_t *dfs, dfs_policy_t **policies, size_t *n, dfs_error_t *err)
 {
     (void)dfs;

@@ -65,11 +65,6 @@ void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs)
     (void)theirs;
 }
 
-void link_plan_clear (link_plan_t *plan)
-{
-    (void)plan;
-}
-
 int home_set (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
 {
     (void)dfs;

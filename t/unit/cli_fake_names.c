@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli_fake_private.h"
+#include "client/lib/list.h"
 
 static void fill (dfs_stat_t *st, const struct stat *s, const char *path)
 {
@@ -424,4 +425,31 @@ int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
     (void)err;
     *space = (dfs_past_space_t){.files = 600, .history = 300, .snapshots = 100};
     return 0;
+}
+
+/* --- the extra attributes: the fake has no permissions --- */
+
+typedef struct hashed {
+    list_hashed_f *each;
+    void *arg;
+} hashed_t;
+
+static int tell_hashed (const char *path, const dfs_stat_t *st, void *arg)
+{
+    const hashed_t *hashed = arg;
+
+    return hashed->each (path, st, &(list_extra_t){0}, hashed->arg);
+}
+
+int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                 list_hashed_f *each, void *arg, dfs_error_t *err)
+{
+    return dfs_list (dfs, path, options, tell_hashed, &(hashed_t){each, arg}, err);
+}
+
+int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+{
+    memset (extra, 0, n * sizeof *extra);
+    return dfs_stat_many (dfs, paths, n, follow, st, codes, err);
 }

@@ -41,7 +41,7 @@ void dfs_stat_clear (dfs_stat_t *st)
 }
 
 int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, uint64_t *xattrs, int *codes, dfs_error_t *err)
+                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -49,17 +49,17 @@ int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
         if ((codes[i] = dfs_stat (dfs, paths[i], follow, &st[i], err)) < 0)
             rc = codes[i];
         else
-            xattrs[i] = model_find (dfs, paths[i] + 1)->xattrs;
+            extra[i] = (list_extra_t){.xattrs = model_find (dfs, paths[i] + 1)->xattrs};
     return rc;
 }
 
 int dfs_stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                    dfs_stat_t *st, int *codes, dfs_error_t *err)
 {
-    uint64_t xattrs[MODEL_NODES];
+    list_extra_t extra[MODEL_NODES];
 
     assert (n <= MODEL_NODES);
-    return stat_hashed (dfs, paths, n, follow, st, xattrs, codes, err);
+    return stat_hashed (dfs, paths, n, follow, st, extra, codes, err);
 }
 
 /* Removes names. */
@@ -85,9 +85,10 @@ int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options
         if (len > 0 && (strncmp (name, path + 1, len) != 0 || name[len] != '/'))
             continue;
         name += len > 0 ? len + 1 : 0;
-        int rc = options->recursive || !strchr (name, '/')
-                     ? each (name, &st, dfs->nodes[i].xattrs, arg)
-                     : 0;
+        int rc =
+            options->recursive || !strchr (name, '/')
+                ? each (name, &st, &(list_extra_t){.xattrs = dfs->nodes[i].xattrs}, arg)
+                : 0;
         if (rc != 0)
             return rc;
     }
@@ -99,11 +100,12 @@ typedef struct caller {
     void *arg;
 } caller_t;
 
-static int tell (const char *path, const dfs_stat_t *st, uint64_t xattrs, void *arg)
+static int tell (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+                 void *arg)
 {
     const caller_t *caller = arg;
 
-    (void)xattrs;
+    (void)extra;
     return caller->each (path, st, caller->arg);
 }
 

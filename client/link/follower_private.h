@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state that the thread of a mirror (follower.c) shares with its rounds of copying
+ * (follower_round.c). */
+#ifndef CLIENT_LINK_FOLLOWER_PRIVATE_H
+#define CLIENT_LINK_FOLLOWER_PRIVATE_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "client/link/apply.h"
+#include "client/link/follower.h"
+#include "client/link/pace.h"
+#include "client/link/settings.h"
+#include "client/link/touched.h"
+#include "client/link/trees.h"
+#include "common/units.h"
+
+#define TELL (10 * SEC) /* the interval between reports of progress */
+
+struct follower {
+    const char *config, *user;
+    char *path;
+    char shown[300]; /* that, in the log */
+    pthread_t thread;
+    atomic_bool stop, ended;
+    pace_t pace;
+    /* the thread's */
+    dfs_t *here, *there;
+    char *cluster;      /* that THERE is */
+    touched_t *touched; /* what has changed there */
+    link_settings_t *settings;
+    uint64_t top;              /* the inode that the source path led to */
+    uint64_t whole_at;         /* all of it was compared; 0: not yet */
+    uint64_t checked;          /* wall clock: when the last one of these began */
+    bool more;                 /* the last comparison has found more than was done */
+    bool begun;                /* this dfs-link follows, and no other */
+    uint64_t inode;            /* of the directory, whose lock says so */
+    uint64_t held_at;          /* it did */
+    tree_t tree;               /* as it was loaded last */
+    uint64_t told_at, fetched; /* bytes, by then */
+    uint64_t as_of;            /* wall clock: the copy was as its home */
+    uint64_t whole;            /* version here that is one moment of it */
+    uint64_t compared;         /* how long that took */
+    bool gone;                 /* the record is, or says that this is the home */
+    char trouble[400];         /* the last that was logged */
+};
+
+typedef struct news {
+    follower_t *self;
+    const link_done_t *done; /* of a round under way, or NULL */
+    uint64_t rate, version;  /* VERSION 0: as it was */
+    const char *trouble;
+} news_t;
+
+/* These two write the mirror's state to its record. */
+void follower_tell (follower_t *self, const news_t *news);
+void follower_tell_trouble (follower_t *self, const dfs_error_t *err);
+/* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
+ * it. */
+int follower_hold (follower_t *self, dfs_error_t *err);
+/* Copies one version of the primary. Returns 1 if the primary had changed. */
+int follower_round (follower_t *self, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The memory of the plans and scopes of compare.h. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/link/compare.h"
+
+void link_change_clear (link_change_t *change)
+{
+    free (change->path);
+    free (change->target);
+    free (change->as);
+}
+
+void link_paths_add (link_paths_t *list, const char *path)
+{
+    if (list->n == list->cap) {
+        list->cap = 2 * list->cap + 16;
+        list->paths = realloc (list->paths, list->cap * sizeof *list->paths);
+        assert (list->paths);
+    }
+    list->paths[list->n] = strdup (path);
+    assert (list->paths[list->n]);
+    list->n++;
+}
+
+void link_paths_clear (link_paths_t *list)
+{
+    for (size_t i = 0; i < list->n; i++)
+        free (list->paths[i]);
+    free (list->paths);
+    *list = (link_paths_t){0};
+}
+
+void link_dirs_free (link_dir_t *dirs, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; dirs[i].names && k < dirs[i].n; k++)
+            free (dirs[i].names[k]);
+        free (dirs[i].names);
+        free (dirs[i].path);
+    }
+    free (dirs);
+}
+
+void link_plan_drop (link_plan_t *plan,
+                     bool (*drop) (const link_change_t *change, void *arg), void *arg)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < plan->n_changes; i++)
+        if (drop (&plan->changes[i], arg))
+            link_change_clear (&plan->changes[i]);
+        else
+            plan->changes[left++] = plan->changes[i];
+    plan->n_changes = left;
+}
+
+void link_plan_clear (link_plan_t *plan)
+{
+    for (size_t i = 0; i < plan->n_changes; i++)
+        link_change_clear (&plan->changes[i]);
+    for (size_t i = 0; i < plan->n_gone; i++)
+        free (plan->gone[i].path);
+    free (plan->changes);
+    link_paths_clear (&plan->privates);
+    link_paths_clear (&plan->omitted);
+    free (plan->gone);
+    *plan = (link_plan_t){0};
+}

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/link/settings.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/link/pull.h"
+#include "client/link/trees.h"
+#include "common/digest.h"
+#include "common/error.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define SETTINGS_DIR "/.dfs/settings"
+#define RECORD_MAX   (64 * MIB)
+
+/* The keys are the paths in hexadecimal, because a JSON key must be UTF-8. */
+struct link_settings {
+    char *file;
+    json_t *directories;
+    json_t *met; /* the keys that the running comparison of the whole tree has met */
+    bool changed;
+};
+
+static char *file_of (const char *path)
+{
+    char *record = tree_file (path),
+         *file = link_path (SETTINGS_DIR, strrchr (record, '/') + 1);
+
+    free (record);
+    return file;
+}
+
+static char *key_of (const char *path)
+{
+    char *key = memory_zalloc (2 * strlen (path) + 1);
+
+    digest_hex ((const uint8_t *)path, strlen (path), key);
+    return key;
+}
+
+static uint64_t number (const json_t *entry, const char *key)
+{
+    return (uint64_t)json_integer_value (json_object_get (entry, key));
+}
+
+/* --- the file --- */
+
+link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    link_settings_t *self = memory_zalloc (sizeof *self);
+    dfs_get_item_t item = {.source = self->file = file_of (path), .length = UINT64_MAX};
+    void *text = NULL;
+    int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, err);
+
+    self->directories = rc == 0 ? json_loadb (text, item.size, 0, NULL) : NULL;
+    if (!json_is_object (self->directories)) { /* the next comparison writes it again */
+        json_decref (self->directories);
+        self->directories = json_object ();
+    }
+    self->met = json_object ();
+    free (text);
+    if (rc < 0 && rc != DFS_ENOENT)
+        link_settings_destroy (&self);
+    return self;
+}
+
+void link_settings_destroy (link_settings_t **self_p)
+{
+    link_settings_t *self = *self_p;
+
+    if (!self)
+        return;
+    json_decref (self->directories);
+    json_decref (self->met);
+    free (self->file);
+    free (self);
+    *self_p = NULL;
+}
+
+/* The record names the content of private directories. */
+static int make_directory (dfs_t *dfs, dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    int rc = dfs_mkdir (dfs, SETTINGS_DIR, 0700, true, err);
+
+    if (rc == 0)
+        rc = dfs_rights (dfs, SETTINGS_DIR, NULL, &rights, NULL, NULL, err);
+    return rc < 0 || rights.is_private
+               ? rc
+               : dfs_share_private (dfs, SETTINGS_DIR, true, err);
+}
+
+int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err)
+{
+    const dfs_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE};
+    dfs_put_item_t item = {.dest = self->file, .mode = 0600, .mtime_ns = UINT64_MAX};
+    int rc = self->changed ? make_directory (dfs, err) : 0;
+
+    if (rc < 0 || !self->changed)
+        return rc;
+    char *text = json_dumps (self->directories, JSON_COMPACT | JSON_SORT_KEYS);
+    rc = text ? dfs_put_memory (dfs, &item, text, strlen (text), &options, err)
+              : fail (err, DFS_ENOMEM, "no memory for the settings of the primary");
+    self->changed = rc < 0;
+    free (text);
+    return rc;
+}
+
+int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    char *file = file_of (path);
+    int rc = dfs_unlink (dfs, file, false, err);
+
+    free (file);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+/* --- comparisons --- */
+
+void link_settings_begin (link_settings_t *self)
+{
+    json_object_clear (self->met);
+}
+
+static int add_share (const dfs_grant_t *grant, void *shares)
+{
+    json_object_set_new (shares, grant->who, json_integer (grant->right));
+    return 0;
+}
+
+/* FROM is read at a past version, so PATH may be gone by now; the next comparison sees
+ * that. */
+static int ask_shares (const link_tree_t *from, const char *path, json_t *entry,
+                       dfs_error_t *err)
+{
+    char *source = link_path (from->path, path);
+    json_t *shares = json_object ();
+    dfs_rights_t rights;
+    int rc = dfs_rights (from->dfs, source, NULL, &rights, add_share, shares, err);
+
+    json_object_set_new (entry, "shares", shares);
+    if (rc < 0)
+        json_object_set_new (entry, "hash", json_integer (0));
+    free (source);
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR || rc == DFS_EPERM ? 0 : rc;
+}
+
+int link_settings_note (link_settings_t *self, const link_tree_t *from,
+                        const char *path, const list_extra_t *extra, dfs_error_t *err)
+{
+    const bool plain =
+        !extra->denied && !extra->shares && !extra->quota_bytes && !extra->quota_files;
+    int rc = 0;
+
+    if (plain && json_object_size (self->directories) == 0)
+        return 0;
+    char *key = key_of (path);
+    json_t *old = json_object_get (self->directories, key);
+    if (plain)
+        self->changed |= json_object_del (self->directories, key) == 0;
+    else {
+        json_t *entry = json_pack ("{s:b, s:I, s:I, s:I}", "omitted", extra->denied,
+                                   "quota_bytes", (json_int_t)extra->quota_bytes,
+                                   "quota_files", (json_int_t)extra->quota_files,
+                                   "hash", (json_int_t)extra->shares);
+        if (extra->shares && number (old, "hash") == extra->shares)
+            json_object_set (entry, "shares", json_object_get (old, "shares"));
+        else if (extra->shares)
+            rc = ask_shares (from, path, entry, err);
+        self->changed |= !json_equal (old, entry);
+        json_object_set_new (self->directories, key, entry);
+        json_object_set_new (self->met, key, json_true ());
+    }
+    free (key);
+    return rc;
+}
+
+/* Returns true if the path of KEY, or a directory above it, is one of the keys of GONE.
+ */
+static bool is_gone (const json_t *gone, const char *key)
+{
+    for (size_t len = strlen (key), at = 2; at <= len; at += 2)
+        if ((at == len || strncmp (key + at, "2f", 2) == 0) &&
+            json_object_getn (gone, key, at))
+            return true;
+    return false;
+}
+
+void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool whole)
+{
+    json_t *gone = json_object (), *entry;
+    const char *key;
+    void *next;
+
+    for (size_t i = 0; i < plan->n_gone; i++)
+        if (plan->gone[i].directory) {
+            char *path = key_of (plan->gone[i].path);
+            json_object_set_new (gone, path, json_true ());
+            free (path);
+        }
+    json_object_foreach_safe (self->directories, next, key, entry)
+    {
+        if ((whole && !json_object_get (self->met, key)) || is_gone (gone, key)) {
+            json_object_del (self->directories, key);
+            self->changed = true;
+        }
+    }
+    json_decref (gone);
+}
+
+/* --- reading --- */
+
+void link_settings_each (const link_settings_t *self,
+                         void (*each) (const link_setting_t *setting, void *arg),
+                         void *arg)
+{
+    const char *key, *who;
+    json_t *entry, *right;
+
+    json_object_foreach (self->directories, key, entry)
+    {
+        json_t *list = json_object_get (entry, "shares");
+        char *path = memory_zalloc (strlen (key) / 2 + 1);
+        link_share_t *shares =
+            memory_zalloc ((json_object_size (list) + 1) * sizeof *shares);
+        link_setting_t setting = {path,
+                                  json_is_true (json_object_get (entry, "omitted")),
+                                  number (entry, "quota_bytes"),
+                                  number (entry, "quota_files"),
+                                  shares,
+                                  0};
+        json_object_foreach (list, who, right)
+        {
+            const json_int_t value = json_integer_value (right);
+            if (value >= DFS_RIGHT_READ && value <= DFS_RIGHT_MANAGE)
+                shares[setting.n_shares++] = (link_share_t){who, (enum dfs_right)value};
+        }
+        if (digest_unhex (key, (uint8_t *)path, strlen (key) / 2) == 0)
+            each (&setting, arg);
+        free (shares);
+        free (path);
+    }
+}
+
+static void count_omitted (const link_setting_t *setting, void *count)
+{
+    *(uint64_t *)count += setting->omitted;
+}
+
+uint64_t link_settings_omitted (const link_settings_t *self)
+{
+    uint64_t count = 0;
+
+    link_settings_each (self, count_omitted, &count);
+    return count;
+}

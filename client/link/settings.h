@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The record of a mirror about its primary's directories: their quotas and permissions,
+ * and which ones the mirror may not read. A takeover needs it when the primary may be
+ * lost. It is a JSON file in the private directory /.dfs/settings. One thread. */
+#ifndef CLIENT_LINK_SETTINGS_H
+#define CLIENT_LINK_SETTINGS_H
+
+#include "client/link/compare.h"
+
+typedef struct link_settings link_settings_t;
+
+/* Loads the record of the mirror at PATH. A missing record is an empty one. */
+link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err);
+void link_settings_destroy (link_settings_t **self_p);
+/* Stores the record if it has changed. */
+int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err);
+int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
+
+/* A comparison of the whole tree begins. */
+void link_settings_begin (link_settings_t *self);
+/* A comparison has met the directory PATH of FROM. Asks for its permissions if they
+ * have changed. */
+int link_settings_note (link_settings_t *self, const link_tree_t *from,
+                        const char *path, const list_extra_t *extra, dfs_error_t *err);
+/* Drops the directories that PLAN removes. After a complete comparison of the WHOLE
+ * tree, drops all that it has not met. */
+void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool whole);
+
+typedef struct link_share {
+    const char *who;
+    enum dfs_right right;
+} link_share_t;
+
+typedef struct link_setting {
+    const char *path; /* relative to the mirror; "" is its top */
+    bool omitted;     /* the mirror may not read it */
+    uint64_t quota_bytes, quota_files;
+    const link_share_t *shares;
+    size_t n_shares;
+} link_setting_t;
+
+void link_settings_each (const link_settings_t *self,
+                         void (*each) (const link_setting_t *setting, void *arg),
+                         void *arg);
+/* Returns the number of omitted directories. */
+uint64_t link_settings_omitted (const link_settings_t *self);
+
+#endif
