@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The rows of table.py: everything that belongs to a directory or file, or refers to one."""
+import os
+import subprocess
+
+from cell import HOME, client, query, run, wait_for
+
+
+class Attachment:
+    def __init__(self, cell):
+        self.cell = cell
+
+    def set_old(self):
+        """Runs before the restore point."""
+
+    def set_current(self):
+        """Runs between the restore point and the operation."""
+
+    def release(self):
+        pass
+
+    @property
+    def dir(self):
+        return self.cell.result + "/d"
+
+    @property
+    def file(self):
+        return self.cell.result + "/d/f"
+
+
+def outcome(value, old, current):
+    return "kept" if value == current else "old" if value == old else "none"
+
+
+def kept_if(condition):
+    return "kept" if condition else "none"
+
+
+class Permissions(Attachment):
+    def set_old(self):
+        client("share", self.cell.dir, "anna")
+
+    def set_current(self):
+        client("unshare", self.cell.dir, "anna")
+        client("share", self.cell.dir, "bob")
+
+    def observe(self):
+        names = {share["who"] for share in self.cell.query("share", self.dir)["shares"]}
+        return outcome(names & {"anna", "bob"}, {"anna"}, {"bob"})
+
+
+class Private(Attachment):
+    def set_current(self):
+        client("share", self.cell.dir, "--private")
+
+    def observe(self):
+        return kept_if(self.cell.query("share", self.dir)["private"])
+
+
+class Revocation(Attachment):
+    """Revoking a permission on the result also closes the history of the original."""
+
+    def set_old(self):
+        client("share", self.cell.dir, "carl")
+
+    def may_read(self):
+        return client("--user", "carl", "cat", "--at", self.cell.at, self.cell.file, check=False).stdout == b"old"
+
+    def observe(self):
+        assert self.may_read()
+        self.cell.ask("unshare", self.dir, "carl")
+        return kept_if(not self.may_read())
+
+
+class Quota(Attachment):
+    def set_old(self):
+        client("quota", self.cell.dir, "1000000")
+
+    def set_current(self):
+        client("quota", self.cell.dir, "2000000")
+
+    def observe(self):
+        return outcome([quota["quota_bytes"] for quota in self.cell.query("quota", self.dir)], [1000000], [2000000])
+
+
+class Policy(Attachment):
+    """Each policy has a replica count of its own."""
+
+    def set_old(self):
+        client("admin", "policy", "assign", "four", self.cell.dir)
+
+    def set_current(self):
+        client("admin", "policy", "assign", "two", self.cell.dir)
+
+    def observe(self):
+        return outcome(self.cell.query("stat", self.dir)["replicas"], 4, 2)
+
+
+class AccessKey(Attachment):
+    def set_old(self):
+        client("key", "add", self.cell.name, "--dir", self.cell.dir)
+
+    def observe(self):
+        return kept_if(self.cell.ask("--user", self.cell.name, "cat", self.file).returncode == 0)
+
+
+class Mount(Attachment):
+    """A mount of the directory shows the files of the result, and its own history."""
+    point = None
+
+    def set_old(self):
+        os.mkdir(self.cell.name)
+        run("dfs-mount", self.cell.dir, os.path.abspath(self.cell.name))
+        self.point = self.cell.name
+
+    def observe(self):
+        assert self.cell.ask("mkdir", self.dir + "/probe").returncode == 0
+        if not os.path.exists(self.point + "/probe"):
+            return "none"
+        assert run("cat", f"{self.point}/.at/{self.cell.at}/f").stdout == b"old"
+        return "kept"
+
+    def release(self):
+        if self.point:
+            run("umount", self.point)
+
+
+class Mirror(Attachment):
+    """The other cluster follows the path of the directory."""
+
+    def __init__(self, cell):
+        super().__init__(cell)
+        self.path = "/mirror-" + cell.name
+
+    def state(self):
+        return next(tree["here"] for tree in query(*HOME, "trees") if tree["path"] == self.path)
+
+    def set_current(self):
+        client(*HOME, "admin", "tree", "follow", "away:" + self.cell.dir, self.path)
+        wait_for(lambda: self.state() == "follower")
+
+    def observe(self):
+        if client("put", "-", self.cell.dir + "/later", check=False).returncode != 0:
+            return wait_for(lambda: self.state() == "stuck" and "stuck")
+        wait_for(lambda: client(*HOME, "cat", self.path + "/later", check=False).returncode == 0)
+        wanted = client("cat", self.cell.file).stdout
+        return wait_for(lambda: client(*HOME, "cat", self.path + "/f", check=False).stdout == wanted and "kept")
+
+    def release(self):
+        client(*HOME, "admin", "tree", "forget", self.path, check=False)
+
+
+class FileReplicas(Attachment):
+    def set_old(self):
+        client("admin", "policy", "assign", "four", self.cell.file)
+
+    def set_current(self):
+        client("put", "--replicas", "3", "-", self.cell.file, data=b"old")
+
+    def observe(self):
+        return outcome(self.cell.query("stat", self.file)["replicas"], 4, 3)
+
+
+class FileOwner(Attachment):
+    def observe(self):
+        return kept_if(self.cell.query("stat", self.file)["owner"] == "owner")
+
+
+class FileLock(Attachment):
+    holder = None
+
+    def set_current(self):
+        self.holder = subprocess.Popen(["flock", "locks" + self.cell.file, "sh", "-c", "echo; read line"],
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert self.holder.stdout.readline()
+
+    def observe(self):
+        return kept_if(not self.cell.cluster and run("flock", "-n", "-E", "9", "mnt" + self.file, "true", check=False).returncode == 9)
+
+    def release(self):
+        if self.holder:
+            self.holder.communicate(b"\n")
+
+
+class FileAttribute(Attachment):
+    """Extended attributes are content."""
+
+    def set_old(self):
+        os.setxattr("mnt" + self.cell.file, "user.note", b"old")
+
+    def set_current(self):
+        os.setxattr("mnt" + self.cell.file, "user.note", b"current")
+
+    def observe(self):
+        path = ("mnt-home" if self.cell.cluster else "mnt") + self.file
+        return outcome("user.note" in os.listxattr(path) and os.getxattr(path, "user.note"), b"old", b"current")
+
+
+class Content(Attachment):
+    def set_current(self):
+        client("put", "-", self.cell.file, data=b"current")
+
+    def observe(self):
+        return outcome(self.cell.ask("cat", self.file).stdout, b"old", b"current")
+
+
+ATTACHMENTS = {
+    "permissions": Permissions, "private": Private, "revocation": Revocation, "quota": Quota, "policy": Policy,
+    "access-key": AccessKey, "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
+    "file-lock": FileLock, "file-attribute": FileAttribute, "content": Content,
+}

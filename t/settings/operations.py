@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: MPL-2.0
+"""The columns of table.py: each operation that replaces, moves, copies or removes, through each interface that has it."""
+import os
+import sys
+
+from cell import HOME, client, run
+
+
+def s3(method, path, data=b""):
+    key = os.environ["AWS_ACCESS_KEY_ID"] + ":" + os.environ["AWS_SECRET_ACCESS_KEY"]
+    run("curl", "-sS", "--fail-with-body", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", key, "-X", method,
+        "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--data-binary", "@-", os.environ["S3"] + path, data=data)
+
+
+def web(method, request, data=b""):
+    run("curl", "-sS", "--fail-with-body", "-b", "cookies", "-H", "X-Dfs: 1", "-X", method, "--data-binary", "@-",
+        os.environ["WEB"] + "/api/1/" + request, data=data)
+
+
+def python(statement):
+    run("env", "LD_PRELOAD=" + os.environ["ASAN_LIBRARY"], "ASAN_OPTIONS=detect_leaks=0", sys.executable, "-B", "-c",
+        "import dfs; c = dfs.Client(); " + statement)
+
+
+def one_by_one(remove_file, remove_directory):
+    def remove(cell):
+        remove_file(cell.file)
+        remove_directory(cell.dir)
+        remove_directory(cell.tree)
+    return remove
+
+
+REMOVE = {
+    "client": lambda cell: client("rm", "-r", cell.tree),
+    "mount": lambda cell: run("rm", "-rf", "mnt" + cell.tree),
+    "s3": one_by_one(lambda path: s3("DELETE", path), lambda path: s3("DELETE", path + "/")),
+    "python": one_by_one(lambda path: python(f"c.remove({path!r})"), lambda path: python(f"c.rmtree({path!r})")),
+    "web": one_by_one(*[lambda path: web("POST", "remove?path=" + path)] * 2),
+}
+RENAME = {
+    "client": lambda old, new: client("mv", old, new),
+    "mount": lambda old, new: run("mv", "mnt" + old, "mnt" + new),
+    "python": lambda old, new: python(f"c.rename({old!r}, {new!r})"),
+    "web": lambda old, new: web("POST", f"rename?path={old}&to={new}"),
+}
+WRITE = {
+    "client": lambda path: client("put", "-", path, data=b"new"),
+    "mount": lambda path: run("tee", "mnt" + path, data=b"new"),
+    "s3": lambda path: s3("PUT", path, b"new"),
+    "python": lambda path: python(f"f = c.open({path!r}, 'wb'); f.write(b'new'); f.close()"),
+    "web": lambda path: web("PUT", "file?replace=1&path=" + path, b"new"),
+}
+
+
+def elsewhere(cell):
+    cell.result = cell.top + "/u"
+    return cell.result
+
+
+def restore(cell):
+    client("restore", "--at", cell.at, cell.tree)
+
+
+def undelete(interface, cell):
+    REMOVE[interface](cell)
+    if interface == "web":
+        web("POST", "restore?path=" + cell.tree)
+    else:
+        assert b" with 1 file;" in client("restore", cell.tree).stdout
+
+
+def recreate(interface, cell):
+    """Restores into a new directory of the same name."""
+    REMOVE[interface](cell)
+    client("mkdir", "-p", cell.dir)
+    restore(cell)
+
+
+def rename(interface, cell):
+    RENAME[interface](cell.tree, elsewhere(cell))
+
+
+def fetch(cell):
+    """Copies to another cluster."""
+    cell.cluster = HOME
+    client(*HOME, "mkdir", cell.top)
+    client(*HOME, "cp", "-r", "away:" + cell.tree, cell.tree)
+
+
+def overwrite(interface, cell):
+    WRITE[interface](cell.file)
+
+
+def rename_over(interface, cell):
+    WRITE[interface](cell.dir + "/new")
+    RENAME[interface](cell.dir + "/new", cell.file)
+
+
+def delete(interface, cell):
+    """Deletes the tree, and creates the same names again."""
+    REMOVE[interface](cell)
+    client("mkdir", "-p", cell.dir)
+    WRITE[interface](cell.file)
+
+
+def through(interfaces, operation):
+    return {name: lambda cell, name=name: operation(name, cell) for name in interfaces}
+
+
+OPERATIONS = {
+    "restore": {"client": restore},
+    "undelete": through(REMOVE, undelete),
+    "recreate": through(REMOVE, recreate),
+    "restore-to": {"client": lambda cell: client("restore", "--at", cell.at, "--to", elsewhere(cell), cell.tree)},
+    "rename": through(RENAME, rename),
+    "copy": {"client": lambda cell: client("cp", "-r", cell.tree, elsewhere(cell))},
+    "rewrite": {"mount": lambda cell: run("cp", "-r", "mnt" + cell.tree, "mnt" + elsewhere(cell))},
+    "fetch": {"client": fetch},
+    "overwrite": through(WRITE, overwrite),
+    "rename-over": through(("client", "mount", "python"), rename_over),  # the web interface never replaces by a rename
+    "delete": through(REMOVE, delete),
+}

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: MPL-2.0
+"""What happens to each setting of a directory or file in each operation. doc/operating.md has the same rules.
+
+usage: table.py OPERATION | --list
+A new setting needs a row, and a new operation a column: a missing cell fails the test."""
+import concurrent.futures
+import os
+import sys
+
+from attachments import ATTACHMENTS
+from cell import Cell
+from operations import OPERATIONS
+
+# kept:  the result has the current value    old:   the result has the value of the restore point
+# none:  the result lacks the setting        stuck: the mirror reports that its source is gone
+TABLE = """
+                restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete
+permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none
+private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none
+revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none
+quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none
+policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none
+access-key      kept     kept      kept      none        kept    none  none     none   kept       kept         none
+mount           kept     kept      none      none        kept    none  none     none   kept       kept         none
+mirror          kept     kept      kept      kept        stuck   kept  kept     kept   kept       kept         kept
+file-replicas   kept     kept      kept      old         kept    kept  none     none   kept       none         none
+file-owner      kept     kept      kept      kept        kept    none  none     none   kept       none         none
+file-lock       kept     kept      kept      none        kept    none  none     none   kept       none         none
+file-attribute  old      kept      old       old         kept    kept  none     kept   kept       none         none
+content         old      kept      old       old         kept    kept  kept     kept   none       none         none
+"""
+HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
+EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
+
+
+def check(operation, interface, first):
+    """Returns the cells of this column that are wrong."""
+    cell = Cell(operation, interface)
+    # A mirror sees the same changes from every interface, and takes seconds.
+    rows = {name: kind(cell) for name, kind in ATTACHMENTS.items() if name != "mirror" or first or os.environ.get("DFS_LONG")}
+    try:
+        for row in rows.values():
+            row.set_old()
+        cell.mark_restore_point()
+        for row in rows.values():
+            row.set_current()
+        OPERATIONS[operation][interface](cell)
+        seen = {name: row.observe() for name, row in rows.items()}
+    finally:
+        for row in rows.values():
+            row.release()
+    return [f"{name} after {operation} through {interface}: {outcome}, not {EXPECTED[name][operation]}"
+            for name, outcome in seen.items() if outcome != EXPECTED[name][operation]]
+
+
+def main(operation):
+    assert list(EXPECTED) == list(ATTACHMENTS) and HEADER == list(OPERATIONS), "the table lacks a cell"
+    if operation == "--list":
+        print(*HEADER)
+        return
+    interfaces = list(OPERATIONS[operation])
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        results = pool.map(lambda interface: check(operation, interface, interface == interfaces[0]), interfaces)
+        wrong = [line for lines in results for line in lines]
+    sys.exit("\n".join(wrong) or 0)
+
+
+main(sys.argv[1])
