@@ -20,9 +20,9 @@ enum {
 typedef struct run {
     uint64_t index; /* of its first deletion */
     uint64_t first_ns, last_ns;
-} run_t;
+} deletion_run_t;
 
-static void join (run_t *run, const run_t *other)
+static void join (deletion_run_t *run, const deletion_run_t *other)
 {
     run->index = other->index < run->index ? other->index : run->index;
     run->first_ns = other->first_ns < run->first_ns ? other->first_ns : run->first_ns;
@@ -32,7 +32,7 @@ static void join (run_t *run, const run_t *other)
 static void note_deletion (restore_t *r, uint64_t index)
 {
     const uint64_t time = moment_time (r->op->view, index);
-    run_t new = {index, time, time}, *runs = (run_t *)r->state->runs;
+    deletion_run_t new = {index, time, time}, *runs = (deletion_run_t *)r->state->runs;
     size_t n = r->state->n_runs / 3, to = n;
 
     while (to > 0 && runs[to - 1].first_ns > time + GAP)
