@@ -10,7 +10,8 @@ static const struct level {
     [0] = {"0.1.0", ""},
     [1] = {"0.1.0", ""},
     [2] = {"0.2.0", "dfs-mount, files that are changed in place, and dates for --at"},
-    [3] = {"0.3.0", "open files that survive a replacement, and sparse files in du"},
+    [3] = {"0.3.0", "restores that keep permissions and quotas, open files that "
+                    "survive a replacement, and sparse files in du"},
 };
 
 const char *level_version (uint32_t level)

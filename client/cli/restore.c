@@ -229,6 +229,18 @@ static void print_result (const char *dest, bool existed, const outcome_t *outco
     free (shown);
 }
 
+/* Below format level 3 a restore creates new directories. */
+static void warn_of_settings (dfs_t *dfs, const char *dest)
+{
+    dfs_stat_t st = {0};
+
+    if (dfs_stat (dfs, dest, false, &st, NULL) == 0 && st.type == DFS_DIRECTORY)
+        tool_error (dest, "warning: below format level 3, a restore drops quotas and "
+                          "brings back old permissions; check them, and run "
+                          "'dfs-client admin upgrade'");
+    dfs_stat_clear (&st);
+}
+
 static int restore_root (const restorer_t *self);
 
 static int restore_whole (const restorer_t *self, const char *path)
@@ -248,6 +260,8 @@ static int restore_whole (const restorer_t *self, const char *path)
         print_json (dest, &outcome);
     else if (rc == 0)
         print_result (dest, existed, &outcome);
+    if (rc == 0 && !outcome.report.at)
+        warn_of_settings (self->dfs, dest);
     return report_status (self, &outcome, rc, &err);
 }
 
@@ -269,6 +283,8 @@ static int restore_name (const restorer_t *self, const char *name, bool then)
     int rc = then ? dfs_restore (self->dfs, path, &options, NULL, &err)
                   : dfs_unlink (self->dfs, path, true, &err);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
+    if (rc == 0 && then)
+        warn_of_settings (self->dfs, path);
     free (path);
     return status;
 }

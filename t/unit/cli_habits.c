@@ -231,6 +231,17 @@ static void a_tree_copied_again_says_where_it_goes (void **state)
         "with an earlier copy: cp -r /t/. /copy");
 }
 
+/* Like a broker below format level 3, the fake sends no report. */
+static void an_old_restore_of_a_directory_warns (void **state)
+{
+    (void)state;
+    shell ("mkdir cluster/old && touch cluster/old/file");
+    assert_int_equal (client ("restore /old"), 0);
+    assert_non_null (strstr (err, "a restore drops quotas"));
+    assert_int_equal (client ("restore /old/file"), 0);
+    assert_string_equal (err, "");
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -243,6 +254,7 @@ int main (void)
         cmocka_unit_test (directories_follow_the_umask),
         cmocka_unit_test (each_tree_that_cannot_be_read_is_named),
         cmocka_unit_test (a_tree_copied_again_says_where_it_goes),
+        cmocka_unit_test (an_old_restore_of_a_directory_warns),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("habits", tests, client_setup, client_teardown);
