@@ -318,7 +318,7 @@ static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *f
 
 /* --- beginning, and going on --- */
 
-/* The moment, and what was there then. */
+/* Finds the point in time and the source inode. */
 static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
                         Dfs__RecInode **rec, dfs_error_t *err)
 {
@@ -402,7 +402,7 @@ static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
     Dfs__RecJob *job = r->job;
     if (job->session != op->session || job->kind != DFS__JOB_KIND__JOB_RESTORE)
         return fail (err, DFS_EINVAL, "no restore of this client");
-    /* They may put it where they say: that is what was asked of their rights. */
+    /* The permission check has already covered the target. */
     if (job->to_base != ask->to_base || job->to.len != ask->to.len ||
         memcmp (job->to.data, ask->to.data, ask->to.len) != 0)
         return fail (err, DFS_EINVAL, "that restore goes elsewhere");

@@ -21,7 +21,7 @@ static uint32_t current_policy (dfs_t *dfs, const char *path)
         if (dfs_error_status (err.code) == dfs_error_status (DFS_EUNAVAIL))
             exit (tool_fail (at, &err));
         if (!slash || !at[1])
-            break; /* the put reports what is wrong */
+            break; /* the put reports the error */
         slash[slash == at] = 0;
     }
     const uint32_t policy = st.policy ? st.policy : 1;

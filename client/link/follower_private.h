@@ -27,7 +27,7 @@ struct follower {
     /* the thread's */
     dfs_t *here, *there;
     char *cluster;      /* that THERE is */
-    touched_t *touched; /* what has changed there */
+    touched_t *touched; /* changes at the primary */
     link_settings_t *settings;
     uint64_t top;              /* the inode that the source path led to */
     uint64_t whole_at;         /* all of it was compared; 0: not yet */

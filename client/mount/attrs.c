@@ -134,7 +134,7 @@ static int without_privileges (work_t *work, open_file_t *open, dfs_at_t at,
 static int set_open (work_t *work, open_file_t *open, const dfs_attr_t *to, int set,
                      handle_t *handle, dfs_attr_t *attr)
 {
-    open->written = true; /* what is set goes with the next commit, too */
+    open->written = true; /* the next commit includes the attributes */
     if ((set & DFS_ATTR_SIZE) && to->size == 0)
         open->anew = true;
     int rc = dfs_file_setattr (open->file, to, set, &work->err);

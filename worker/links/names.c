@@ -114,7 +114,7 @@ static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t 
     if (rc < 0 || !reply)
         return rc < 0 ? FAILED : 0;
     if (reply->has_code && reply->code == DFS_EEXIST)
-        return EVERY_NS; /* what is here stays: an old one is better than none */
+        return EVERY_NS; /* an old backup is better than none, so it stays */
     if (reply->has_code && reply->code == DFS_EPRUNED)
         return begin (self, err) < 0 ? FAILED : 0;
     if (reply->has_code && reply->code == DFS_ENOTLEADER)
