@@ -221,17 +221,22 @@ static int add_link (restore_t *r, pair_t *pair, uint64_t id, dfs_error_t *err)
 }
 
 /* Finds the inode that another name of the source file has in the restored tree, or 0.
- */
-static int find_link (restore_t *r, const pair_t *pair, const Dfs__RecInode *current,
+ * A file with a name outside the tree qualifies only if it needs no change. */
+static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
                       uint64_t *id, dfs_error_t *err)
 {
+    pair_t linked = *pair;
     int rc = copied_find (r->op, r->state->key, pair->want.id, id, err);
 
     if (rc < 0 || *id || !current || !r->state->in_place || current->nlink == 0 ||
         current->since > r->op->index)
         return rc < 0 ? rc : 0;
+    inode_part_owner (r->op, current);
+    linked.have = (side_t){pair->want.id, current->type, current};
+    const bool unchanged =
+        restore_same_content (r, &linked) && restore_same_attributes (&linked);
     rc = links_within (r->op->view, r->arena, pair->want.id, current, r->job->made[0],
-                       LINKS_ALL, err);
+                       unchanged ? LINKS_ANY : LINKS_ALL, err);
     *id = rc > 0 ? pair->want.id : 0;
     return rc < 0 ? rc : 0;
 }

@@ -202,6 +202,25 @@ static void a_restore_waits_for_the_removal_of_its_tree (void **state)
     assert_int_equal (totals.files, 2 * FILES);
 }
 
+static void hard_links_inside_the_tree_stay_linked (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    assert_ok (ns_put (fx, "cp", "/t/a", "A"));
+    assert_ok (ns_link (fx, "/t/a", "/t/b"));
+    assert_ok (ns_link (fx, "/t/a", "/outside"));
+    const uint64_t at = now (fx), inode = ns_stat (fx, "/t/a")->inode;
+    assert_ok (ns_rm (fx, "/t/b"));
+    assert_ok (restore (fx, .path = "/t", .at = at));
+    assert_int_equal (ns_stat (fx, "/t/b")->inode, inode);
+    assert_ok (ns_put (fx, "a", "/outside", "B"));
+    assert_ok (restore (fx, .path = "/t", .at = at));
+    assert_string_equal (ns_content (fx, "/outside"), "AB");
+    assert_string_equal (ns_content (fx, "/t/a"), "A");
+    const uint64_t copy = ns_stat (fx, "/t/a")->inode;
+    assert_int_equal (ns_stat (fx, "/t/b")->inode, copy);
+}
+
 /* --- quotas --- */
 
 static void a_restore_obeys_every_quota (void **state)
@@ -393,6 +412,7 @@ int main (void)
         TEST (nobody_sees_half_a_restore),
         TEST (a_lost_client_leaves_all_or_nothing),
         TEST (a_restore_waits_for_the_removal_of_its_tree),
+        TEST (hard_links_inside_the_tree_stay_linked),
         TEST (a_restore_obeys_every_quota),
         TEST (missing_parents_come_back_private),
         TEST (a_successor_protects_both_histories),
