@@ -22,6 +22,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/backup.h"
+#include "msgs/level.h"
 #include "t/bench/time_lmdb.h"
 
 #define LOOKS  200000 /* random stats of one measure */
@@ -85,7 +86,7 @@ static void seed (void)
     body.cluster_id.data = id;
     body.cluster_id.len = sizeof id;
     body.name = name;
-    body.feature_level = 2;
+    body.feature_level = LEVEL_MAX;
     body.incarnation = 1;
     body.n_policies = 1;
     body.policies = policies;
@@ -274,10 +275,6 @@ static void read_then (uint64_t half, uint64_t before)
             time_list (half) / list);
     report ("  before 1 % of the files changed", "2 times, at most", "%.2f times",
             time_list (before) / list);
-    span_t begun = span_begin ();
-    time_list (half);
-    time_list (0);
-    report_span ("dry run of a restore", "15 s, at most", begun);
 }
 
 static void keep_moments (void)
@@ -300,7 +297,8 @@ static void keep_moments (void)
             time_commits (NULL, &p99) / before);
 }
 
-static void restore_tree (uint64_t half)
+/* The dry run compares the tree with its history; the restore builds a second tree. */
+static void restore_tree (uint64_t half, bool dry_run)
 {
     span_t begun = span_begin ();
     uint8_t from[] = "/data", to[] = "/then";
@@ -310,7 +308,8 @@ static void restore_tree (uint64_t half)
     op.op_case = DFS__OP__OP_RESTORE;
     op.restore = &restore;
     restore.path.data = from;
-    restore.to.data = to;
+    restore.to.data = dry_run ? from : to;
+    restore.has_dry_run = restore.dry_run = dry_run;
     restore.path.len = restore.to.len = sizeof from - 1;
     restore.has_at = restore.has_job = true;
     restore.at = half;
@@ -319,7 +318,10 @@ static void restore_tree (uint64_t half)
         const Dfs__OpResult *result = apply (&op);
         restore.job = result->has_goes_on ? result->goes_on : 0;
     } while (restore.job);
-    report_span ("the tree of then restored", "30 s, at most", begun);
+    if (dry_run)
+        report_span ("dry run of a restore", "15 s, at most", begun);
+    else
+        report_span ("the tree restored", "30 s, at most", begun);
 }
 
 static uint64_t pruned_ns;
@@ -465,7 +467,8 @@ int main (int argc, char **argv)
         write_file (i, versions);
     check (namespace_commit (ns, &err), &err);
     read_then (half, before);
-    restore_tree (half);
+    restore_tree (half, true);
+    restore_tree (half, false);
     back_up (file, copy);
     namespace_totals_t totals;
     namespace_totals (ns, &totals);
