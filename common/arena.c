@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "arena.h"
+#include "common/arena.h"
 
 #define FIRST_BLOCK (16 * 1024)
 #define KEEP_MAX    (256 * 1024) /* what a reset keeps */

@@ -5,7 +5,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-#include "arrived.h"
+#include "common/arrived.h"
 
 bool arrived_bytes (int fd, uint64_t *bytes)
 {

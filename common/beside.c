@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "beside.h"
+#include "common/beside.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "buf.h"
+#include "common/buf.h"
 
 /* Buffers are cut from regions of huge pages: such a buffer is one piece of memory for
  * the kernel, which otherwise gives a disk each of its pages (doc/design/0020). */

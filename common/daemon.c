@@ -17,10 +17,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "daemon.h"
-#include "io.h"
-#include "log.h"
-#include "log_queue.h"
+#include "common/daemon.h"
+#include "common/io.h"
+#include "common/log.h"
+#include "common/log_queue.h"
 
 #define END_MOST 10 /* s, for what is done after daemon_run */
 

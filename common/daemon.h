@@ -5,7 +5,7 @@
 #ifndef COMMON_DAEMON_H
 #define COMMON_DAEMON_H
 
-#include "error.h"
+#include "common/error.h"
 
 typedef struct daemon_module {
     const char *name;

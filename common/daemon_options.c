@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "daemon_options.h"
+#include "common/daemon_options.h"
 
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
 
-#include "log.h"
+#include "common/log.h"
 
 enum { EXIT_USAGE = 2 };
 enum { OPT_CHECK = 1000, OPT_DUMP_CONFIG, OPT_USAGE }; /* beyond the daemons' own */

@@ -9,8 +9,8 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 
+#include "common/digest.h"
 #include "common/sha256_lanes.h"
-#include "digest.h"
 
 struct digest {
     SHA256_CTX ctx;

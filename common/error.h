@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "dfs_error.h"
+#include "common/dfs_error.h"
 
 #undef fail /* cmocka has a macro of that name: tests include it first */
 

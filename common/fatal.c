@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "fatal.h"
+#include "common/fatal.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -7,7 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "log.h"
+#include "common/log.h"
 
 struct fatal {
     int fd;

@@ -3,7 +3,7 @@
 #ifndef COMMON_FATAL_H
 #define COMMON_FATAL_H
 
-#include "error.h"
+#include "common/error.h"
 
 typedef struct fatal fatal_t;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "figures.h"
+#include "common/figures.h"
 
 #include <assert.h>
 #include <microhttpd.h>
@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/listen.h"
+#include "common/log.h"
+#include "common/metrics.h"
 #include "config.h"
-#include "listen.h"
-#include "log.h"
-#include "metrics.h"
 
 #define CONNECTIONS 16
 #define TIMEOUT     10 /* seconds that a connection may say nothing */

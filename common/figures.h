@@ -4,8 +4,8 @@
 #ifndef COMMON_FIGURES_H
 #define COMMON_FIGURES_H
 
-#include "error.h"
-#include "histogram.h"
+#include "common/error.h"
+#include "common/histogram.h"
 
 typedef struct figures_family {
     const char *name, *help;

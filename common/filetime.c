@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "filetime.h"
+#include "common/filetime.h"
 
 #define NS_PER_S 1000000000
 

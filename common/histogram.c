@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "histogram.h"
+#include "common/histogram.h"
 
-#include "metrics.h"
-#include "units.h"
+#include "common/metrics.h"
+#include "common/units.h"
 
 #define LABELS_MAX 16
 

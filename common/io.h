@@ -13,7 +13,7 @@
 #include <sys/types.h>
 #include <sys/uio.h>
 
-#include "error.h"
+#include "common/error.h"
 
 /* FLAGS and MODE as open (2), O_CLOEXEC added. Returns an fd >= 0. */
 int io_open (const char *path, int flags, mode_t mode, dfs_error_t *err);

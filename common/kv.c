@@ -10,8 +10,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "bytes.h"
-#include "kv.h"
+#include "common/bytes.h"
+#include "common/kv.h"
 
 #define MAX_TABLES  64
 #define MISSING     ((MDB_dbi)-1)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "listen.h"
+#include "common/listen.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

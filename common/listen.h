@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "error.h"
+#include "common/error.h"
 
 /* A listening socket on HOST ("*": every address, of both families) and PORT (0: the
  * kernel picks); *ACTUAL is the port. Returns the descriptor. */

@@ -8,9 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "log.h"
-#include "log_queue.h"
-#include "units.h"
+#include "common/log.h"
+#include "common/log_queue.h"
+#include "common/units.h"
 
 #define ERROR_WAIT (100 * MS)
 

@@ -6,9 +6,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "log_queue.h"
-#include "units.h"
+#include "common/clock.h"
+#include "common/log_queue.h"
+#include "common/units.h"
 
 #define QUEUE_SIZE (256 * 1024)
 

@@ -9,7 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "mailbox.h"
+#include "common/mailbox.h"
 
 /* Two growing arrays: producers fill `in` under the lock, the owner empties `out`
  * without it and swaps them when it runs dry. */

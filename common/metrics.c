@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "metrics.h"
+#include "common/metrics.h"
 
 #include <dirent.h>
 #include <stdarg.h>
@@ -8,9 +8,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "memory.h"
-#include "units.h"
+#include "common/clock.h"
+#include "common/memory.h"
+#include "common/units.h"
 
 #define LABELS_MAX 16 /* names and values */
 

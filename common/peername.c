@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "peername.h"
+#include "common/peername.h"
 
 void peername_text (int fd, char *out, size_t cap)
 {

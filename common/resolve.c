@@ -11,7 +11,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "resolve.h"
+#include "common/resolve.h"
 
 /* One look-up, shared by the caller and its thread; the later of the two frees it, so
  * that a name server that never answers holds only the thread. */

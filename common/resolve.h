@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "error.h"
+#include "common/error.h"
 
 /* Fills OUT with a numeric address ("10.0.0.1", "[::1]": ready for tcp://OUT:PORT).
  * Waits at most TIMEOUT_MS; a name server that answers later is not waited for. */

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <sys/random.h>
 
-#include "rng.h"
+#include "common/rng.h"
 
 void rng_seed (rng_t *rng, uint64_t seed)
 {

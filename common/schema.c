@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "schema.h"
-#include "units.h"
+#include "common/schema.h"
+#include "common/units.h"
 
 typedef struct unit {
     const char *name;

@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "error.h"
-#include "zpl.h"
+#include "common/error.h"
+#include "common/zpl.h"
 
 enum schema_type {
     SCHEMA_TEXT,     /* char *, owned (free) */

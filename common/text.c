@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "text.h"
+#include "common/text.h"
 
 #include <assert.h>
 #include <iconv.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "io.h"
+#include "common/io.h"
 
 /* The encoding that the first bytes tell of, and how many of them are a mark: of UTF-16
  * without one it is enough that the file begins with a plain character. */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "error.h"
+#include "common/error.h"
 
 /* PATH, at most MAX bytes, as UTF-8 without a byte-order mark, with lines that end in a
  * line feed; bytes that are no UTF-8 stay. What is no text is DFS_ECONFIG. Returns

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "timer.h"
+#include "common/timer.h"
 
 typedef struct item {
     uint64_t when;

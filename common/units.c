@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "units.h"
+#include "common/units.h"
 
 typedef struct unit {
     const char *name;

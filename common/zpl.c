@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "text.h"
-#include "zpl.h"
+#include "common/text.h"
+#include "common/zpl.h"
 
 #define LINE_MAX_LEN 1000
 #define DEPTH_MAX    16

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "error.h"
+#include "common/error.h"
 
 #define ZPL_FILE_MAX (4 * 1024 * 1024)
 

@@ -4,8 +4,8 @@
 #include "common/log.h"
 #include "common/peername.h"
 #include "common/units.h"
-#include "bad_peers.h"
-#include "sock.h"
+#include "msgs/bad_peers.h"
+#include "msgs/sock.h"
 
 static void forget (bad_peers_t *self, unsigned at)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
-#include "check.h"
-#include "path.h"
+#include "msgs/check.h"
+#include "msgs/path.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
 #define FILE_MAX     (1ULL << 60)

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 #include "common/error.h"
-#include "copykey.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/copykey.h"
 
 #define CHECK_KEEP_MAX 64 /* open files that an operation names */
 

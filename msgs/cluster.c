@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster_read.h"
 #include "common/digest.h"
 #include "common/schema.h"
 #include "common/units.h"
-#include "grant.h"
+#include "msgs/cluster_read.h"
+#include "msgs/grant.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

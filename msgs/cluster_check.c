@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster_read.h"
 #include "common/schema.h"
+#include "msgs/cluster_read.h"
 
 #define BROKER_PORTS  5
 #define GATEWAY_PORTS 2

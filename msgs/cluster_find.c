@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster.h"
 #include "common/io.h"
+#include "msgs/cluster.h"
 
 #ifndef SYSCONFDIR
 #define SYSCONFDIR "/etc"

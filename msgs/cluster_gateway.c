@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster_read.h"
 #include "common/schema.h"
+#include "msgs/cluster_read.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

@@ -3,8 +3,8 @@
 #ifndef MSGS_CLUSTER_READ_H
 #define MSGS_CLUSTER_READ_H
 
-#include "cluster.h"
 #include "common/zpl.h"
+#include "msgs/cluster.h"
 
 /* Absolute directory that holds PATH. Returns owned. */
 char *cluster_directory (const char *path, dfs_error_t *err);

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster.h"
 #include "common/io.h"
+#include "msgs/cluster.h"
 
 #define REFUSED_MAX 1024
 

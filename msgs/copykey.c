@@ -4,7 +4,7 @@
 
 #include "common/bytes.h"
 #include "common/digest.h"
-#include "copykey.h"
+#include "msgs/copykey.h"
 
 void copykey_pack (const copykey_t *key, uint8_t out[COPYKEY_LEN])
 {

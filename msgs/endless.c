@@ -10,8 +10,8 @@
 #include "common/memory.h"
 #include "common/peername.h"
 #include "common/units.h"
-#include "endless.h"
-#include "sock.h"
+#include "msgs/endless.h"
+#include "msgs/sock.h"
 
 enum {
     LOOKS_MAX = 512,  /* connections in one look: 1 ms */

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <zmq.h>
 
-#include "envelope.h"
-#include "zap.h"
+#include "msgs/envelope.h"
+#include "msgs/zap.h"
 
 static int send_error (void)
 {

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "common/bytes.h"
-#include "frame.h"
+#include "msgs/frame.h"
 
 #define MAGIC      0xd5f1
 #define CHUNK_MAX  (64ULL * 1024 * 1024)

@@ -11,7 +11,7 @@
 
 #include "common/digest.h"
 #include "common/error.h"
-#include "copykey.h"
+#include "msgs/copykey.h"
 
 #define FRAME_MAX        (1024 * 1024) /* bytes of a chunk in one frame */
 #define FRAME_BLOCKS     (FRAME_MAX / DIGEST_BLOCK)

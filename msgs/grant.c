@@ -5,7 +5,7 @@
 
 #include "common/bytes.h"
 #include "common/digest.h"
-#include "grant.h"
+#include "msgs/grant.h"
 
 #define GRANT_VERSION 1
 #define FIXED_LEN     140 /* up to the targets */

@@ -5,7 +5,7 @@
 #define MSGS_GRANT_H
 
 #include "common/error.h"
-#include "copykey.h"
+#include "msgs/copykey.h"
 
 #define GRANT_TARGETS 8
 #define REPLICAS_MAX  GRANT_TARGETS /* copies of a chunk that a policy may ask for */

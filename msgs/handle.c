@@ -4,7 +4,7 @@
 
 #include "common/bytes.h"
 #include "common/digest.h"
-#include "handle.h"
+#include "msgs/handle.h"
 
 #define HANDLE_VERSION 1
 #define BODY_LEN       40 /* then 16 bytes of HMAC-SHA-256 */

@@ -11,8 +11,8 @@
 #include "common/digest.h"
 #include "common/io.h"
 #include "common/rng.h"
-#include "keys.h"
 #include "msgs/cluster.h"
+#include "msgs/keys.h"
 
 #define FILE_MAX 4096
 #define SECRET   "_secret"

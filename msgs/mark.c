@@ -10,8 +10,8 @@
 #include "common/digest.h"
 #include "common/io.h"
 #include "common/log.h"
-#include "level.h"
-#include "mark.h"
+#include "msgs/level.h"
+#include "msgs/mark.h"
 
 #define MARK_FILE "dfs-mark"
 /* To who starts a node; only a person knows whether a disk is new. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <stddef.h>
 
-#include "node.h"
+#include "msgs/node.h"
 
 static const char *pick (const char *const *names, size_t n, int i)
 {

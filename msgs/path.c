@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "path.h"
+#include "msgs/path.h"
 
 int path_check_name (const void *name, size_t len, dfs_error_t *err)
 {

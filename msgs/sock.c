@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "envelope.h"
-#include "frame.h"
-#include "sock.h"
+#include "msgs/envelope.h"
+#include "msgs/frame.h"
+#include "msgs/sock.h"
 
 /* Works in 4.3.4; its header declares it only among the drafts. */
 #ifndef ZMQ_ZAP_ENFORCE_DOMAIN

@@ -11,7 +11,7 @@
 #include <zmq.h>
 
 #include "common/error.h"
-#include "keys.h"
+#include "msgs/keys.h"
 
 enum sock_kind {
     SOCK_FRONT,         /* broker ROUTER, bind: clients */

@@ -6,7 +6,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
-#include "sock.h"
+#include "msgs/sock.h"
 
 #define FEW 1024 /* items that need no memory of their own */
 

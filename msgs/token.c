@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "token.h"
+#include "msgs/token.h"
 
 #include <inttypes.h>
 #include <openssl/crypto.h>
@@ -9,7 +9,7 @@
 
 #include "common/digest.h"
 #include "common/rng.h"
-#include "keys.h"
+#include "msgs/keys.h"
 
 #define FRONT   33 /* "EXPIRES-ID", both 16 hexadecimal digits */
 #define PURPOSE 160

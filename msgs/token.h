@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster.h"
+#include "msgs/cluster.h"
 
 #define TOKEN_TEXT 128
 

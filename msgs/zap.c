@@ -9,7 +9,7 @@
 
 #include "common/log.h"
 #include "common/map.h"
-#include "zap.h"
+#include "msgs/zap.h"
 
 #define ENDPOINT "inproc://zeromq.zap.01"
 #define PARTS    16

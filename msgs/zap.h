@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "common/error.h"
-#include "keys.h"
+#include "msgs/keys.h"
 
 typedef struct zap zap_t;
 

@@ -10,7 +10,7 @@
 #include "common/log.h"
 #include "common/units.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define HELLO_NEW_MS   100   /* while this broker has no set of brokers */
 #define HELLO_EARLY_MS 150   /* with what wakes the engine anyway */

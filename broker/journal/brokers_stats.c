@@ -5,7 +5,7 @@
 
 #include "common/units.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define CLOCK_MS 5000 /* so long a clock is known after it was told */
 

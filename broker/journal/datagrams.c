@@ -17,7 +17,7 @@
 #include "common/units.h"
 #include "msgs/aead.h"
 
-#include "datagrams.h"
+#include "broker/journal/datagrams.h"
 
 #define NAMES_MAX 32
 #define READS_MAX 64 /* of strangers, before one that counts is looked for later */

@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "peers.h"
+#include "broker/journal/peers.h"
 
 #define DATAGRAM_MAX 512
 #define DATAGRAM_KEY 46 /* bytes of a message PEERS_KEY */

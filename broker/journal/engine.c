@@ -13,7 +13,7 @@
 #include "common/log.h"
 #include "common/units.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define CLOSE_MS   3000 /* for what was proposed to commit, at the end */
 #define STOP_MS    2    /* between looks whether it is over */

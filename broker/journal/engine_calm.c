@@ -7,7 +7,7 @@
 
 #include "common/units.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define CALM_MS   1000       /* without anything to do */
 #define LISTEN_MS 150        /* between looks: half of the shortest election timeout */

@@ -6,7 +6,7 @@
 
 #include "common/log.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define NOTES_MAX (64u * 1024 * 1024)
 

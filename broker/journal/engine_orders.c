@@ -11,7 +11,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define SILENT_ELECTIONS 5     /* timeouts without a word of the leader */
 #define REFUSED_MS       30000 /* before a state that was refused is fetched again */

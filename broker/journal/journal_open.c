@@ -11,7 +11,7 @@
 #include "common/log.h"
 #include "common/rng.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define SEGMENT_SIZE (64u * 1024 * 1024)
 

@@ -9,17 +9,17 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "datagrams.h"
-#include "journal.h"
-#include "lane.h"
-#include "peers.h"
-#include "point.h"
-#include "queue.h"
-#include "raft_driver.h"
-#include "reader.h"
-#include "vote.h"
-#include "wal.h"
-#include "writer.h"
+#include "broker/journal/datagrams.h"
+#include "broker/journal/journal.h"
+#include "broker/journal/lane.h"
+#include "broker/journal/peers.h"
+#include "broker/journal/point.h"
+#include "broker/journal/queue.h"
+#include "broker/journal/raft_driver.h"
+#include "broker/journal/reader.h"
+#include "broker/journal/vote.h"
+#include "broker/journal/wal.h"
+#include "broker/journal/writer.h"
 
 #define IN_FLIGHT (64u * 1024 * 1024)
 #define ENTRY_MAX (1024u * 1024)

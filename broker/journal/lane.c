@@ -16,7 +16,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#include "lane_private.h"
+#include "broker/journal/lane_private.h"
 
 #define KEEP_NS   (60 * SEC) /* a copy that nobody asks for */
 #define GIVING_NS (15 * SEC)

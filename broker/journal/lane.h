@@ -7,8 +7,8 @@
 #ifndef BROKER_JOURNAL_LANE_H
 #define BROKER_JOURNAL_LANE_H
 
-#include "peers.h"
-#include "point.h"
+#include "broker/journal/peers.h"
+#include "broker/journal/point.h"
 
 typedef struct lane lane_t;
 

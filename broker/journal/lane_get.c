@@ -15,7 +15,7 @@
 #include "common/units.h"
 #include "msgs/sock.h"
 
-#include "lane_private.h"
+#include "broker/journal/lane_private.h"
 
 #define AGAIN_MS  1000       /* a question without an answer is asked again */
 #define SILENT_NS (20 * SEC) /* without any piece: given up */

@@ -8,7 +8,7 @@
 
 #include "common/mailbox.h"
 
-#include "lane.h"
+#include "broker/journal/lane.h"
 
 #define LANE_VERSION 1
 #define LANE_ASK     32 /* version, 0, index, token, offset */

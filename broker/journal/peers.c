@@ -17,7 +17,7 @@
 #include "msgs/sock.h"
 #include "msgs/zap.h"
 
-#include "peers_private.h"
+#include "broker/journal/peers_private.h"
 
 #define BURST      64  /* messages in one wake */
 #define RESOLVE_MS 200 /* between questions for addresses of peers that are not up */

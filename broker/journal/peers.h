@@ -9,7 +9,7 @@
 #ifndef BROKER_JOURNAL_PEERS_H
 #define BROKER_JOURNAL_PEERS_H
 
-#include "journal.h"
+#include "broker/journal/journal.h"
 
 typedef struct peers peers_t;
 

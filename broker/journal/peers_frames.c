@@ -11,7 +11,7 @@
 #include "common/bytes.h"
 #include "msgs/zap.h"
 
-#include "peers_private.h"
+#include "broker/journal/peers_private.h"
 
 #define HEAD_MAGIC 0x31706664u /* dfp1 */
 #define PART_MAX   (1024 * 1024)

@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "msgs/sock.h"
 
-#include "peers_private.h"
+#include "broker/journal/peers_private.h"
 
 #define QUEUE_MAX (16u * 1024 * 1024) /* bytes that wait for one peer */
 #define RETRY_MS  500 /* after a refused handshake, which is not tried again */

@@ -4,7 +4,7 @@
 #ifndef BROKER_JOURNAL_PEERS_PRIVATE_H
 #define BROKER_JOURNAL_PEERS_PRIVATE_H
 
-#include "peers.h"
+#include "broker/journal/peers.h"
 
 /* As peers_send_on, to where a message of a ROUTER came from. */
 int peers_route_on (void *sock, const peers_route_t *route, const char *own_name,

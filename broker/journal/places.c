@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "places.h"
+#include "broker/journal/places.h"
 
 void places_init (places_t *self)
 {

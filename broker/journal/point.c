@@ -9,7 +9,7 @@
 #include "common/digest.h"
 #include "common/io.h"
 
-#include "point.h"
+#include "broker/journal/point.h"
 
 #define POINT_VERSION 2
 

@@ -5,7 +5,7 @@
 #ifndef BROKER_JOURNAL_POINT_H
 #define BROKER_JOURNAL_POINT_H
 
-#include "raft_driver.h"
+#include "broker/journal/raft_driver.h"
 
 typedef struct point {
     raft_point_t at;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "queue.h"
+#include "broker/journal/queue.h"
 
 #define KEEP_BYTES (4 * 1024 * 1024)
 #define KEEP_ITEMS (64 * 1024)

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "journal.h"
+#include "broker/journal/journal.h"
 
 /* What a proposal costs beside its data, so that many empty ones are bounded too. */
 #define QUEUE_OVERHEAD 64

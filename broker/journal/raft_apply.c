@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/journal/raft_private.h"
 #include "common/clock.h"
 #include "common/histogram.h"
-#include "raft_private.h"
 
 /* Proposals from INDEX on will not commit. */
 void driver_drop_cookies (raft_driver_t *self, uint64_t index, int code)

@@ -2,7 +2,7 @@
 /* A disk that hangs, or is full, says nothing, and the heartbeats of its broker go on:
  * nobody would take the lead from it, while nothing that clients wait for comes to an
  * end here. So it is the broker itself that hands the lead on. */
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 #define FULL_MS  1000 /* without room */
 #define AGAIN_MS 1000 /* between attempts to hand the lead on */

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/journal/raft_private.h"
 #include "common/clock.h"
-#include "raft_private.h"
 
 int driver_fail (raft_driver_t *self, int code, const char *fmt, ...)
 {

@@ -10,9 +10,9 @@
 
 #include "common/error.h"
 
-#include "journal.h"
-#include "raft_wire.h"
-#include "wal.h"
+#include "broker/journal/journal.h"
+#include "broker/journal/raft_wire.h"
+#include "broker/journal/wal.h"
 
 typedef struct raft_driver raft_driver_t;
 

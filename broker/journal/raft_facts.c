@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What is asked of the driver. */
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 const dfs_error_t *raft_driver_failed (const raft_driver_t *self)
 {

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_guards.h"
-#include "raft_wire.h"
+#include "broker/journal/raft_guards.h"
+#include "broker/journal/raft_wire.h"
 
 /* The library asks for a pointer to a core that may be changed, and changes nothing. */
 static raft_index last_index (const struct raft *r)

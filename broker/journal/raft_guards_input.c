@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "raft_guards.h"
-#include "raft_wire.h"
-#include "record.h"
+#include "broker/journal/raft_guards.h"
+#include "broker/journal/raft_wire.h"
+#include "broker/journal/record.h"
 
 #define SERVERS_MAX 15
 

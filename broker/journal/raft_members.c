@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 static int build (const struct raft_configuration *now, uint64_t id,
                   const char *address, enum raft_member role,

@@ -2,7 +2,7 @@
 /* Snapshots: this broker's own, and those that come from a leader. */
 #include <string.h>
 
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 /* --- own --- */
 

@@ -6,10 +6,10 @@
 #ifndef BROKER_JOURNAL_RAFT_PRIVATE_H
 #define BROKER_JOURNAL_RAFT_PRIVATE_H
 
-#include "raft_driver.h"
-#include "raft_guards.h"
-#include "raft_tail.h"
-#include "raft_wire.h"
+#include "broker/journal/raft_driver.h"
+#include "broker/journal/raft_guards.h"
+#include "broker/journal/raft_tail.h"
+#include "broker/journal/raft_wire.h"
 
 #define PEERS_MAX  32
 #define READ_BYTES (1024u * 1024) /* from the log at once */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 static unsigned majority (const raft_driver_t *self)
 {

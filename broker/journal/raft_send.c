@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 static void send_packet (raft_driver_t *self, wire_packet_t *packet)
 {

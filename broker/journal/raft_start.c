@@ -10,7 +10,7 @@
 
 #include "common/digest.h"
 
-#include "raft_private.h"
+#include "broker/journal/raft_private.h"
 
 #define ELECTION_MS  300
 #define HEARTBEAT_MS 50

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_tail.h"
+#include "broker/journal/raft_tail.h"
 
 /* What an entry costs, with what malloc takes. */
 static size_t cost (const wal_entry_t *entry)

@@ -5,7 +5,7 @@
 #ifndef BROKER_JOURNAL_RAFT_TAIL_H
 #define BROKER_JOURNAL_RAFT_TAIL_H
 
-#include "wal.h"
+#include "broker/journal/wal.h"
 
 typedef struct raft_tail {
     uint64_t first; /* index of the first one here; next to come when empty */

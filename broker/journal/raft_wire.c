@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_guards.h"
-#include "raft_wire.h"
+#include "broker/journal/raft_guards.h"
+#include "broker/journal/raft_wire.h"
 
 #define WIRE_MAGIC 0x32726664u /* dfr2 */
 #define CONF_MAX   8192

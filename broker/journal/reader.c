@@ -7,7 +7,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#include "reader.h"
+#include "broker/journal/reader.h"
 
 #define KEPT    8         /* answers that nobody has taken yet */
 #define WAIT_NS (20 * MS) /* for all reads of one round */

@@ -7,7 +7,7 @@
 #ifndef BROKER_JOURNAL_READER_H
 #define BROKER_JOURNAL_READER_H
 
-#include "wal.h"
+#include "broker/journal/wal.h"
 
 typedef struct reader reader_t;
 

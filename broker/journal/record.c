@@ -5,7 +5,7 @@
 
 #include "common/digest.h"
 
-#include "record.h"
+#include "broker/journal/record.h"
 
 #define SEGMENT_VERSION 1
 

@@ -17,7 +17,7 @@
 #include "common/io.h"
 #include "common/log.h"
 
-#include "recover.h"
+#include "broker/journal/recover.h"
 
 #define WINDOW (4 * 1024 * 1024)
 #define PAGE   4096

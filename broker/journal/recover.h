@@ -5,7 +5,7 @@
 #ifndef BROKER_JOURNAL_RECOVER_H
 #define BROKER_JOURNAL_RECOVER_H
 
-#include "segment.h"
+#include "broker/journal/segment.h"
 
 typedef struct recover_config {
     const char *dir;

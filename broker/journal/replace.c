@@ -6,7 +6,7 @@
 
 #include "common/log.h"
 
-#include "journal_private.h"
+#include "broker/journal/journal_private.h"
 
 #define TRANSFER_MS 10000
 #define SILENT_MS   30000 /* a newcomer that is not heard for this long is given up */

@@ -10,7 +10,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 
-#include "segment.h"
+#include "broker/journal/segment.h"
 
 #define FILL (1024 * 1024)
 /* Zeros go to the disk in pieces, so that the writer's own small syncs do not have to

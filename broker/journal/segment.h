@@ -10,7 +10,7 @@
 
 #include "common/error.h"
 
-#include "record.h"
+#include "broker/journal/record.h"
 
 #define SEGMENT_TEMPORARY "prepare.tmp"
 

@@ -11,7 +11,7 @@
 #include "common/io.h"
 #include "common/log.h"
 
-#include "spare.h"
+#include "broker/journal/spare.h"
 
 #define RETRY_NS 500000000L
 

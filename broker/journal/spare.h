@@ -11,7 +11,7 @@
 
 #include "common/error.h"
 
-#include "segment.h"
+#include "broker/journal/segment.h"
 
 typedef struct spare spare_t;
 

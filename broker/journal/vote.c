@@ -10,7 +10,7 @@
 #include "common/digest.h"
 #include "common/io.h"
 
-#include "vote.h"
+#include "broker/journal/vote.h"
 
 #define VOTE_VERSION 1
 

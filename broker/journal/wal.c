@@ -10,7 +10,7 @@
 #include "common/io.h"
 #include "common/log.h"
 
-#include "wal_private.h"
+#include "broker/journal/wal_private.h"
 
 /* Largest write: bounds the wait of what arrives meanwhile. */
 #define GROUP_MAX (8 * 1024 * 1024)

@@ -14,7 +14,7 @@
 
 #include "common/error.h"
 
-#include "record.h"
+#include "broker/journal/record.h"
 
 typedef struct wal wal_t;
 

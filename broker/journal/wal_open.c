@@ -9,8 +9,8 @@
 #include "common/io.h"
 #include "common/log.h"
 
-#include "recover.h"
-#include "wal_private.h"
+#include "broker/journal/recover.h"
+#include "broker/journal/wal_private.h"
 
 static int recovered (uint64_t seq, uint64_t offset, const record_t *record, void *arg,
                       dfs_error_t *err)

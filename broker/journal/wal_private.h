@@ -7,10 +7,10 @@
 #include <limits.h>
 #include <pthread.h>
 
-#include "places.h"
-#include "segment.h"
-#include "spare.h"
-#include "wal.h"
+#include "broker/journal/places.h"
+#include "broker/journal/segment.h"
+#include "broker/journal/spare.h"
+#include "broker/journal/wal.h"
 
 struct wal {
     char dir[PATH_MAX];

@@ -7,7 +7,7 @@
 
 #include "common/io.h"
 
-#include "wal_private.h"
+#include "broker/journal/wal_private.h"
 
 size_t wal_max_len (const wal_t *self)
 {

@@ -8,7 +8,7 @@
 
 #include "common/log.h"
 
-#include "writer.h"
+#include "broker/journal/writer.h"
 
 #define ROOM_MS    50 /* between attempts while the disk is full */
 #define KEEP_BYTES (4 * 1024 * 1024)

@@ -6,8 +6,8 @@
 #ifndef BROKER_JOURNAL_WRITER_H
 #define BROKER_JOURNAL_WRITER_H
 
-#include "point.h"
-#include "wal.h"
+#include "broker/journal/point.h"
+#include "broker/journal/wal.h"
 
 typedef struct writer writer_t;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "abroad.h"
+#include "client/cli/abroad.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "client/link/known.h"
-#include "clusters.h"
 #include "msgs/cluster.h"
-#include "output.h"
-#include "paths.h"
-#include "tool.h"
 
 #define ANSWER_MS 3000 /* for each cluster; the silent one may be among them */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "access.h"
+#include "client/cli/access.h"
 
 #include <assert.h>
 #include <jansson.h>

@@ -7,19 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin_backup.h"
-#include "admin_options.h"
-#include "admin_past.h"
-#include "admin_reclaim.h"
-#include "admin_tree.h"
-#include "clusters.h"
+#include "client/cli/admin_backup.h"
+#include "client/cli/admin_options.h"
+#include "client/cli/admin_past.h"
+#include "client/cli/admin_reclaim.h"
+#include "client/cli/admin_tree.h"
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/people.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "common/units.h"
 #include "msgs/grant.h"
-#include "output.h"
-#include "paths.h"
-#include "people.h"
-#include "table.h"
-#include "verbs.h"
 
 typedef struct wish {
     uint32_t replicas, min_replicas; /* 0: not said */

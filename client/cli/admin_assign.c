@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "paths.h"
-#include "verbs.h"
+#include "client/cli/paths.h"
+#include "client/cli/verbs.h"
 
 typedef struct tree {
     char **paths;

@@ -11,12 +11,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "admin_backup.h"
+#include "client/cli/admin_backup.h"
 #include "client/lib/dfs_past.h"
 #include "common/io.h"
 #include "common/units.h"
-#include "output.h"
-#include "tool.h"
+#include "client/cli/output.h"
+#include "client/cli/tool.h"
 
 #define FOLLOW_S 1
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/verbs.h"
 #include "common/units.h"
-#include "output.h"
-#include "verbs.h"
 
 #define TRANSFERS 3
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The admin subcommands for nodes, policies, space and metadata, with their help text.
  */
-#include "admin_options.h"
+#include "client/cli/admin_options.h"
 
-#include "admin_past.h"
+#include "client/cli/admin_past.h"
 
 /* --- workers and brokers --- */
 

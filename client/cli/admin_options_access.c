@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The admin subcommands for users and groups, with their help text. */
-#include "admin_options.h"
-#include "people.h"
+#include "client/cli/admin_options.h"
+#include "client/cli/people.h"
 
 static const tool_option_t add_options[] = {
     {PEOPLE_READ, "read", "DIR", "grant read permission on DIR"},

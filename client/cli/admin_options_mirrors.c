@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The admin subcommands for mirrors and other clusters, with their help text. */
-#include "admin_options.h"
-#include "admin_tree.h"
-#include "people.h"
+#include "client/cli/admin_options.h"
+#include "client/cli/admin_tree.h"
+#include "client/cli/people.h"
 
 static const tool_option_t card_options[] = {
     {PEOPLE_READ, "read", "DIR", "grant the other cluster read permission on DIR"},

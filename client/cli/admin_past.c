@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "admin_past.h"
+#include "client/cli/admin_past.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/locks.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
-#include "locks.h"
-#include "output.h"
-#include "paths.h"
-#include "tool.h"
 
 static uint64_t duration (const char *option, const char *text)
 {

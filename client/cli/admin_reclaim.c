@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin_reclaim.h"
+#include "client/cli/admin_reclaim.h"
 #include "common/units.h"
-#include "output.h"
-#include "paths.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
 
 #define LOOKS   20 /* at most, for fresh figures */
 #define LOOK_MS 100

@@ -3,7 +3,7 @@
 #ifndef CLI_ADMIN_RECLAIM_H
 #define CLI_ADMIN_RECLAIM_H
 
-#include "verbs.h"
+#include "client/cli/verbs.h"
 
 int admin_rebalance (dfs_t *dfs);
 int admin_reclaim_status (dfs_t *dfs);

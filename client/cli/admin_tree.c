@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "admin_tree.h"
+#include "client/cli/admin_tree.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -7,6 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/paths.h"
+#include "client/cli/spread.h"
+#include "client/cli/tool.h"
+#include "client/cli/tree_check.h"
+#include "client/cli/tree_take.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/home.h"
 #include "client/link/compare.h"
@@ -14,14 +20,8 @@
 #include "client/link/pace.h"
 #include "client/link/settings.h"
 #include "client/link/trees.h"
-#include "clusters.h"
 #include "common/error.h"
 #include "msgs/cluster.h"
-#include "paths.h"
-#include "spread.h"
-#include "tool.h"
-#include "tree_check.h"
-#include "tree_take.h"
 
 void trees_wish (trees_wish_t *wish, int key, const char *value)
 {

@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/programs.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "config.h"
 #include "msgs/level.h"
-#include "output.h"
-#include "programs.h"
-#include "table.h"
-#include "verbs.h"
 
 static void print_nodes (const programs_t *programs)
 {

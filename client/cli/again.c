@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "again.h"
+#include "client/cli/again.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "paths.h"
-#include "tool.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 
 #define ENOUGH 16 /* entries tell what a directory is */
 

@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/contents.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "common/units.h"
-#include "contents.h"
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
 
 const tool_option_t analyze_options[] = {
     {'n', "files", "N",

@@ -3,12 +3,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "client/lib/dfs_people.h"
+#include "client/cli/output.h"
+#include "client/cli/people.h"
+#include "client/cli/table.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
-#include "output.h"
-#include "people.h"
-#include "table.h"
-#include "tool.h"
+#include "client/lib/dfs_people.h"
 
 typedef struct lister {
     table_t *table;

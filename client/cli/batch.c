@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "batch.h"
+#include "client/cli/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #ifndef CLI_BATCH_H
 #define CLI_BATCH_H
 
+#include "client/cli/idset.h"
 #include "client/lib/dfs.h"
-#include "idset.h"
 
 #define BATCH_MOST 512
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "change.h"
-#include "tool.h"
+#include "client/cli/change.h"
+#include "client/cli/tool.h"
 
 enum kind { CHANGE_MKDIR, CHANGE_ATTRIBUTES, CHANGE_SYMLINK };
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "claims.h"
+#include "client/cli/claims.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "tool.h"
+#include "client/cli/tool.h"
 
 static uint64_t name_id (const char *dest)
 {

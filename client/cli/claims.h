@@ -5,7 +5,7 @@
 #ifndef CLI_CLAIMS_H
 #define CLI_CLAIMS_H
 
-#include "idset.h"
+#include "client/cli/idset.h"
 
 typedef struct claims {
     bool many; /* there are several sources; else nothing is remembered */

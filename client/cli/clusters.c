@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "clusters.h"
+#include "client/cli/clusters.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -7,18 +7,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin_tree.h"
+#include "client/cli/admin_tree.h"
+#include "client/cli/clusters_users.h"
+#include "client/cli/output.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_people.h"
 #include "client/link/known.h"
-#include "clusters_users.h"
 #include "common/digest.h"
 #include "common/error.h"
 #include "common/io.h"
 #include "msgs/cluster.h"
 #include "msgs/invitation.h"
 #include "msgs/keys.h"
-#include "output.h"
-#include "tool.h"
 
 #define CARD_MAX  16384
 #define CARD_USER "clusters" /* as whom others come in, unless it is said */

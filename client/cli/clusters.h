@@ -3,8 +3,8 @@
 #ifndef CLI_CLUSTERS_H
 #define CLI_CLUSTERS_H
 
+#include "client/cli/people.h"
 #include "client/lib/dfs.h"
-#include "people.h"
 
 /* The cluster NAME, which must be known; ends the program with a message. */
 dfs_t *clusters_open (const char *name);

@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "client/link/known.h"
-#include "clusters.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/cluster.h"
-#include "output.h"
-#include "table.h"
-#include "verbs.h"
 
 #define BEST_MS 3000 /* for the answer of one that something new may go to */
 #define ALIKE   5    /* room that differs by less than a fifth */

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "clusters_users.h"
+#include "client/cli/clusters_users.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "admin_tree.h"
+#include "client/cli/admin_tree.h"
+#include "client/cli/clusters.h"
+#include "client/cli/tool.h"
 #include "client/lib/guests.h"
 #include "client/lib/invite.h"
 #include "client/link/guests.h"
 #include "client/link/trees.h"
-#include "clusters.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "msgs/cluster.h"
-#include "tool.h"
 
 /* How the record is called: no directory has such a name. Returns owned. */
 static char *record_of (const char *name)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "compare.h"
+#include "client/cli/compare.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/paths.h"
 #include "common/error.h"
 #include "msgs/path.h"
-#include "paths.h"
 
 /* What is compared of an entry. */
 typedef struct entry {

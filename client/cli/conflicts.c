@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
+#include "client/cli/verbs.h"
 #include "common/error.h"
-#include "output.h"
-#include "paths.h"
-#include "tool.h"
-#include "verbs.h"
 
 #define MARK    " (from "
 #define WHEN    ", [0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9] [0-9][0-9].[0-9][0-9])"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "contents.h"
+#include "client/cli/contents.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "idset.h"
+#include "client/cli/idset.h"
 
 typedef struct contents {
     idset_t ids;

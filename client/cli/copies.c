@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "copies.h"
+#include "client/cli/copies.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "abroad.h"
+#include "client/cli/abroad.h"
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/spread.h"
+#include "client/cli/tool.h"
 #include "client/lib/routes.h"
-#include "clusters.h"
 #include "common/error.h"
-#include "output.h"
-#include "paths.h"
-#include "spread.h"
-#include "tool.h"
 
 const tree_t *copies_find (const trees_t *trees, const char *name, const char *path)
 {

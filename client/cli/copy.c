@@ -5,19 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/again.h"
+#include "client/cli/batch.h"
+#include "client/cli/change.h"
+#include "client/cli/claims.h"
+#include "client/cli/copy_far.h"
+#include "client/cli/descend.h"
+#include "client/cli/lookups.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/omitted.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/verbs.h"
 #include "common/memory.h"
-#include "again.h"
-#include "batch.h"
-#include "change.h"
-#include "claims.h"
-#include "copy_far.h"
-#include "descend.h"
-#include "lookups.h"
-#include "obstacle.h"
-#include "omitted.h"
-#include "paths.h"
-#include "progress.h"
-#include "verbs.h"
 
 const tool_option_t cp_options[] = {
     {'r', "recursive", NULL, "copy directories and their contents, file by file"},

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "copy_far.h"
+#include "client/cli/copy_far.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/omitted.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/routes.h"
 #include "client/link/apply.h"
 #include "client/link/known.h"
-#include "clusters.h"
 #include "common/units.h"
-#include "omitted.h"
-#include "paths.h"
-#include "progress.h"
-#include "tool.h"
 
 #define REMOVE_MAX 1000
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "descend.h"
+#include "client/cli/descend.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/paths.h"
 #include "common/error.h"
-#include "paths.h"
 
 static void remember (char **place, const char *rel)
 {

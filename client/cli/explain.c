@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 
 #define LEVELS 8 /* of a location */
 

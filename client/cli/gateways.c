@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "gateways.h"
+#include "client/cli/gateways.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tool.h"
+#include "client/cli/tool.h"
 
 cluster_t *gateways_cluster (dfs_error_t *err)
 {

@@ -7,11 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "again.h"
-#include "get_tree.h"
-#include "paths.h"
-#include "progress.h"
-#include "verbs.h"
+#include "client/cli/again.h"
+#include "client/cli/get_tree.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/verbs.h"
 
 enum { KEY_RANGE = 256, KEY_SYNC };
 

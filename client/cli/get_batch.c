@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "get_batch.h"
-#include "obstacle.h"
-#include "paths.h"
-#include "progress.h"
-#include "tool.h"
+#include "client/cli/get_batch.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool.h"
 
 void get_batch_init (get_batch_t *self, dfs_t *dfs, bool sync)
 {

@@ -5,7 +5,7 @@
 #ifndef CLI_GET_BATCH_H
 #define CLI_GET_BATCH_H
 
-#include "claims.h"
+#include "client/cli/claims.h"
 #include "client/lib/dfs.h"
 
 #define GET_BATCH 512

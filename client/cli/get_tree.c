@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/get_tree.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/omitted.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool.h"
 #include "common/filetime.h"
-#include "get_tree.h"
-#include "obstacle.h"
-#include "omitted.h"
-#include "paths.h"
-#include "progress.h"
-#include "tool.h"
 
 /* A directory to be finished. */
 typedef struct made {

@@ -3,7 +3,7 @@
 #ifndef CLI_GET_TREE_H
 #define CLI_GET_TREE_H
 
-#include "get_batch.h"
+#include "client/cli/get_batch.h"
 
 /* Fetches the directory SOURCE to the local DEST, which is made; ST is SOURCE's. NAMED:
  * the user said DEST, which may then be a symlink to a directory. */

@@ -7,16 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/programs.h"
+#include "client/cli/quota.h"
+#include "client/cli/table.h"
+#include "client/cli/trees.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "output.h"
-#include "paths.h"
-#include "programs.h"
-#include "quota.h"
-#include "table.h"
-#include "trees.h"
-#include "verbs.h"
 
 #define LEADER_MS  6000 /* to find one that leads */
 #define ANYBODY_MS 3000

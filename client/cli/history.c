@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/compare.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/removed.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
-#include "compare.h"
-#include "output.h"
-#include "paths.h"
-#include "removed.h"
-#include "table.h"
-#include "verbs.h"
 
 enum { KEY_NAME = 256 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "idset.h"
+#include "client/cli/idset.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
-#include "verbs.h"
 
 int verb_join (int argc, char **argv)
 {

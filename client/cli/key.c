@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access.h"
-#include "gateways.h"
+#include "client/cli/access.h"
+#include "client/cli/gateways.h"
+#include "client/cli/output.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "msgs/path.h"
-#include "output.h"
-#include "table.h"
-#include "verbs.h"
 
 enum { KEY_S3 = 256, KEY_DIR, KEY_READ, KEY_ADD, KEY_OWNER, KEY_MOUNT };
 

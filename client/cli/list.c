@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/removed.h"
+#include "client/cli/sorted.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "common/units.h"
-#include "output.h"
-#include "paths.h"
-#include "removed.h"
-#include "sorted.h"
-#include "table.h"
-#include "verbs.h"
 
 enum { KEY_DELETED = 256 };
 

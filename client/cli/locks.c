@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "locks.h"
+#include "client/cli/locks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
-#include "paths.h"
-#include "tool.h"
 
 /* Under which the past of PATH is; 0: nobody knows. */
 static uint32_t policy_of (dfs_t *dfs, const char *path)

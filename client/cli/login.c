@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/gateways.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
-#include "gateways.h"
 #include "msgs/token.h"
-#include "verbs.h"
 
 enum { KEY_METRICS = 256 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "look.h"
+#include "client/cli/look.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -10,9 +10,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cli/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "tool.h"
 
 #define ANYBODY_MS 3000
 #define OPEN_MS    15000      /* the library's own patience */

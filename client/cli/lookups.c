@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "lookups.h"
+#include "client/cli/lookups.h"
 
 #include <stdlib.h>
 
+#include "client/cli/paths.h"
 #include "common/memory.h"
-#include "paths.h"
 
 #define MANY 1024
 

@@ -2,7 +2,7 @@
 /* dfs-client: what users run. */
 #include <malloc.h>
 
-#include "verbs.h"
+#include "client/cli/verbs.h"
 
 /* Frames of 1 MiB come and go: without this each one is new memory from the kernel, a
  * tenth of what a get costs. */

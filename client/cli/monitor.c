@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/cli/look.h"
+#include "client/cli/terminal.h"
+#include "client/cli/verbs.h"
+#include "client/cli/view.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "look.h"
-#include "terminal.h"
-#include "verbs.h"
-#include "view.h"
 
 #define LEADER_MS 5000
 #define SILENT    (1 * SEC) /* so long a question may take */

@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "batch.h"
-#include "claims.h"
+#include "client/cli/batch.h"
+#include "client/cli/claims.h"
+#include "client/cli/locks.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/paths.h"
+#include "client/cli/verbs.h"
 #include "common/io.h"
-#include "locks.h"
-#include "obstacle.h"
-#include "paths.h"
-#include "verbs.h"
 
 #define RM_BATCH 512
 

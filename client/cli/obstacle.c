@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "obstacle.h"
+#include "client/cli/obstacle.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "tool.h"
+#include "client/cli/tool.h"
 
 bool obstacle_is_target (int code)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "omitted.h"
+#include "client/cli/omitted.h"
 
 #include <stdlib.h>
 
-#include "paths.h"
-#include "tool.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 
 void omitted_report (const char *top, const char *rel, int *status)
 {

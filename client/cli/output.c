@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/output.h"
+#include "client/cli/tool.h"
 #include "common/filetime.h"
-#include "output.h"
-#include "tool.h"
 
 #define FLAGS (JSON_PRESERVE_ORDER | JSON_ENCODE_ANY)
 

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/table.h"
+#include "client/cli/tool.h"
 #include "common/units.h"
-#include "output.h"
-#include "table.h"
-#include "tool.h"
 
 void out_brokers (const dfs_status_t *s)
 {

@@ -9,14 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/memory.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "common/error.h"
 #include "common/filetime.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/path.h"
-#include "paths.h"
-#include "tool.h"
 
 #define LINKS_MAX 40 /* as the kernel follows */
 

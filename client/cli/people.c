@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "people.h"
+#include "client/cli/people.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "output.h"
-#include "table.h"
-#include "tool.h"
+#include "client/cli/output.h"
+#include "client/cli/table.h"
+#include "client/cli/tool.h"
 
 void people_wish (people_wish_t *wish, int key, const char *value)
 {

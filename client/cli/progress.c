@@ -8,9 +8,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "client/cli/progress.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "progress.h"
 
 #define REDRAW_NS    (100 * MS)
 #define WIDTH_MIN    20

@@ -8,16 +8,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "again.h"
+#include "client/cli/again.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/put_tree.h"
+#include "client/cli/quota.h"
+#include "client/cli/verbs.h"
 #include "common/io.h"
 #include "common/units.h"
 #include "msgs/grant.h"
-#include "obstacle.h"
-#include "paths.h"
-#include "progress.h"
-#include "put_tree.h"
-#include "quota.h"
-#include "verbs.h"
 
 enum { KEY_IF_VERSION = 256, KEY_CHUNK_SIZE, KEY_REPLICAS };
 

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "obstacle.h"
-#include "progress.h"
-#include "put_batch.h"
-#include "tool.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/progress.h"
+#include "client/cli/put_batch.h"
+#include "client/cli/tool.h"
 
 /* What the running dfs_put has sent; its last word is kept for the sum. */
 static uint64_t sent_now;

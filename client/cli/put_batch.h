@@ -7,10 +7,10 @@
 
 #include <jansson.h>
 
-#include "claims.h"
+#include "client/cli/claims.h"
+#include "client/cli/output.h"
+#include "client/cli/put_replicas.h"
 #include "client/lib/dfs.h"
-#include "output.h"
-#include "put_replicas.h"
 
 #define PUT_BATCH 512
 

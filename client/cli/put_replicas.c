@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "put_replicas.h"
+#include "client/cli/put_replicas.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin_past.h"
-#include "paths.h"
-#include "tool.h"
+#include "client/cli/admin_past.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 
 /* Returns the policy of PATH, or of the nearest directory above it that exists. */
 static uint32_t current_policy (dfs_t *dfs, const char *path)

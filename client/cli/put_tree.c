@@ -11,15 +11,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "change.h"
+#include "client/cli/change.h"
+#include "client/cli/descend.h"
+#include "client/cli/obstacle.h"
+#include "client/cli/paths.h"
+#include "client/cli/progress.h"
+#include "client/cli/put_tree.h"
+#include "client/cli/tool.h"
+#include "client/cli/walk.h"
 #include "common/filetime.h"
-#include "descend.h"
-#include "obstacle.h"
-#include "paths.h"
-#include "progress.h"
-#include "put_tree.h"
-#include "tool.h"
-#include "walk.h"
 
 /* What must wait for files and directories: a symlink, or the end of a directory. */
 typedef struct later {

@@ -3,7 +3,7 @@
 #ifndef CLI_PUT_TREE_H
 #define CLI_PUT_TREE_H
 
-#include "put_batch.h"
+#include "client/cli/put_batch.h"
 
 /* Stores what is at the local SOURCE as DEST through BATCH (flushed at the end). NAMED:
  * the user said DEST, which may then be a symlink to a directory. */

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* quota, and df of a place. */
-#include "quota.h"
+#include "client/cli/quota.h"
 
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/units.h"
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
 
 #define SAME UINT64_MAX /* a limit that stays */
 

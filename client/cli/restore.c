@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/compare.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
-#include "compare.h"
 #include "msgs/path.h"
-#include "output.h"
-#include "paths.h"
-#include "verbs.h"
 
 enum { KEY_TO = 256, KEY_MISSING, KEY_DRY, KEY_PARTIAL };
 

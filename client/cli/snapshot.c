@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "common/units.h"
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
 
 enum { KEY_FOR = 256, KEY_LOCK, KEY_TREE };
 

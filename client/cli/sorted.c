@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "sorted.h"
+#include "client/cli/sorted.h"
 
 #include <assert.h>
 #include <stdlib.h>

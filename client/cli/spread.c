@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "spread.h"
+#include "client/cli/spread.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/copies.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "client/lib/home.h"
 #include "client/link/known.h"
-#include "clusters.h"
 #include "common/error.h"
-#include "copies.h"
 #include "msgs/cluster.h"
-#include "paths.h"
-#include "tool.h"
 
 /* --- saying so --- */
 

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/lookups.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 #include "common/digest.h"
 #include "common/units.h"
-#include "lookups.h"
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
 
 const tool_option_t stat_options[] = {
     {'L', "dereference", NULL, "show the target of a symlink instead of the link"},

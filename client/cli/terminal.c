@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "terminal.h"
+#include "client/cli/terminal.h"
 
 #include <errno.h>
 #include <poll.h>

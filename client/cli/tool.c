@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/output.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool_private.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
-#include "output.h"
-#include "progress.h"
-#include "tool_private.h"
 
 #define OPTIONS_MAX 40
 #define STARTED     256 /* calls under way or waiting */

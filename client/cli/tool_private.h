@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "tool.h"
+#include "client/cli/tool.h"
 
 /* The program, command and subcommand that a command line selects. */
 typedef struct tool_choice {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "trace_print.h"
+#include "client/cli/trace_print.h"
 
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/output.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool.h"
 #include "common/units.h"
-#include "output.h"
-#include "progress.h"
-#include "tool.h"
 
 static double ms (uint64_t ns)
 {

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "tree_check.h"
+#include "client/cli/tree_check.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/trees.h"
-#include "clusters.h"
 #include "common/clock.h"
 #include "common/error.h"
-#include "output.h"
-#include "paths.h"
-#include "tool.h"
 
 typedef struct printer {
     const char *top, *label;

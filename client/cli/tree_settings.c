@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "tree_settings.h"
+#include "client/cli/tree_settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/copy_far.h"
+#include "client/cli/tool.h"
 #include "client/link/apply.h"
 #include "client/link/pull.h"
 #include "client/link/settings.h"
-#include "clusters.h"
-#include "copy_far.h"
-#include "tool.h"
 
 /* --- a takeover --- */
 

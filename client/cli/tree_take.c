@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "tree_take.h"
+#include "client/cli/tree_take.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,21 +7,21 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/copy_far.h"
+#include "client/cli/output.h"
+#include "client/cli/progress.h"
+#include "client/cli/tool.h"
+#include "client/cli/tree_settings.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/home.h"
 #include "client/link/apply.h"
 #include "client/link/merge.h"
 #include "client/link/settle.h"
 #include "client/link/trees.h"
-#include "clusters.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "common/units.h"
-#include "copy_far.h"
-#include "output.h"
-#include "progress.h"
-#include "tool.h"
-#include "tree_settings.h"
 
 #define LOOK    (200 * MS)
 #define QUIET   (45 * SEC) /* a dfs-link that is dead has lost its lock by then */

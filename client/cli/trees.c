@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* trees: how the trees that are in two clusters get on. A copy tells that by itself; of
  * a home the other cluster knows it. */
-#include "trees.h"
+#include "client/cli/trees.h"
 
 #include <assert.h>
 #include <getopt.h>
@@ -12,15 +12,15 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/clusters.h"
+#include "client/cli/output.h"
+#include "client/cli/table.h"
+#include "client/cli/tool.h"
+#include "client/cli/tree_settings.h"
+#include "client/cli/verbs.h"
 #include "client/link/known.h"
-#include "clusters.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "output.h"
-#include "table.h"
-#include "tool.h"
-#include "tree_settings.h"
-#include "verbs.h"
 
 #define SILENT   (60 * SEC) /* no dfs-link is there */
 #define OTHER_MS 3000       /* for the answer of the other cluster */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The topics under which dfs-client lists its commands. */
-#include "verbs.h"
+#include "client/cli/verbs.h"
 
-#include "abroad.h"
-#include "admin_options.h"
-#include "copies.h"
+#include "client/cli/abroad.h"
+#include "client/cli/admin_options.h"
+#include "client/cli/copies.h"
 
 static const tool_verb_t admin_verbs[] = {
     {.name = "admin",

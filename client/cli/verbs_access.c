@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The dfs-client commands for permissions, quotas and keys, with their help text. */
-#include "verbs.h"
+#include "client/cli/verbs.h"
 
 static const tool_verb_t key_verbs[] = {
     {.name = "add",

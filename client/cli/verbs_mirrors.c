@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The dfs-client commands for mirrors and other clusters, with their help text. */
-#include "verbs.h"
+#include "client/cli/verbs.h"
 
 static const tool_verb_t conflicts_verbs[] = {
     {.name = "keep",

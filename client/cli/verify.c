@@ -9,14 +9,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/omitted.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/programs.h"
+#include "client/cli/progress.h"
+#include "client/cli/verbs.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "omitted.h"
-#include "output.h"
-#include "programs.h"
-#include "paths.h"
-#include "progress.h"
-#include "verbs.h"
 
 /* Chunks counted already: files share them. A set of 64-bit hashes is enough to count.
  */

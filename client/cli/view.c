@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "view.h"
+#include "client/cli/view.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/output.h"
 #include "common/units.h"
-#include "output.h"
 
 #define COLUMNS_MAX 300
 #define NAME_MIN    8

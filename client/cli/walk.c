@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "paths.h"
-#include "walk.h"
+#include "client/cli/paths.h"
+#include "client/cli/walk.h"
 
 typedef struct level {
     DIR *dir;

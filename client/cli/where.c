@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "copies.h"
-#include "output.h"
-#include "paths.h"
-#include "table.h"
-#include "verbs.h"
+#include "client/cli/copies.h"
+#include "client/cli/output.h"
+#include "client/cli/paths.h"
+#include "client/cli/table.h"
+#include "client/cli/verbs.h"
 
 typedef struct found {
     char *path, *cluster, *there; /* owned; CLUSTER NULL: it is here */

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hosts.h"
-#include "lifecycle.h"
-#include "node.h"
-#include "process.h"
-#include "verbs.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/node.h"
+#include "client/cluster/process.h"
+#include "client/cluster/verbs.h"
 
 enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING };
 

@@ -13,12 +13,12 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/deploy.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/seed.h"
+#include "client/cluster/verbs.h"
 #include "common/digest.h"
 #include "common/io.h"
-#include "deploy.h"
-#include "hosts.h"
-#include "seed.h"
-#include "verbs.h"
 
 #define COPY_MS 600000
 #define MARK_MS 30000

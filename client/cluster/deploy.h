@@ -3,7 +3,7 @@
 #ifndef CLUSTER_DEPLOY_H
 #define CLUSTER_DEPLOY_H
 
-#include "node.h"
+#include "client/cluster/node.h"
 
 /* Gives the hosts of the chosen nodes config, keys and marks and, unless PREFIX is
  * NULL, the programs installed under TREE/PREFIX. Unchooses nodes whose host failed.

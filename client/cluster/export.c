@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cluster/deploy.h"
+#include "client/cluster/verbs.h"
 #include "common/io.h"
-#include "deploy.h"
-#include "verbs.h"
 
 enum { FILE_MAX = 16 * 1024 * 1024 };
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "client/cli/tool.h"
-#include "hosts.h"
+#include "client/cluster/hosts.h"
 
 #define SSH_GRACE_MS 15000 /* above what the verb itself may take */
 

@@ -4,8 +4,8 @@
 #ifndef CLUSTER_HOSTS_H
 #define CLUSTER_HOSTS_H
 
-#include "node.h"
-#include "remote.h"
+#include "client/cluster/node.h"
+#include "client/cluster/remote.h"
 
 /* Whether any chosen node is on another host. */
 bool hosts_any (const nodes_t *nodes);

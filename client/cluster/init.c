@@ -10,15 +10,15 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/node.h"
+#include "client/cluster/seed.h"
+#include "client/cluster/verbs.h"
 #include "common/digest.h"
 #include "common/io.h"
 #include "common/rng.h"
 #include "common/zpl.h"
 #include "msgs/grant.h"
 #include "msgs/keys.h"
-#include "node.h"
-#include "seed.h"
-#include "verbs.h"
 
 #define BROKERS_MAX     5
 #define BROKERS_DEFAULT (BROKERS_MAX + 1)

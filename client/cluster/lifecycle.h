@@ -4,7 +4,7 @@
 #ifndef CLUSTER_LIFECYCLE_H
 #define CLUSTER_LIFECYCLE_H
 
-#include "node.h"
+#include "client/cluster/node.h"
 
 /* Unless told otherwise; slow disks and busy machines take their time. */
 #define LIFECYCLE_START_MS 120000

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hosts.h"
-#include "node.h"
-#include "process.h"
-#include "verbs.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/node.h"
+#include "client/cluster/process.h"
+#include "client/cluster/verbs.h"
 
 #define FOLLOW_MS 200
 #define HOST_MS   60000

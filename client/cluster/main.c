@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* dfs-cluster: makes, starts, stops and watches a whole cluster from one config file.
  */
-#include "verbs.h"
+#include "client/cluster/verbs.h"
 
 int main (int argc, char **argv)
 {

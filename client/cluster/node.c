@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/node.h"
 #include "common/resolve.h"
-#include "node.h"
 
 #define RESOLVE_MS       1000
 #define RESOLVE_AGAIN_MS 50

@@ -12,10 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cluster/process.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/units.h"
-#include "process.h"
 
 #define CMDLINE_MAX (64 * 1024)
 #define POLL_MS     20

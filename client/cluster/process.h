@@ -7,7 +7,7 @@
 #ifndef CLUSTER_PROCESS_H
 #define CLUSTER_PROCESS_H
 
-#include "node.h"
+#include "client/cluster/node.h"
 
 typedef struct process {
     pid_t pid;

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/process.h"
+#include "client/cluster/program.h"
 #include "common/io.h"
-#include "process.h"
-#include "program.h"
 
 #define TAIL_MAX (16 * 1024)
 

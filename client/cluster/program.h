@@ -3,7 +3,7 @@
 #ifndef CLUSTER_PROGRAM_H
 #define CLUSTER_PROGRAM_H
 
-#include "node.h"
+#include "client/cluster/node.h"
 
 /* dfs-ROLE beside this program, in the build tree it was built in, or on PATH. Returns
  * owned, NULL with the places tried. */

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/program.h"
+#include "client/cluster/remote.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "program.h"
-#include "remote.h"
 
 #define OUTPUT_MAX    (256 * 1024 * 1024)
 #define SSH_NO_ANSWER 255 /* ssh's own failures */

@@ -8,10 +8,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/cluster/node.h"
+#include "client/cluster/process.h"
+#include "client/cluster/verbs.h"
 #include "msgs/keys.h"
-#include "node.h"
-#include "process.h"
-#include "verbs.h"
 
 enum { LOOKS = 100 }; /* each 100 ms */
 

@@ -2,7 +2,7 @@
 /* resurrect: a cluster whose brokers are all lost, from the names that lie on its
  * workers. Each step looks whether it is done, so that the command can be given again.
  */
-#include "resurrect.h"
+#include "client/cluster/resurrect.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -13,14 +13,14 @@
 #include <unistd.h>
 
 #include "client/cli/output.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
+#include "client/cluster/remote.h"
+#include "client/cluster/seed.h"
+#include "client/cluster/verbs.h"
 #include "client/lib/dfs_admin.h"
 #include "common/io.h"
-#include "hosts.h"
-#include "lifecycle.h"
-#include "process.h"
-#include "remote.h"
-#include "seed.h"
-#include "verbs.h"
 
 #define TRIES 30 /* a second each: a new broker has to be heard first */
 

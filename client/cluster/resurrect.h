@@ -3,7 +3,7 @@
 #ifndef CLUSTER_RESURRECT_H
 #define CLUSTER_RESURRECT_H
 
-#include "node.h"
+#include "client/cluster/node.h"
 
 /* Each returns an exit status, having said on stderr what failed. */
 /* A line on stdout for each chosen node of this machine: a worker's copy of the names,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "resurrect.h"
+#include "client/cluster/resurrect.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/program.h"
+#include "client/cluster/remote.h"
+#include "client/cluster/seed.h"
 #include "common/io.h"
 #include "msgs/backup.h"
-#include "program.h"
-#include "remote.h"
-#include "seed.h"
 
 /* Up to where the backup PATH holds everything; 0: it is none. */
 static uint64_t index_of (const char *path)

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
 #include "client/lib/dfs.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "lifecycle.h"
-#include "process.h"
 
 #define POLL_MS 200
 #define ASK_MS  5000

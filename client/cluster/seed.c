@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cluster/node.h"
+#include "client/cluster/seed.h"
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/keys.h"
 #include "msgs/mark.h"
-#include "node.h"
-#include "seed.h"
 
 #define LIST_MAX (1024 * 1024)
 

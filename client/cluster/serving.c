@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
 #include "client/lib/dfs.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "hosts.h"
-#include "lifecycle.h"
-#include "process.h"
 
 #define POLL_MS   30
 #define RETURN_MS 15000 /* that a running worker has to find its new broker */

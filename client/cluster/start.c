@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
+#include "client/cluster/program.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/keys.h"
-#include "hosts.h"
-#include "lifecycle.h"
-#include "process.h"
-#include "program.h"
 
 #define POLL_MS 10
 

@@ -8,16 +8,16 @@
 #include "client/cli/output.h"
 #include "client/cli/programs.h"
 #include "client/cli/table.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/node.h"
+#include "client/cluster/process.h"
+#include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
 #include "common/clock.h"
 #include "common/digest.h"
 #include "common/io.h"
 #include "common/units.h"
 #include "common/zpl.h"
-#include "hosts.h"
-#include "node.h"
-#include "process.h"
-#include "verbs.h"
 
 #define ASK_MS  5000
 #define HOST_MS 15000

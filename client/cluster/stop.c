@@ -7,11 +7,11 @@
 #include <sys/wait.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "hosts.h"
-#include "lifecycle.h"
-#include "process.h"
 
 /* Waits for one; *STATUS is set when it had to be killed or cannot be. */
 static void await (const cluster_t *cluster, const node_t *node, process_t *p,

@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "client/cli/programs.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/process.h"
+#include "client/cluster/verbs.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "config.h"
-#include "lifecycle.h"
-#include "process.h"
-#include "verbs.h"
 
 #define ASK_MS  10000
 #define WAIT_MS 600000 /* for a node that starts, and for the health after it */

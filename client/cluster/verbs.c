@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The dfs-cluster commands, grouped by topic, with their help text. */
-#include "verbs.h"
+#include "client/cluster/verbs.h"
 
 static const tool_verb_t setup_verbs[] = {
     {.name = "init",

@@ -10,17 +10,17 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/cluster/deploy.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/node.h"
+#include "client/cluster/process.h"
+#include "client/cluster/remote.h"
+#include "client/cluster/seed.h"
+#include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
 #include "common/io.h"
 #include "common/zpl.h"
-#include "deploy.h"
-#include "hosts.h"
-#include "lifecycle.h"
-#include "node.h"
-#include "process.h"
-#include "remote.h"
-#include "seed.h"
-#include "verbs.h"
 
 #define TELL_MS 10000
 #define ASK_MS  30000

@@ -4,11 +4,11 @@
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 
-#include "metrics/counts.h"
-#include "metrics/watch.h"
+#include "client/gateway/metrics/counts.h"
+#include "client/gateway/metrics/watch.h"
+#include "client/gateway/s3/keyring.h"
+#include "client/gateway/stores.h"
 #include "msgs/cluster.h"
-#include "s3/keyring.h"
-#include "stores.h"
 
 typedef struct gateway {
     const cluster_t *cluster;

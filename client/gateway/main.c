@@ -7,17 +7,17 @@
 #include <unistd.h>
 
 #include "client/cli/tool.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/server.h"
+#include "client/gateway/http/tls.h"
+#include "client/gateway/s3/door.h"
+#include "client/gateway/web/door.h"
 #include "common/daemon.h"
 #include "common/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "config.h"
-#include "gateway.h"
-#include "http/server.h"
-#include "http/tls.h"
 #include "msgs/token.h"
-#include "s3/door.h"
-#include "web/door.h"
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;
 

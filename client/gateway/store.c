@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "store.h"
+#include "client/gateway/store.h"
 
 #include <assert.h>
 #include <pthread.h>

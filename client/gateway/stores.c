@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "stores.h"
+#include "client/gateway/stores.h"
 
 #include <assert.h>
 #include <pthread.h>

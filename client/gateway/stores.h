@@ -4,7 +4,7 @@
 #ifndef GATEWAY_STORES_H
 #define GATEWAY_STORES_H
 
-#include "store.h"
+#include "client/gateway/store.h"
 
 typedef struct stores stores_t;
 

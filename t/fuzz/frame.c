@@ -10,9 +10,9 @@
 
 #include "common/bytes.h"
 #include "common/rng.h"
-#include "good.h"
 #include "msgs/aead.h"
 #include "msgs/bundle.h"
+#include "t/fuzz/good.h"
 
 #define INPUT_MAX 4096
 

@@ -23,8 +23,8 @@
 #include "client/gateway/s3/xml.h"
 #include "common/digest.h"
 #include "common/rng.h"
-#include "good.h"
 #include "msgs/token.h"
+#include "t/fuzz/good.h"
 
 #define NOW 1369353600
 #define RUN_MAX 2000

@@ -11,8 +11,8 @@
 
 #include "common/digest.h"
 #include "common/rng.h"
-#include "good.h"
 #include "msgs/invitation.h"
+#include "t/fuzz/good.h"
 
 enum { PACKED_MAX = 1024, TEXT_MAX = 2 * PACKED_MAX };
 

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "common/rng.h"
-#include "good.h"
 #include "msgs/record.pb-c.h"
 #include "msgs/unpack.h"
+#include "t/fuzz/good.h"
 
 enum { PACKED_MAX = 2048, REPEATS_MAX = 3 };
 

@@ -2,7 +2,7 @@
 /* What is to happen, in order of time. */
 #include <stdlib.h>
 
-#include "raft_world_private.h"
+#include "t/sim/raft_world_private.h"
 
 static bool earlier (const event_t *a, const event_t *b)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "raft_world_private.h"
+#include "t/sim/raft_world_private.h"
 
 static void cut_links (void)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_world_private.h"
+#include "t/sim/raft_world_private.h"
 
 static uint64_t mix (uint64_t h, uint64_t a)
 {

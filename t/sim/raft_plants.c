@@ -3,7 +3,7 @@
  * callers and what they wrap; in all other runs they only pass on. */
 #include "broker/journal/raft_private.h"
 
-#include "raft_world_private.h"
+#include "t/sim/raft_world_private.h"
 
 int __real_raft_step (struct raft *r, struct raft_event *event,
                       struct raft_update *update);

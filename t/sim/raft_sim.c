@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "raft_world.h"
+#include "t/sim/raft_world.h"
 
 #include <cmocka.h>
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft_world_private.h"
+#include "t/sim/raft_world_private.h"
 
 #define END_MS  40000
 #define HEAL_MS 60000

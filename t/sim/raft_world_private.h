@@ -9,7 +9,7 @@
 #include "broker/journal/raft_driver.h"
 #include "common/rng.h"
 
-#include "raft_world.h"
+#include "t/sim/raft_world.h"
 
 #define BROKERS  12
 #define INDEXES  40000

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "any_message.h"
+#include "t/unit/any_message.h"
 
 #include <assert.h>
 #include <stdbool.h>

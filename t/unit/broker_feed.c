@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "broker_rig.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker_rig.h"
 #include "common/digest.h"
 #include "msgs/handle.h"
 #include "msgs/keys.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

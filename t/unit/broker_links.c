@@ -10,10 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "broker_rig.h"
 #include "common/clock.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

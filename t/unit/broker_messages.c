@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "any_message.h"
 #include "broker/links/clients/front.h"
-#include "broker_rig.h"
+#include "t/unit/any_message.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "broker/journal/wal.h"
-#include "broker_rig.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/units.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker_rig.h"
+#include "t/unit/broker_rig.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

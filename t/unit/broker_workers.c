@@ -10,12 +10,12 @@
 #include <string.h>
 #include <time.h>
 
-#include "broker_rig.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/check.h"
 #include "msgs/keys.h"
 #include "msgs/level.h"
+#include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli_client.h"
-#include "cli_fake.h"
+#include "t/unit/cli_client.h"
+#include "t/unit/cli_fake.h"
 #include "client/cli/verbs.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

@@ -4,7 +4,7 @@
 #ifndef T_CLI_CLIENT_H
 #define T_CLI_CLIENT_H
 
-#include "cli_run.h"
+#include "t/unit/cli_run.h"
 
 extern char client_dir[256], client_trace[300];
 

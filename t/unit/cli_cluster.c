@@ -16,12 +16,12 @@
 
 #include <jansson.h>
 
-#include "cli_fake.h"
-#include "cli_run.h"
 #include "client/cluster/verbs.h"
 #include "msgs/cluster.h"
 #include "msgs/keys.h"
 #include "msgs/mark.h"
+#include "t/unit/cli_fake.h"
+#include "t/unit/cli_run.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli_fake_private.h"
+#include "t/unit/cli_fake_private.h"
 
 struct dfs {
     int unused;

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli_fake_private.h"
 #include "client/lib/dfs_people.h"
+#include "t/unit/cli_fake_private.h"
 
 static dfs_level_t fake_level = {.now = 1, .next = 1}; /* w2 keeps the cluster from more */
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli_fake_private.h"
+#include "t/unit/cli_fake_private.h"
 
 /* Copies the LENGTH bytes at OFFSET; negative errno. */
 static int64_t copy (int in, int out, uint64_t offset, uint64_t length)

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli_fake_private.h"
 #include "client/lib/list.h"
+#include "t/unit/cli_fake_private.h"
 
 static void fill (dfs_stat_t *st, const struct stat *s, const char *path)
 {

@@ -3,9 +3,9 @@
 #ifndef T_CLI_FAKE_PRIVATE_H
 #define T_CLI_FAKE_PRIVATE_H
 
-#include "cli_fake.h"
 #include "client/lib/dfs.h"
 #include "common/error.h"
+#include "t/unit/cli_fake.h"
 
 #define VERSION 7 /* every file has this one */
 

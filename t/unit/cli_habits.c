@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cli_client.h"
+#include "t/unit/cli_client.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

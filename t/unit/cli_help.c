@@ -11,9 +11,9 @@
 #include <string.h>
 #include <wordexp.h>
 
-#include "cli_client.h"
 #include "client/cli/tool_private.h"
 #include "client/cli/verbs.h"
+#include "t/unit/cli_client.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

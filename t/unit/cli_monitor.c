@@ -11,11 +11,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli_fake.h"
 #include "client/cli/look.h"
 #include "client/cli/view.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "t/unit/cli_fake.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

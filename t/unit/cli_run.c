@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli_run.h"
+#include "t/unit/cli_run.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

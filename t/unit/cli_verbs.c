@@ -17,9 +17,9 @@
 
 #include <jansson.h>
 
-#include "cli_client.h"
-#include "cli_fake.h"
 #include "client/cli/verbs.h"
+#include "t/unit/cli_client.h"
+#include "t/unit/cli_fake.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -15,7 +15,7 @@
 
 #include "common/log.h"
 
-#include "journal_dir.h"
+#include "t/unit/journal_dir.h"
 #include "t/lib/remove_tree.h"
 
 static void forget (enum log_level level, const char *line, void *arg)

@@ -15,7 +15,7 @@
 
 #include "broker/journal/journal.h"
 
-#include "journal_dir.h"
+#include "t/unit/journal_dir.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

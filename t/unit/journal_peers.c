@@ -18,8 +18,8 @@
 #include "common/bytes.h"
 #include "common/units.h"
 
-#include "journal_dir.h"
-#include "journal_trio.h"
+#include "t/unit/journal_dir.h"
+#include "t/unit/journal_trio.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

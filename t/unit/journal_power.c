@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "journal_power.h"
+#include "t/unit/journal_power.h"
 
 #define SECTOR  512
 #define FILES   256

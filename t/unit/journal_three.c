@@ -13,8 +13,8 @@
 
 #include "broker/journal/point.h"
 
-#include "journal_dir.h"
-#include "journal_trio.h"
+#include "t/unit/journal_dir.h"
+#include "t/unit/journal_trio.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "journal_trio.h"
+#include "t/unit/journal_trio.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,9 +12,9 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "journal_dir.h"
 #include "msgs/keys.h"
 #include "msgs/zap.h"
+#include "t/unit/journal_dir.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

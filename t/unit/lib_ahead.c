@@ -6,7 +6,7 @@
 
 #include "client/lib/client.h"
 #include "common/units.h"
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 static dfs_file_t *open_at (world_t *world, const char *path, int flags)
 {

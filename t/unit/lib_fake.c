@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The broker's half of the fake cluster. */
-#include "lib_fake.h"
+#include "t/unit/lib_fake.h"
 
 #include <assert.h>
 #include <pthread.h>

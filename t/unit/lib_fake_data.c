@@ -8,9 +8,9 @@
 #include <zmq.h>
 
 #include "common/error.h"
-#include "lib_fake.h"
 #include "msgs/check.h"
 #include "msgs/sock.h"
+#include "t/unit/lib_fake.h"
 
 static void notify (fake_t *self, fake_chunk_t *chunk, int code, bool refused,
                     uint64_t consumed)

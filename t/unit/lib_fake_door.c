@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib_fake.h"
+#include "t/unit/lib_fake.h"
 
 /* What stands before a broker that is down: a proxy, a port forwarder. */
 void fake_hang_up (fake_t *self)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/error.h"
-#include "lib_fake.h"
+#include "t/unit/lib_fake.h"
 
 void fake_attr (const fake_file_t *file, Dfs__Attr *attr)
 {

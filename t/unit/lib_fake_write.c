@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/error.h"
-#include "lib_fake.h"
+#include "t/unit/lib_fake.h"
 
 const fake_file_t *fake_find (const fake_t *self, const ProtobufCBinaryData *path,
                               uint64_t base)

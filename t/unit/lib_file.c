@@ -11,8 +11,8 @@
 #include "client/lib/client.h"
 #include "client/lib/file.h"
 #include "common/units.h"
-#include "lib_model.h"
-#include "lib_world.h"
+#include "t/unit/lib_model.h"
+#include "t/unit/lib_world.h"
 
 static dfs_file_t *open_at (world_t *world, const char *path, int flags)
 {

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 static void get_and_compare (world_t *world, size_t len)
 {

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib_world.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/level.h"
+#include "t/unit/lib_world.h"
 
 /* In the place of msgs/level_rows.c: a question and a change that came with level 2. */
 const level_field_t level_fields[] = {

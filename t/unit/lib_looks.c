@@ -9,7 +9,7 @@
 
 #include "client/lib/gather.h"
 #include "common/units.h"
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 #define THREADS 16
 #define ROUNDS  50

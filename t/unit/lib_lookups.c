@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "lib_lookups.h"
+#include "t/unit/lib_lookups.h"
 
 #include <dlfcn.h>
 #include <netdb.h>

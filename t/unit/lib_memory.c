@@ -9,7 +9,7 @@
 #include "client/lib/feed.h"
 #include "client/lib/overlay.h"
 #include "client/lib/slice.h"
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 static dfs_put_item_t to (const char *dest)
 {

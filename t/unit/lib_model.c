@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "lib_model.h"
+#include "t/unit/lib_model.h"
 
 #include <fcntl.h>
 #include <stdio.h>

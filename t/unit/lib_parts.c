@@ -23,7 +23,7 @@
 #include "client/lib/split.h"
 #include "client/lib/streams.h"
 #include "client/lib/verify_write.h"
-#include "lib_lookups.h"
+#include "t/unit/lib_lookups.h"
 
 static char dir[] = "/tmp/lib-parts-XXXXXX";
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 static void test_put_sizes (void **state)
 {

@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 /* Called before each reading of a file, with the place; in any thread. */
 static void (*before_read) (off_t offset);

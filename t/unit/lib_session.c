@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "client/lib/presence.h"
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 /* A broker remembers the results of so many numbers: none runs further ahead of one
  * whose answer got lost. */

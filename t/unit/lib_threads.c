@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 #define THREADS 12
 #define LEN     (5 * 262144 + 99)

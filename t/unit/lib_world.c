@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "lib_world.h"
+#include "t/unit/lib_world.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "client/lib/dfs.h"
-#include "lib_fake.h"
+#include "t/unit/lib_fake.h"
 
 typedef struct world {
     fake_t *fake;

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "link_model.h"
 #include "msgs/path.h"
+#include "t/unit/link_model.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "link_model.h"
+#include "t/unit/link_model.h"
 
 #include <assert.h>
 #include <stdio.h>

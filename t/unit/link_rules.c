@@ -13,7 +13,7 @@
 
 #include "client/link/merge.h"
 #include "client/link/unchanged.h"
-#include "link_model.h"
+#include "t/unit/link_model.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

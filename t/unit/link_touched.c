@@ -10,7 +10,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/parents.h"
 #include "client/link/touched.h"
-#include "link_model.h"
+#include "t/unit/link_model.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

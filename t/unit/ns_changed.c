@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_ops.h"
+#include "t/unit/ns_ops.h"
 
 #define ROUNDS  400
 #define ROWS    4096

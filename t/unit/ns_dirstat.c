@@ -10,8 +10,8 @@
 #include "broker/namespace/tables.h"
 #include "common/rng.h"
 #include "msgs/level.h"
-#include "ns_fixture.h"
-#include "ns_ops.h"
+#include "t/unit/ns_fixture.h"
+#include "t/unit/ns_ops.h"
 
 /* --- a plain count --- */
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/tables.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static void creates_replaces_and_keeps_the_inode (void **state)
 {

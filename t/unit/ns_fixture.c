@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static int apply_write (ns_fixture_t *fx, Dfs__OpWrite *write)
 {

@@ -4,7 +4,7 @@
 
 #include "broker/namespace/state.h"
 #include "msgs/control.pb-c.h"
-#include "ns_people.h"
+#include "t/unit/ns_people.h"
 
 enum { KEYS = 3 };
 

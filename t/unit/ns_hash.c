@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/tables.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static int apply_raw (ns_fixture_t *fx, uint64_t index, const void *data, size_t len,
                       dfs_error_t *err)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 enum {
     READ = DFS__LOCK_TYPE__LOCK_READ,

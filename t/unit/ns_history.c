@@ -6,7 +6,7 @@
 
 #include "broker/namespace/tables.h"
 #include "msgs/check.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 enum { STEP = 256 };
 

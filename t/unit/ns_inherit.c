@@ -2,8 +2,8 @@
 /* The rules for created and replaced files at format levels 2 and 3, and logouts. */
 #include "broker/namespace/catalog.h"
 #include "broker/namespace/state.h"
-#include "ns_people.h"
-#include "ns_rollback.h"
+#include "t/unit/ns_people.h"
+#include "t/unit/ns_rollback.h"
 
 static int put_with_mode (ns_fixture_t *fx, uint32_t user, const char *path,
                           const char *tags, uint32_t mode, bool keep)

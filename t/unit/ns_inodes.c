@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 #define OP(NAME, type, field)                                                          \
     Dfs__Op op = DFS__OP__INIT;                                                        \

@@ -7,7 +7,7 @@
 
 #include "broker/namespace/state.h"
 #include "common/rng.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 enum { KEYS_MAX = 400, KEY_LEN = 40 };
 

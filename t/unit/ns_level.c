@@ -10,7 +10,7 @@
 #include "broker/namespace/level.h"
 #include "broker/namespace/tables.h"
 #include "msgs/level.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static int first_setup (void **state)
 {

@@ -8,7 +8,7 @@
 
 #include "broker/namespace/dump.h"
 #include "broker/namespace/tables.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static void requests_are_done_once (void **state)
 {

@@ -10,8 +10,8 @@
 
 #include "broker/namespace/history.h"
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
-#include "ns_people.h"
+#include "t/unit/ns_fixture.h"
+#include "t/unit/ns_people.h"
 
 /* Gives entries much less memory than they have, so that the tests are short. */
 static void little_scratch (ns_fixture_t *fx, size_t budget)

@@ -7,7 +7,7 @@
 
 #include "broker/namespace/state.h"
 #include "msgs/row.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 typedef struct lister {
     ns_fixture_t *fx;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static void makes_and_removes_directories (void **state)
 {

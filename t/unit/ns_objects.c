@@ -7,7 +7,7 @@
 #include "broker/namespace/state.h"
 #include "common/rng.h"
 #include "msgs/path.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 #define BUCKET "/photos"
 

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "any_message.h"
 #include "broker/namespace/tables.h"
 #include "msgs/check.h"
-#include "ns_people.h"
+#include "t/unit/any_message.h"
+#include "t/unit/ns_people.h"
 
 enum { EVERYBODY, ADMINS = MANAGE + 1, INVITED, LEADER };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "ns_ops.h"
+#include "t/unit/ns_ops.h"
 
 #include <stdio.h>
 #include <string.h>

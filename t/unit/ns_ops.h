@@ -4,7 +4,7 @@
 #define T_UNIT_NS_OPS_H
 
 #include "common/rng.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 /* Fills OP; what it points to is from the arena. */
 void ns_random_op (ns_fixture_t *fx, rng_t *rng, Dfs__Op *op);

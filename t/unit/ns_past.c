@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/tables.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 static const char *content_at (ns_fixture_t *fx, uint64_t index, const char *path)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "ns_people.h"
+#include "t/unit/ns_people.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #ifndef T_UNIT_NS_PEOPLE_H
 #define T_UNIT_NS_PEOPLE_H
 
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 #define set(msg, field, val) ((msg)->has_##field = 1, (msg)->field = (val))
 

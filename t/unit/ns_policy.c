@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 #define BEGIN  DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN
 #define END    DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END

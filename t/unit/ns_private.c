@@ -5,7 +5,7 @@
 
 #include "broker/namespace/state.h"
 #include "msgs/control.pb-c.h"
-#include "ns_people.h"
+#include "t/unit/ns_people.h"
 
 #define DAY (24 * 3600 * SECOND)
 

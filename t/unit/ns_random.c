@@ -8,8 +8,8 @@
 #include "broker/namespace/fsck.h"
 #include "broker/namespace/tables.h"
 #include "common/rng.h"
-#include "ns_fixture.h"
-#include "ns_ops.h"
+#include "t/unit/ns_fixture.h"
+#include "t/unit/ns_ops.h"
 
 typedef struct pair {
     ns_fixture_t one; /* commits now and then */

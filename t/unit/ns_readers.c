@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "broker/namespace/state.h"
-#include "ns_ops.h"
-#include "ns_people.h"
+#include "t/unit/ns_ops.h"
+#include "t/unit/ns_people.h"
 
 #define STEPS 3000
 #define PATHS 8 /* asked for after each step */

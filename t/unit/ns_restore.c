@@ -6,8 +6,8 @@
 
 #include "broker/namespace/tables.h"
 #include "msgs/check.h"
-#include "ns_people.h"
-#include "ns_rollback.h"
+#include "t/unit/ns_people.h"
+#include "t/unit/ns_rollback.h"
 
 enum { FILES = 300 };
 

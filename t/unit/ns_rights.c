@@ -9,7 +9,7 @@
 #include "broker/namespace/state.h"
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
-#include "ns_people.h"
+#include "t/unit/ns_people.h"
 
 enum { USERS = 3, GROUPS = 2, PEOPLE = USERS + GROUPS + 1, DIRS = 24, ROUNDS = 400 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "ns_rollback.h"
+#include "t/unit/ns_rollback.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #ifndef T_UNIT_NS_ROLLBACK_H
 #define T_UNIT_NS_ROLLBACK_H
 
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 /* A client's restore. It takes the smallest steps. */
 typedef struct rollback {

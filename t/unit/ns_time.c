@@ -8,8 +8,8 @@
 
 #include "broker/namespace/planted.h"
 #include "broker/namespace/state.h"
-#include "ns_fixture.h"
-#include "ns_ops.h"
+#include "t/unit/ns_fixture.h"
+#include "t/unit/ns_ops.h"
 
 /* The tree as text: each path with what it holds. NULL: pruned. */
 static char *tree_at (ns_fixture_t *fx, namespace_reader_t *reader, uint64_t at,

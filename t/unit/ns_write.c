@@ -7,7 +7,7 @@
 
 #include "broker/namespace/state.h"
 #include "common/rng.h"
-#include "ns_fixture.h"
+#include "t/unit/ns_fixture.h"
 
 enum { FILES = 3, VERSIONS = 24, SIZE_MAX_ = 40000, CHUNK = 1000 };
 

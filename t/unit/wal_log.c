@@ -18,7 +18,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#include "journal_dir.h"
+#include "t/unit/journal_dir.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

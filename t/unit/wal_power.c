@@ -15,8 +15,8 @@
 #include "broker/journal/wal.h"
 #include "common/rng.h"
 
-#include "journal_dir.h"
-#include "journal_power.h"
+#include "t/unit/journal_dir.h"
+#include "t/unit/journal_power.h"
 
 #include <cmocka.h> /* last: it has a macro fail */
 

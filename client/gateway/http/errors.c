@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "errors.h"
+#include "client/gateway/http/errors.h"
 
 #include "dfs_error.h"
 

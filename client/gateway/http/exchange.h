@@ -8,8 +8,8 @@
 #include <microhttpd.h>
 #include <pthread.h>
 
-#include "request.h"
-#include "ring.h"
+#include "client/gateway/http/request.h"
+#include "client/gateway/http/ring.h"
 
 #define EXCHANGE_FIELDS 80
 

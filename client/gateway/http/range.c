@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "range.h"
+#include "client/gateway/http/range.h"
 
 #include <errno.h>
 #include <stdlib.h>

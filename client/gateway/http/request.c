@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/exchange.h"
 #include "common/clock.h"
 #include "common/rng.h"
-#include "exchange.h"
 
 #define BODY_ROOM  (1024 * 1024)
 #define READ_MAX   (256 * 1024) /* of a body: waited for at once */

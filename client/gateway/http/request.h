@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "url.h"
+#include "client/gateway/http/url.h"
 
 typedef struct request request_t;
 

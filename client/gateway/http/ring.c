@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ring.h"
+#include "client/gateway/http/ring.h"
 
 static size_t least (size_t a, size_t b)
 {

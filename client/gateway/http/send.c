@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "send.h"
+#include "client/gateway/http/send.h"
 
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/gateway/http/range.h"
 #include "common/error.h"
 #include "common/log.h"
-#include "range.h"
 
 typedef struct sending {
     request_t *request;

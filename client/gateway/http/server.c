@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "server.h"
+#include "client/gateway/http/server.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -8,13 +8,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/gateway/http/exchange.h"
+#include "client/gateway/http/threads.h"
+#include "client/gateway/http/tls.h"
 #include "common/clock.h"
 #include "common/listen.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "exchange.h"
-#include "threads.h"
-#include "tls.h"
 
 #define CONNECTIONS_MAX 8192
 #define PER_ADDRESS     (CONNECTIONS_MAX / 2)

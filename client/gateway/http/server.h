@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
+#include "client/gateway/http/request.h"
 #include "common/error.h"
-#include "request.h"
 
 #define SERVER_REQUESTS 128
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "threads.h"
+#include "client/gateway/http/threads.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "tls.h"
+#include "client/gateway/http/tls.h"
 
 #include <pthread.h>
 #include <stdlib.h>

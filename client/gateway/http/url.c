@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "url.h"
+#include "client/gateway/http/url.h"
 
 static int digit (char c)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "counts.h"
+#include "client/gateway/metrics/counts.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "page.h"
+#include "client/gateway/metrics/page.h"
 
 #include <string.h>
 

@@ -4,9 +4,9 @@
 
 #include <stdio.h>
 
-#include "counts.h"
+#include "client/gateway/metrics/counts.h"
+#include "client/gateway/metrics/watch.h"
 #include "msgs/cluster.h"
-#include "watch.h"
 
 /* All that /metrics shows. */
 void page_write (const cluster_t *cluster, watch_t *watch, counts_t *counts,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "watch.h"
+#include "client/gateway/metrics/watch.h"
 
 #include <assert.h>
 #include <poll.h>

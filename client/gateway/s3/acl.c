@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "acl.h"
+#include "client/gateway/s3/acl.h"
 
 #include <assert.h>
 #include <openssl/crypto.h>
@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "body.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/xml.h"
 #include "common/digest.h"
-#include "keys.h"
-#include "place.h"
-#include "routes.h"
-#include "xml.h"
 
 #define BODY_MAX  (64 * 1024)
 #define ALL_USERS "http://acs.amazonaws.com/groups/global/AllUsers"

@@ -8,7 +8,7 @@
 #ifndef S3_ACL_H
 #define S3_ACL_H
 
-#include "context.h"
+#include "client/gateway/s3/context.h"
 
 #define ACL_XATTR "setting.s3.acl"
 #define ACL_OWNER "dfs" /* the owner of all buckets and objects */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "assemble.h"
+#include "client/gateway/s3/assemble.h"
 
 #include <assert.h>
 #include <fcntl.h>

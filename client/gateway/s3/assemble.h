@@ -5,9 +5,9 @@
 #ifndef S3_ASSEMBLE_H
 #define S3_ASSEMBLE_H
 
-#include "../store.h"
-#include "attached.h"
-#include "content.h"
+#include "client/gateway/s3/attached.h"
+#include "client/gateway/s3/content.h"
+#include "client/gateway/store.h"
 
 typedef struct assembly {
     const char *path;

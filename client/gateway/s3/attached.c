@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "attached.h"
+#include "client/gateway/s3/attached.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../http/url.h"
-#include "acl.h"
-#include "mime.h"
-#include "tags.h"
+#include "client/gateway/http/url.h"
+#include "client/gateway/s3/acl.h"
+#include "client/gateway/s3/mime.h"
+#include "client/gateway/s3/tags.h"
 
 #define COUNT(a)    (sizeof (a) / sizeof (a)[0])
 #define OWN         "x-amz-meta-"

@@ -4,8 +4,8 @@
 #ifndef S3_ATTACHED_H
 #define S3_ATTACHED_H
 
-#include "content.h"
-#include "context.h"
+#include "client/gateway/s3/content.h"
+#include "client/gateway/s3/context.h"
 
 enum attached_kind {
     ATTACHED_HEADERS, /* the content type, cache headers and x-amz-meta-, as a query

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "meta.h"
-#include "xml.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/xml.h"
 
 #define PARTS_MOST 1000 /* in one answer */
 

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "auth.h"
+#include "client/gateway/s3/auth.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "acl.h"
+#include "client/gateway/s3/acl.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/routes.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/path.h"
-#include "keys.h"
-#include "place.h"
-#include "routes.h"
 
 static const failure_t *find_key (s3_t *s3, const char *id)
 {

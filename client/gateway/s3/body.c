@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "body.h"
+#include "client/gateway/s3/body.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chunked.h"
+#include "client/gateway/s3/chunked.h"
 #include "common/digest.h"
 
 struct body {

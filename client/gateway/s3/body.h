@@ -4,8 +4,8 @@
 #ifndef S3_BODY_H
 #define S3_BODY_H
 
-#include "content.h"
-#include "context.h"
+#include "client/gateway/s3/content.h"
+#include "client/gateway/s3/context.h"
 
 typedef struct body body_t;
 

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "acl.h"
-#include "body.h"
-#include "place.h"
-#include "tags.h"
-#include "walk.h"
-#include "xml.h"
+#include "client/gateway/s3/acl.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/tags.h"
+#include "client/gateway/s3/walk.h"
+#include "client/gateway/s3/xml.h"
 
 #define BODY_MAX     (64 * 1024)
 #define BUCKETS_MOST 10000 /* in one answer */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "checksum.h"
+#include "client/gateway/s3/checksum.h"
 
 #include <assert.h>
 #include <isa-l/crc.h>
@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/md5.h"
 #include "common/beside.h"
 #include "common/bytes.h"
 #include "common/digest.h"
-#include "md5.h"
 
 #define BESIDE_MIN 4096 /* bytes: others may have some at the same time */
 

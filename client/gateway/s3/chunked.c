@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "chunked.h"
+#include "client/gateway/s3/chunked.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -4,8 +4,8 @@
 #ifndef S3_CHUNKED_H
 #define S3_CHUNKED_H
 
-#include "checksum.h"
-#include "sign.h"
+#include "client/gateway/s3/checksum.h"
+#include "client/gateway/s3/sign.h"
 
 typedef struct chunked chunked_t;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "content.h"
+#include "client/gateway/s3/content.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../http/url.h"
+#include "client/gateway/http/url.h"
 #include "common/digest.h"
 
 #define FIELDS_MAX 8

@@ -5,7 +5,7 @@
 #ifndef S3_CONTENT_H
 #define S3_CONTENT_H
 
-#include "checksum.h"
+#include "client/gateway/s3/checksum.h"
 
 #define CONTENT_XATTR "content.s3"
 #define CONTENT_MAX   4096 /* bytes of its value: lists read it for each key */

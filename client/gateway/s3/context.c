@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "context.h"
+#include "client/gateway/s3/context.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -4,11 +4,11 @@
 #ifndef S3_CONTEXT_H
 #define S3_CONTEXT_H
 
-#include "../gateway.h"
-#include "../http/request.h"
-#include "failure.h"
-#include "form.h"
-#include "sign.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
+#include "client/gateway/s3/failure.h"
+#include "client/gateway/s3/form.h"
+#include "client/gateway/s3/sign.h"
 
 typedef struct route route_t;
 

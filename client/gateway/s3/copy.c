@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assemble.h"
-#include "copy.h"
-#include "key_text.h"
-#include "keys.h"
-#include "meta.h"
-#include "place.h"
-#include "store_object.h"
-#include "xml.h"
+#include "client/gateway/s3/assemble.h"
+#include "client/gateway/s3/copy.h"
+#include "client/gateway/s3/key_text.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/store_object.h"
+#include "client/gateway/s3/xml.h"
 
 /* "/bucket/key", percent-encoded. */
 static bool read_source (const s3_t *s3, char **bucket, char **key)

@@ -2,7 +2,7 @@
 #ifndef S3_COPY_H
 #define S3_COPY_H
 
-#include "place.h"
+#include "client/gateway/s3/place.h"
 
 #define COPY_TRIES 5 /* for a source that is replaced again and again */
 

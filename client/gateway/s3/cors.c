@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "cors.h"
+#include "client/gateway/s3/cors.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "body.h"
-#include "place.h"
-#include "xml.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/xml.h"
 
 #define BODY_MAX (64 * 1024)
 enum { RULES_MAX = 100, FIELDS_MAX = 512 };

@@ -5,7 +5,7 @@
 #ifndef S3_CORS_H
 #define S3_CORS_H
 
-#include "context.h"
+#include "client/gateway/s3/context.h"
 
 #define CORS_XATTR "setting.s3.cors"
 

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "body.h"
-#include "key_text.h"
-#include "keys.h"
-#include "meta.h"
-#include "place.h"
-#include "xml.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/key_text.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/xml.h"
 
 #define DELETE_MAX  1000
 #define DELETE_BODY (8 * 1024 * 1024)

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The path of an S3 request: parse its URL, authenticate it, find its route, check its
  * permission, and run the operation. */
-#include "door.h"
+#include "client/gateway/s3/door.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "auth.h"
-#include "cors.h"
-#include "key_text.h"
-#include "keys.h"
-#include "place.h"
-#include "post.h"
-#include "routes.h"
+#include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/cors.h"
+#include "client/gateway/s3/key_text.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/post.h"
+#include "client/gateway/s3/routes.h"
 
 #define QUERY_MAX 64
 

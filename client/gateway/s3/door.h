@@ -2,7 +2,7 @@
 #ifndef S3_DOOR_H
 #define S3_DOOR_H
 
-#include "../http/request.h"
+#include "client/gateway/http/request.h"
 
 /* Answers REQUEST as Amazon S3 does; ARG is a gateway_t. */
 void s3_serve (void *arg, request_t *request);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "failure.h"
+#include "client/gateway/s3/failure.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "../http/errors.h"
+#include "client/gateway/http/errors.h"
+#include "client/gateway/s3/xml.h"
 #include "common/log.h"
-#include "xml.h"
 
 #define S3_DEFINE(name, code, status, text)                                            \
     const failure_t FAILURE_##name = {code, status, text};

@@ -4,7 +4,7 @@
 #ifndef S3_FAILURE_H
 #define S3_FAILURE_H
 
-#include "../http/request.h"
+#include "client/gateway/http/request.h"
 #include "dfs_error.h"
 
 /* X (name, code, HTTP status, text) */

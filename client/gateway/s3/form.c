@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "form.h"
+#include "client/gateway/s3/form.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "keys.h"
+#include "client/gateway/s3/keys.h"
 
 enum { BOUNDARY_MAX = 70, BUFFER = 256 * 1024, NAME_BYTES = KEY_MAX + 1 };
 

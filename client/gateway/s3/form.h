@@ -4,7 +4,7 @@
 #ifndef S3_FORM_H
 #define S3_FORM_H
 
-#include "failure.h"
+#include "client/gateway/s3/failure.h"
 
 enum {
     FORM_FIELDS = 64,

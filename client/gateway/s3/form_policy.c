@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "form_policy.h"
+#include "client/gateway/s3/form_policy.h"
 
 #include <assert.h>
 #include <jansson.h>

@@ -3,7 +3,7 @@
 #ifndef S3_FORM_POLICY_H
 #define S3_FORM_POLICY_H
 
-#include "form.h"
+#include "client/gateway/s3/form.h"
 
 /* Checks the fields of FORM, which was sent to BUCKET, against POLICY (JSON in base64),
  * and sets its size limits. NOW is in seconds since 1970. */

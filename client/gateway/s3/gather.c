@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "gather.h"
+#include "client/gateway/s3/gather.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "keys.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
 #include "msgs/path.h"
-#include "place.h"
 
 #define OPEN_MAX_DEPTH 256 /* a name has as many beginnings */
 #define NAME_BYTES     255

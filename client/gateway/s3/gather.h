@@ -3,9 +3,9 @@
 #ifndef S3_GATHER_H
 #define S3_GATHER_H
 
-#include "../store.h"
+#include "client/gateway/s3/content.h"
+#include "client/gateway/store.h"
 #include "common/arena.h"
-#include "content.h"
 
 typedef struct gather_entry {
     const char *key;  /* of a directory it ends in '/' */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "key_text.h"
+#include "client/gateway/s3/key_text.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "xml.h"
+#include "client/gateway/s3/xml.h"
 
 /* Returns the byte that the character at P stands for, or 0 if it is no escape. */
 static unsigned char escaped_byte (const char *p)

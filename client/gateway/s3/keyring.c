@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "keyring.h"
+#include "client/gateway/s3/keyring.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "keys.h"
+#include "client/gateway/s3/keys.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/key_text.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/walk.h"
+#include "client/gateway/s3/xml.h"
 #include "common/digest.h"
-#include "key_text.h"
-#include "keys.h"
-#include "place.h"
-#include "walk.h"
-#include "xml.h"
 
 #define KEYS_MOST 1000 /* in one answer */
 

@@ -2,7 +2,7 @@
 /* The state of a hash must be in reach: OpenSSL 3 calls the functions that show it
  * deprecated. */
 #define OPENSSL_SUPPRESS_DEPRECATED
-#include "md5.h"
+#include "client/gateway/s3/md5.h"
 
 #include <assert.h>
 #include <openssl/md5.h>

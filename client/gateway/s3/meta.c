@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "meta.h"
+#include "client/gateway/s3/meta.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "attached.h"
+#include "client/gateway/s3/attached.h"
 #include "common/filetime.h"
 
 void meta_http_time (uint64_t ns, char out[40])

@@ -3,8 +3,8 @@
 #ifndef S3_META_H
 #define S3_META_H
 
-#include "../store.h"
-#include "place.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/store.h"
 
 /* Takes what HEAD says of the new object into OPTIONS. */
 void meta_take (const head_t *head, upload_options_t *options);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "mime.h"
+#include "client/gateway/s3/mime.h"
 
 #include <assert.h>
 #include <openssl/evp.h>

@@ -2,11 +2,11 @@
 /* Objects one by one: read and stored. */
 #include <string.h>
 
-#include "../http/range.h"
-#include "../http/send.h"
-#include "meta.h"
-#include "place.h"
-#include "store_object.h"
+#include "client/gateway/http/range.h"
+#include "client/gateway/http/send.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/store_object.h"
 
 /* --- reading --- */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "parts.h"
+#include "client/gateway/s3/parts.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -9,18 +9,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "attached.h"
-#include "body.h"
+#include "client/gateway/s3/attached.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/copy.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/store_object.h"
+#include "client/gateway/s3/xml.h"
 #include "common/clock.h"
 #include "common/digest.h"
 #include "common/log.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "copy.h"
-#include "keys.h"
-#include "meta.h"
-#include "store_object.h"
-#include "xml.h"
 
 #define BODY_MAX    (64 * 1024)
 #define WEEK        (7 * 24 * 3600 * SEC)

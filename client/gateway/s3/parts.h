@@ -6,8 +6,8 @@
 #ifndef S3_PARTS_H
 #define S3_PARTS_H
 
-#include "content.h"
-#include "context.h"
+#include "client/gateway/s3/content.h"
+#include "client/gateway/s3/context.h"
 #include "msgs/path.h"
 
 #define PARTS_DIR PATH_PARTS

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "assemble.h"
-#include "body.h"
+#include "client/gateway/s3/assemble.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/parts.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/xml.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "meta.h"
-#include "parts.h"
-#include "place.h"
-#include "xml.h"
 
 #define BODY_MAX  (4 * 1024 * 1024)
 #define PART_MIN  (5 * 1024 * 1024) /* but for the last one */

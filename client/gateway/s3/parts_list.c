@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "parts.h"
-#include "place.h"
-#include "xml.h"
+#include "client/gateway/s3/parts.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/xml.h"
 
 #define MOST 1000 /* in one answer */
 

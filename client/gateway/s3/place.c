@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "place.h"
+#include "client/gateway/s3/place.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/gateway/s3/keys.h"
 #include "client/lib/dfs_people.h"
-#include "keys.h"
 #include "msgs/path.h"
 
 #define LOOK_TRIES 5 /* at a file that is replaced again and again */

@@ -4,7 +4,7 @@
 #ifndef S3_PLACE_H
 #define S3_PLACE_H
 
-#include "attached.h"
+#include "client/gateway/s3/attached.h"
 
 /* "ROOT/BUCKET/NAME"; NAME may be NULL. Returns owned. */
 char *place_join (const s3_t *self, const char *bucket, const char *name);

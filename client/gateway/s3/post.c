@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "post.h"
+#include "client/gateway/s3/post.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "auth.h"
+#include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/form_policy.h"
+#include "client/gateway/s3/key_text.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/store_object.h"
+#include "client/gateway/s3/tags.h"
+#include "client/gateway/s3/xml.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "form_policy.h"
-#include "key_text.h"
-#include "keys.h"
-#include "store_object.h"
-#include "tags.h"
-#include "xml.h"
 
 bool post_is_form (const head_t *head)
 {

@@ -3,7 +3,7 @@
 #ifndef S3_POST_H
 #define S3_POST_H
 
-#include "context.h"
+#include "client/gateway/s3/context.h"
 
 bool post_is_form (const head_t *head);
 /* Reads the form's fields, authenticates it, and checks its policy. The request then

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "routes.h"
+#include "client/gateway/s3/routes.h"
 
 #include <string.h>
 
-#include "acl.h"
+#include "client/gateway/s3/acl.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

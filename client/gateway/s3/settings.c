@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "place.h"
-#include "routes.h"
-#include "xml.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/xml.h"
 
 typedef struct setting {
     const char *name;           /* in the query */

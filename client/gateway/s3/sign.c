@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "sign.h"
+#include "client/gateway/s3/sign.h"
 
 #include <assert.h>
 #include <openssl/crypto.h>
@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/gateway/s3/xml.h"
 #include "common/digest.h"
-#include "xml.h"
 
 #define METHOD     "AWS4-HMAC-SHA256"
 #define SKEW       (15 * 60)

@@ -4,8 +4,8 @@
 #ifndef S3_SIGN_H
 #define S3_SIGN_H
 
-#include "../http/request.h"
-#include "failure.h"
+#include "client/gateway/http/request.h"
+#include "client/gateway/s3/failure.h"
 
 #define SIGN_HEX 65 /* of SHA-256 */
 #define SIGN_ID  129 /* of an access key */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "checksum.h"
-#include "sign.h"
+#include "client/gateway/s3/checksum.h"
+#include "client/gateway/s3/sign.h"
 
 enum { FIELDS_MAX = 256 };
 

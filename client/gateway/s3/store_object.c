@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "store_object.h"
+#include "client/gateway/s3/store_object.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "body.h"
-#include "meta.h"
-#include "place.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/meta.h"
+#include "client/gateway/s3/place.h"
 
 #define PIECE (256 * 1024)
 #define SHORT (1024 * 1024) /* bytes of a body */

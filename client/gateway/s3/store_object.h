@@ -5,8 +5,8 @@
 #ifndef S3_STORE_OBJECT_H
 #define S3_STORE_OBJECT_H
 
-#include "../store.h"
-#include "attached.h"
+#include "client/gateway/s3/attached.h"
+#include "client/gateway/store.h"
 
 typedef struct store_options {
     upload_options_t upload;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "tags.h"
+#include "client/gateway/s3/tags.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "body.h"
-#include "place.h"
-#include "xml.h"
+#include "client/gateway/s3/body.h"
+#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/xml.h"
 
 #define BODY_MAX (256 * 1024)
 enum { KEY_CHARACTERS = 128, VALUE_CHARACTERS = 256 };

@@ -4,7 +4,7 @@
 #ifndef S3_TAGS_H
 #define S3_TAGS_H
 
-#include "failure.h"
+#include "client/gateway/s3/failure.h"
 
 #define TAGS_XATTR "user.s3.tags"
 

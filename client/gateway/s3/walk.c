@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "walk.h"
+#include "client/gateway/s3/walk.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "gather.h"
-#include "keys.h"
-#include "place.h"
+#include "client/gateway/s3/gather.h"
+#include "client/gateway/s3/keys.h"
+#include "client/gateway/s3/place.h"
 
 #define ENTRIES_MIN 100 /* of a directory are looked at in one go, if there are */
 

@@ -4,7 +4,7 @@
 #ifndef S3_WALK_H
 #define S3_WALK_H
 
-#include "context.h"
+#include "client/gateway/s3/context.h"
 
 /* Borrowed during the call. */
 typedef struct walk_object {

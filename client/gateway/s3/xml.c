@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "xml.h"
+#include "client/gateway/s3/xml.h"
 
 #include <assert.h>
 #include <expat.h>
@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/key_text.h"
 #include "common/filetime.h"
-#include "key_text.h"
 
 #define DEPTH_MAX  8
 #define PATH_ROOM  256

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "../http/request.h"
+#include "client/gateway/http/request.h"
 
 #define XML_FIRST "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 #define XML_SPACE "http://s3.amazonaws.com/doc/2006-03-01/"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "access.h"
+#include "client/gateway/web/access.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/access.h"
 #include "client/cli/output.h"
-#include "files.h"
+#include "client/gateway/web/files.h"
 
 static json_t *key_json (const char *name, const char *id, const char *dir,
                          enum dfs_right most)

@@ -3,8 +3,8 @@
 #ifndef WEB_ACCESS_H
 #define WEB_ACCESS_H
 
-#include "../gateway.h"
-#include "../http/request.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
 
 /* All of them, and where the S3 door is. */
 void keys_list (const gateway_t *gateway, request_t *request);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Which part of the web door answers what. */
-#include "door.h"
+#include "client/gateway/web/door.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "access.h"
-#include "assets.h"
-#include "files.h"
-#include "login.h"
-#include "state.h"
+#include "client/gateway/web/access.h"
+#include "client/gateway/web/assets.h"
+#include "client/gateway/web/files.h"
+#include "client/gateway/web/login.h"
+#include "client/gateway/web/state.h"
 
 enum right {
     OPEN,    /* anybody */

@@ -2,7 +2,7 @@
 #ifndef WEB_DOOR_H
 #define WEB_DOOR_H
 
-#include "../http/request.h"
+#include "client/gateway/http/request.h"
 
 /* Answers REQUEST for the web page, its API, /metrics and /health; ARG is a gateway_t.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "files.h"
+#include "client/gateway/web/files.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "../http/errors.h"
-#include "../http/send.h"
 #include "client/cli/output.h"
+#include "client/gateway/http/errors.h"
+#include "client/gateway/http/send.h"
 #include "msgs/path.h"
 
 #define OWN_DIR   ".dfs" /* at the top: what gateways keep there is nobody's file */

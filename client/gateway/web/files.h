@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "../gateway.h"
-#include "../http/request.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
 
 void files_list (const gateway_t *gateway, request_t *request, const char *path);
 /* As it is, or with the version that the query names. */

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "login.h"
+#include "client/gateway/web/login.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/web/files.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "files.h"
 
 #define SPENT_MAX 1024
 #define COOKIE    320

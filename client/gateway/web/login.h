@@ -5,8 +5,8 @@
 #ifndef WEB_LOGIN_H
 #define WEB_LOGIN_H
 
-#include "../gateway.h"
-#include "../http/request.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
 #include "msgs/token.h"
 
 #define LOGIN_SECONDS   (5 * 60)

@@ -4,8 +4,8 @@
 
 #include "client/cli/output.h"
 #include "client/cli/paths.h"
+#include "client/gateway/web/files.h"
 #include "common/units.h"
-#include "files.h"
 
 #define EVENTS_MAX 10000 /* that are looked through for a version */
 #define LOOKED_AT  10000 /* files of a tree, for how long their past stays */

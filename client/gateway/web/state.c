@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "state.h"
+#include "client/gateway/web/state.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../metrics/page.h"
 #include "client/cli/output.h"
+#include "client/gateway/metrics/page.h"
+#include "client/gateway/web/files.h"
 #include "common/units.h"
-#include "files.h"
 
 static void describe (const dfs_status_t *status, bool fresh, const char *why,
                       void *arg)

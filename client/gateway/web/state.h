@@ -3,8 +3,8 @@
 #ifndef WEB_STATE_H
 #define WEB_STATE_H
 
-#include "../gateway.h"
-#include "../http/request.h"
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
 
 /* The JSON of `dfs-client status --json` as "status", null while no broker answers. */
 void state_show (const gateway_t *gateway, request_t *request);

@@ -10,9 +10,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/gateway/web/files.h"
 #include "common/filetime.h"
 #include "common/log.h"
-#include "files.h"
 #include "msgs/path.h"
 
 #define NAMES_MAX (64 * 1024 * 1024) /* bytes of names that one archive may hold */
