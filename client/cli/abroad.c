@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "client/cli/clusters.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "msgs/cluster.h"
 
 #define ANSWER_MS 3000 /* for each cluster; the silent one may be among them */

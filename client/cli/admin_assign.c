@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "client/cli/paths.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
 
 typedef struct tree {
     char **paths;

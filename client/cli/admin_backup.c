@@ -15,8 +15,8 @@
 #include "client/lib/dfs_past.h"
 #include "common/io.h"
 #include "common/units.h"
-#include "client/cli/output.h"
-#include "client/cli/tool.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
 
 #define FOLLOW_S 1
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
 #include "common/units.h"
 
 #define TRANSFERS 3

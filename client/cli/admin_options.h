@@ -5,7 +5,7 @@
 #ifndef CLI_ADMIN_OPTIONS_H
 #define CLI_ADMIN_OPTIONS_H
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 /* Option keys. admin_past.h, admin_tree.h and people.h have the others. */
 enum {

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "client/cli/locks.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/units.h"
 
 static uint64_t duration (const char *option, const char *text)

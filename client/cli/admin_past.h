@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "client/cli/table.h"
 #include "client/lib/dfs.h"
+#include "client/tool/table.h"
 
 /* As typed; NULL: not said. */
 typedef struct past_wish {

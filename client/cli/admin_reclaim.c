@@ -9,8 +9,8 @@
 
 #include "client/cli/admin_reclaim.h"
 #include "common/units.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
 
 #define LOOKS   20 /* at most, for fresh figures */
 #define LOOK_MS 100

@@ -8,9 +8,7 @@
 #include <string.h>
 
 #include "client/cli/clusters.h"
-#include "client/cli/paths.h"
 #include "client/cli/spread.h"
-#include "client/cli/tool.h"
 #include "client/cli/tree_check.h"
 #include "client/cli/tree_take.h"
 #include "client/lib/dfs_people.h"
@@ -20,6 +18,8 @@
 #include "client/link/pace.h"
 #include "client/link/settings.h"
 #include "client/link/trees.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/error.h"
 #include "msgs/cluster.h"
 

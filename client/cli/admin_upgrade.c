@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/programs.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/node_versions.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
 #include "config.h"
 #include "msgs/level.h"
 

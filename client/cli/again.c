@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 
 #define ENOUGH 16 /* entries tell what a directory is */
 

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "client/cli/contents.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 const tool_option_t analyze_options[] = {

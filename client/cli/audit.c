@@ -3,12 +3,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "client/cli/output.h"
 #include "client/cli/people.h"
-#include "client/cli/table.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "client/tool/tool.h"
 
 typedef struct lister {
     table_t *table;

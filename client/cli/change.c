@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/cli/change.h"
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 enum kind { CHANGE_MKDIR, CHANGE_ATTRIBUTES, CHANGE_SYMLINK };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 static uint64_t name_id (const char *dest)
 {

@@ -9,10 +9,10 @@
 
 #include "client/cli/admin_tree.h"
 #include "client/cli/clusters_users.h"
-#include "client/cli/output.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_people.h"
 #include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
 #include "common/digest.h"
 #include "common/error.h"
 #include "common/io.h"

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "client/cli/clusters.h"
-#include "client/cli/output.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
 #include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/cluster.h"

@@ -8,11 +8,11 @@
 
 #include "client/cli/admin_tree.h"
 #include "client/cli/clusters.h"
-#include "client/cli/tool.h"
 #include "client/lib/guests.h"
 #include "client/lib/invite.h"
 #include "client/link/guests.h"
 #include "client/link/trees.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/error.h"
 #include "msgs/cluster.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/paths.h"
+#include "client/tool/paths.h"
 #include "common/error.h"
 #include "msgs/path.h"
 

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/error.h"
 
 #define MARK    " (from "

@@ -10,11 +10,11 @@
 
 #include "client/cli/abroad.h"
 #include "client/cli/clusters.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
 #include "client/cli/spread.h"
-#include "client/cli/tool.h"
 #include "client/lib/routes.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/error.h"
 
 const tree_t *copies_find (const trees_t *trees, const char *name, const char *path)

@@ -14,9 +14,9 @@
 #include "client/cli/lookups.h"
 #include "client/cli/obstacle.h"
 #include "client/cli/omitted.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
 #include "common/memory.h"
 
 const tool_option_t cp_options[] = {

@@ -8,13 +8,13 @@
 
 #include "client/cli/clusters.h"
 #include "client/cli/omitted.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/routes.h"
 #include "client/link/apply.h"
 #include "client/link/known.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 #include "common/units.h"
 
 #define REMOVE_MAX 1000

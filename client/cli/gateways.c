@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 cluster_t *gateways_cluster (dfs_error_t *err)
 {

@@ -9,9 +9,9 @@
 
 #include "client/cli/again.h"
 #include "client/cli/get_tree.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
 
 enum { KEY_RANGE = 256, KEY_SYNC };
 

@@ -7,9 +7,9 @@
 
 #include "client/cli/get_batch.h"
 #include "client/cli/obstacle.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 
 void get_batch_init (get_batch_t *self, dfs_t *dfs, bool sync)
 {

@@ -13,9 +13,9 @@
 #include "client/cli/get_tree.h"
 #include "client/cli/obstacle.h"
 #include "client/cli/omitted.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 #include "common/filetime.h"
 
 /* A directory to be finished. */

@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/programs.h"
 #include "client/cli/quota.h"
-#include "client/cli/table.h"
 #include "client/cli/trees.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/node_versions.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "client/cli/compare.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
 #include "client/cli/removed.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 enum { KEY_NAME = 256 };

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/access.h"
 #include "client/cli/gateways.h"
-#include "client/cli/output.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
 #include "msgs/path.h"
 
 enum { KEY_S3 = 256, KEY_DIR, KEY_READ, KEY_ADD, KEY_OWNER, KEY_MOUNT };

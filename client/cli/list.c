@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
 #include "client/cli/removed.h"
 #include "client/cli/sorted.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 enum { KEY_DELETED = 256 };

@@ -1,15 +1,15 @@
 # What dfs-client and dfs-cluster share.
 noinst_LIBRARIES += client/cli/libcli.a
 client_cli_libcli_a_SOURCES = \
-	client/cli/access.c client/cli/access.h \
-	client/cli/output.c client/cli/output.h \
-	client/cli/output_status.c \
-	client/cli/programs.c client/cli/programs.h \
-	client/cli/progress.c client/cli/progress.h \
-	client/cli/table.c client/cli/table.h \
-	client/cli/tool.c client/cli/tool.h client/cli/tool_open.c \
-	client/cli/tool_help.c client/cli/tool_private.h client/cli/tool_table.c \
-	client/cli/trace_print.c client/cli/trace_print.h
+	client/tool/access_keys.c client/tool/access_keys.h \
+	client/tool/output.c client/tool/output.h \
+	client/tool/output_status.c \
+	client/tool/node_versions.c client/tool/node_versions.h \
+	client/tool/progress.c client/tool/progress.h \
+	client/tool/table.c client/tool/table.h \
+	client/tool/tool.c client/tool/tool.h client/tool/tool_open.c \
+	client/tool/tool_help.c client/tool/tool_private.h client/tool/tool_commands.c \
+	client/tool/trace_print.c client/tool/trace_print.h
 
 # dfs-client's verbs.
 noinst_LIBRARIES += client/cli/libverbs.a
@@ -45,12 +45,12 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/join.c client/cli/key.c \
 	client/cli/list.c client/cli/locks.c client/cli/locks.h \
 	client/cli/login.c \
-	client/cli/look.c client/cli/look.h \
+	client/tool/look.c client/tool/look.h \
 	client/cli/monitor.c client/cli/quota.c client/cli/quota.h \
 	client/cli/names.c \
 	client/cli/obstacle.c client/cli/obstacle.h \
 	client/cli/lookups.c client/cli/lookups.h \
-	client/cli/paths.c client/cli/paths.h \
+	client/tool/paths.c client/tool/paths.h \
 	client/cli/people.c client/cli/people.h \
 	client/cli/put.c \
 	client/cli/omitted.c client/cli/omitted.h \

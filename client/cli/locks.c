@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/units.h"
 
 /* Under which the past of PATH is; 0: nobody knows. */

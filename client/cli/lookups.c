@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "client/cli/paths.h"
+#include "client/tool/paths.h"
 #include "common/memory.h"
 
 #define MANY 1024

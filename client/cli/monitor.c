@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/cli/look.h"
 #include "client/cli/terminal.h"
 #include "client/cli/verbs.h"
 #include "client/cli/view.h"
+#include "client/tool/look.h"
 #include "common/clock.h"
 #include "common/units.h"
 

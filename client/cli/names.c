@@ -11,8 +11,8 @@
 #include "client/cli/claims.h"
 #include "client/cli/locks.h"
 #include "client/cli/obstacle.h"
-#include "client/cli/paths.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
 #include "common/io.h"
 
 #define RM_BATCH 512

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 bool obstacle_is_target (int code)
 {

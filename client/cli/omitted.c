@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 
 void omitted_report (const char *top, const char *rel, int *status)
 {

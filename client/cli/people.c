@@ -8,9 +8,9 @@
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "client/cli/output.h"
-#include "client/cli/table.h"
-#include "client/cli/tool.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "client/tool/tool.h"
 
 void people_wish (people_wish_t *wish, int key, const char *value)
 {

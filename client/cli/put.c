@@ -10,11 +10,11 @@
 
 #include "client/cli/again.h"
 #include "client/cli/obstacle.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
 #include "client/cli/put_tree.h"
 #include "client/cli/quota.h"
 #include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
 #include "common/io.h"
 #include "common/units.h"
 #include "msgs/grant.h"

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "client/cli/obstacle.h"
-#include "client/cli/progress.h"
 #include "client/cli/put_batch.h"
-#include "client/cli/tool.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 
 /* What the running dfs_put has sent; its last word is kept for the sum. */
 static uint64_t sent_now;

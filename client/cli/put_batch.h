@@ -8,9 +8,9 @@
 #include <jansson.h>
 
 #include "client/cli/claims.h"
-#include "client/cli/output.h"
 #include "client/cli/put_replicas.h"
 #include "client/lib/dfs.h"
+#include "client/tool/output.h"
 
 #define PUT_BATCH 512
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "client/cli/admin_past.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 
 /* Returns the policy of PATH, or of the nearest directory above it that exists. */
 static uint32_t current_policy (dfs_t *dfs, const char *path)

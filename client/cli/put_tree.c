@@ -14,11 +14,11 @@
 #include "client/cli/change.h"
 #include "client/cli/descend.h"
 #include "client/cli/obstacle.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
 #include "client/cli/put_tree.h"
-#include "client/cli/tool.h"
 #include "client/cli/walk.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 #include "common/filetime.h"
 
 /* What must wait for files and directories: a symlink, or the end of a directory. */

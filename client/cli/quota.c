@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 #define SAME UINT64_MAX /* a limit that stays */

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "client/cli/compare.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "common/units.h"
 #include "msgs/path.h"
 

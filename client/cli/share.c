@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 
 enum { KEY_ADD = 256, KEY_WRITE, KEY_MANAGE, KEY_PRIVATE, KEY_WHY };
 

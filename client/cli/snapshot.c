@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 enum { KEY_FOR = 256, KEY_LOCK, KEY_TREE };

@@ -8,10 +8,10 @@
 
 #include "client/cli/clusters.h"
 #include "client/cli/copies.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/lib/home.h"
 #include "client/link/known.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/error.h"
 #include "msgs/cluster.h"
 

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "client/cli/lookups.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 #include "common/digest.h"
 #include "common/units.h"
 

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 
 #include "client/cli/clusters.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
 #include "client/link/trees.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/error.h"
 

@@ -8,10 +8,10 @@
 
 #include "client/cli/clusters.h"
 #include "client/cli/copy_far.h"
-#include "client/cli/tool.h"
 #include "client/link/apply.h"
 #include "client/link/pull.h"
 #include "client/link/settings.h"
+#include "client/tool/tool.h"
 
 /* --- a takeover --- */
 

@@ -13,12 +13,12 @@
 #include <time.h>
 
 #include "client/cli/clusters.h"
-#include "client/cli/output.h"
-#include "client/cli/table.h"
-#include "client/cli/tool.h"
 #include "client/cli/tree_settings.h"
 #include "client/cli/verbs.h"
 #include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -3,7 +3,7 @@
 #ifndef CLI_VERBS_H
 #define CLI_VERBS_H
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 extern const tool_info_t client_info;
 extern const tool_option_t put_options[], update_options[], get_options[], ls_options[],

@@ -10,11 +10,11 @@
 #include <time.h>
 
 #include "client/cli/omitted.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/programs.h"
-#include "client/cli/progress.h"
 #include "client/cli/verbs.h"
+#include "client/tool/node_versions.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/cli/output.h"
+#include "client/tool/output.h"
 #include "common/units.h"
 
 #define COLUMNS_MAX 300

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/paths.h"
 #include "client/cli/walk.h"
+#include "client/tool/paths.h"
 
 typedef struct level {
     DIR *dir;

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "client/cli/copies.h"
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/table.h"
 #include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
 
 typedef struct found {
     char *path, *cluster, *there; /* owned; CLUSTER NULL: it is here */

@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
+#include "client/tool/tool.h"
 #include "common/digest.h"
 #include "common/io.h"
 

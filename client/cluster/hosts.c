@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/hosts.h"
+#include "client/tool/tool.h"
 
 #define SSH_GRACE_MS 15000 /* above what the verb itself may take */
 

@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
+#include "client/tool/tool.h"
 #include "common/digest.h"
 #include "common/io.h"
 #include "common/rng.h"

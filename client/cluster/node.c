@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/node.h"
+#include "client/tool/tool.h"
 #include "common/resolve.h"
 
 #define RESOLVE_MS       1000

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/process.h"
 #include "client/cluster/program.h"
+#include "client/tool/tool.h"
 #include "common/io.h"
 
 #define TAIL_MAX (16 * 1024)

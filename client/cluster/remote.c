@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/program.h"
 #include "client/cluster/remote.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/output.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
@@ -20,6 +19,7 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs_admin.h"
+#include "client/tool/output.h"
 #include "common/io.h"
 
 #define TRIES 30 /* a second each: a new broker has to be heard first */

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/program.h"
 #include "client/cluster/remote.h"
 #include "client/cluster/seed.h"
+#include "client/tool/tool.h"
 #include "common/io.h"
 #include "msgs/backup.h"
 

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
 #include "client/lib/dfs.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 

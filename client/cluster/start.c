@@ -6,11 +6,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
 #include "client/cluster/program.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/keys.h"

@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/programs.h"
-#include "client/cli/table.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/node.h"
 #include "client/cluster/process.h"
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
+#include "client/tool/node_versions.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
 #include "common/clock.h"
 #include "common/digest.h"
 #include "common/io.h"

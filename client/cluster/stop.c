@@ -6,10 +6,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/programs.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
 #include "client/cluster/verbs.h"
+#include "client/tool/node_versions.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "config.h"

@@ -3,7 +3,7 @@
 #ifndef CLUSTER_VERBS_H
 #define CLUSTER_VERBS_H
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 extern const tool_info_t cluster_info;
 extern const tool_option_t init_options[], add_options[], remove_options[],

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
@@ -19,6 +18,7 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
+#include "client/tool/tool.h"
 #include "common/io.h"
 #include "common/zpl.h"
 

@@ -6,12 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/server.h"
 #include "client/gateway/http/tls.h"
 #include "client/gateway/s3/door.h"
 #include "client/gateway/web/door.h"
+#include "client/tool/tool.h"
 #include "common/daemon.h"
 #include "common/daemon_options.h"
 #include "common/io.h"

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <wordexp.h>
 
-#include "client/cli/tool_private.h"
 #include "client/cli/verbs.h"
+#include "client/tool/tool_private.h"
 #include "t/unit/cli_client.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

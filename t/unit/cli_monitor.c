@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/look.h"
 #include "client/cli/view.h"
+#include "client/tool/look.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "t/unit/cli_fake.h"

@@ -12,10 +12,10 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
-#include "client/cli/progress.h"
-#include "client/cli/table.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/table.h"
 #include "common/units.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

@@ -3,7 +3,7 @@
 #ifndef T_CLI_RUN_H
 #define T_CLI_RUN_H
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 /* What the last one said. */
 extern char out[65536], err[65536];

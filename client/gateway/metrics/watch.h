@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-#include "client/cli/look.h"
 #include "client/lib/dfs.h"
+#include "client/tool/look.h"
 
 #define WATCH_STEP   10  /* seconds of a sample */
 #define WATCH_SPEEDS 360 /* samples kept: an hour */

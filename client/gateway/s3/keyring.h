@@ -4,8 +4,8 @@
 #ifndef S3_KEYRING_H
 #define S3_KEYRING_H
 
-#include "client/cli/access.h"
 #include "client/gateway/store.h"
+#include "client/tool/access_keys.h"
 #include "msgs/token.h"
 
 typedef struct keyring keyring_t;

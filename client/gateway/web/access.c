@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/access.h"
-#include "client/cli/output.h"
 #include "client/gateway/web/files.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
 
 static json_t *key_json (const char *name, const char *id, const char *dir,
                          enum dfs_right most)

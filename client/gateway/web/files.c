@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/cli/output.h"
 #include "client/gateway/http/errors.h"
 #include "client/gateway/http/send.h"
+#include "client/tool/output.h"
 #include "msgs/path.h"
 
 #define OWN_DIR   ".dfs" /* at the top: what gateways keep there is nobody's file */

@@ -2,9 +2,9 @@
 /* What was: versions of a file, removed names, and how they come back. */
 #include <stdlib.h>
 
-#include "client/cli/output.h"
-#include "client/cli/paths.h"
 #include "client/gateway/web/files.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "common/units.h"
 
 #define EVENTS_MAX 10000 /* that are looked through for a version */

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
 #include "client/gateway/metrics/page.h"
 #include "client/gateway/web/files.h"
+#include "client/tool/output.h"
 #include "common/units.h"
 
 static void describe (const dfs_status_t *status, bool fresh, const char *why,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Asks for the state of the cluster again and again, in a thread of its own: who draws
  * and reads keys never waits for a broker. */
-#ifndef CLI_LOOK_H
-#define CLI_LOOK_H
+#ifndef CLIENT_TOOL_LOOK_H
+#define CLIENT_TOOL_LOOK_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Aligned columns on a terminal. One thread. */
-#ifndef CLI_TABLE_H
-#define CLI_TABLE_H
+#ifndef CLIENT_TOOL_TABLE_H
+#define CLIENT_TOOL_TABLE_H
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
 /* What a command line program is made of: a table of verbs with their options, usage
  * made from that table, messages of one form (`PROGRAM: VERB: PATH: reason`) and exit
  * codes. State of the program's one main thread. */
-#ifndef CLI_TOOL_H
-#define CLI_TOOL_H
+#ifndef CLIENT_TOOL_TOOL_H
+#define CLIENT_TOOL_TOOL_H
 
 #include <stdbool.h>
 #include <stddef.h>

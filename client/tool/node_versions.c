@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/cli/programs.h"
+#include "client/tool/node_versions.h"
 
 #include <assert.h>
 #include <poll.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
+#include "client/tool/output.h"
 
 #define HEAR_MS 5000
 #define POLL_MS 200

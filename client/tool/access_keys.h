@@ -2,8 +2,8 @@
 /* Keys of access for programs that speak S3, with what each may do. The log has them
  * (dfs_program_add); older ones are in a file in the cluster, and their secrets follow
  * from the key of the user for whom gateways speak. Plain functions. */
-#ifndef CLI_ACCESS_H
-#define CLI_ACCESS_H
+#ifndef CLIENT_TOOL_ACCESS_KEYS_H
+#define CLIENT_TOOL_ACCESS_KEYS_H
 
 #include "client/lib/dfs.h"
 #include "client/lib/dfs_people.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Which version of dfs each node runs, and the level of the cluster's format, for the
  * verbs that show them. Main thread. */
-#ifndef CLI_PROGRAMS_H
-#define CLI_PROGRAMS_H
+#ifndef CLIENT_TOOL_NODE_VERSIONS_H
+#define CLIENT_TOOL_NODE_VERSIONS_H
 
 #include <jansson.h>
 #include <stdbool.h>

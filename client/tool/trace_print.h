@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* --trace: where the time of an operation went, as a table or as a line of JSON. */
-#ifndef CLI_TRACE_PRINT_H
-#define CLI_TRACE_PRINT_H
+#ifndef CLIENT_TOOL_TRACE_PRINT_H
+#define CLIENT_TOOL_TRACE_PRINT_H
 
 #include "client/lib/dfs.h"
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/cli/trace_print.h"
+#include "client/tool/trace_print.h"
 
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "client/cli/output.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool.h"
+#include "client/tool/output.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
 #include "common/units.h"
 
 static double ms (uint64_t ns)

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/cli/output.h"
-#include "client/cli/tool.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
 #include "common/filetime.h"
 
 #define FLAGS (JSON_PRESERVE_ORDER | JSON_ENCODE_ANY)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/cli/look.h"
+#include "client/tool/look.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "client/cli/table.h"
+#include "client/tool/table.h"
 
 #define BLOCK   512 /* rows */
 #define COLUMNS 16

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool_private.h"
+#include "client/tool/output.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool_private.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/units.h"

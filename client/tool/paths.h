@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Operands that name files, and where a copy goes: the rules of cp. Plain functions;
  * what they return is owned. */
-#ifndef CLI_PATHS_H
-#define CLI_PATHS_H
+#ifndef CLIENT_TOOL_PATHS_H
+#define CLIENT_TOOL_PATHS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output.h"
-#include "client/cli/table.h"
-#include "client/cli/tool.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "client/tool/tool.h"
 #include "common/units.h"
 
 void out_brokers (const dfs_status_t *s)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/cli/access.h"
+#include "client/tool/access_keys.h"
 
 #include <assert.h>
 #include <jansson.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The progress bar: on stderr when that is a terminal, redrawn at most ten times a
  * second, gone at the end. Main thread. */
-#ifndef CLI_PROGRESS_H
-#define CLI_PROGRESS_H
+#ifndef CLIENT_TOOL_PROGRESS_H
+#define CLIENT_TOOL_PROGRESS_H
 
 #include <stdbool.h>
 

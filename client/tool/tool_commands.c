@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "client/cli/tool_private.h"
+#include "client/tool/tool_private.h"
 
 const tool_verb_t *tool_entry (const tool_topic_t *topics, size_t i)
 {

@@ -5,7 +5,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "client/cli/tool_private.h"
+#include "client/tool/tool_private.h"
 
 #define WIDTH         80
 #define NAME_COLUMN   20 /* where the summary of a command starts */

@@ -8,7 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "client/cli/progress.h"
+#include "client/tool/progress.h"
 #include "common/clock.h"
 #include "common/units.h"
 

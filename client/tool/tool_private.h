@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Shared by the option parser (tool.c), the lookup in command tables (tool_table.c) and
+/* Shared by the option parser (tool.c), the lookup in command tables (tool_commands.c) and
  * the help printer (tool_help.c). Main thread only. */
-#ifndef CLI_TOOL_PRIVATE_H
-#define CLI_TOOL_PRIVATE_H
+#ifndef CLIENT_TOOL_TOOL_PRIVATE_H
+#define CLIENT_TOOL_TOOL_PRIVATE_H
 
 #include <stdio.h>
 
-#include "client/cli/tool.h"
+#include "client/tool/tool.h"
 
 /* The program, command and subcommand that a command line selects. */
 typedef struct tool_choice {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Results for people and for programs: JSON with jansson, times, types. Bytes that are
  * not UTF-8 are shown as \xNN (path_escape). Main thread. */
-#ifndef CLI_OUTPUT_H
-#define CLI_OUTPUT_H
+#ifndef CLIENT_TOOL_OUTPUT_H
+#define CLIENT_TOOL_OUTPUT_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/paths.h"
-#include "client/cli/tool.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/filetime.h"
 #include "common/io.h"

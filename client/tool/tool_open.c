@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/cli/output.h"
-#include "client/cli/progress.h"
-#include "client/cli/tool.h"
-#include "client/cli/trace_print.h"
+#include "client/tool/output.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
+#include "client/tool/trace_print.h"
 
 static void library_log (int level, const char *line, void *arg)
 {
