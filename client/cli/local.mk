@@ -14,63 +14,63 @@ client_cli_libcli_a_SOURCES = \
 # dfs-client's verbs.
 noinst_LIBRARIES += client/cli/libverbs.a
 client_cli_libverbs_a_SOURCES = \
-	client/cli/abroad.c client/cli/abroad.h \
-	client/cli/admin.c client/cli/admin_assign.c \
-	client/cli/admin_backup.c client/cli/admin_backup.h \
-	client/cli/again.c client/cli/again.h \
-	client/cli/admin_reclaim.c client/cli/admin_reclaim.h \
-	client/cli/admin_options.c client/cli/admin_options.h \
-	client/cli/admin_options_access.c client/cli/admin_options_mirrors.c \
-	client/cli/admin_brokers.c client/cli/admin_past.c client/cli/admin_past.h \
-	client/cli/admin_tree.c client/cli/admin_tree.h \
-	client/cli/admin_upgrade.c \
-	client/cli/batch.c client/cli/batch.h \
-	client/cli/change.c client/cli/change.h \
-	client/cli/claims.c client/cli/claims.h \
-	client/cli/clusters.c client/cli/clusters.h client/cli/clusters_health.c \
-	client/cli/clusters_users.c client/cli/clusters_users.h \
-	client/cli/compare.c client/cli/compare.h \
-	client/cli/conflicts.c client/cli/contents.c client/cli/contents.h \
-	client/cli/descend.c client/cli/descend.h \
-	client/cli/copies.c client/cli/copies.h \
-	client/cli/copy.c client/cli/copy_far.c client/cli/copy_far.h \
-	client/cli/explain.c \
-	client/cli/gateways.c client/cli/gateways.h \
-	client/cli/get.c \
-	client/cli/get_batch.c client/cli/get_batch.h \
-	client/cli/get_tree.c client/cli/get_tree.h \
-	client/cli/analyze.c client/cli/audit.c \
-	client/cli/health.c client/cli/history.c \
-	client/cli/idset.c client/cli/idset.h \
-	client/cli/join.c client/cli/key.c \
-	client/cli/list.c client/cli/locks.c client/cli/locks.h \
-	client/cli/login.c \
+	client/cli/remote/mirror_fallback.c client/cli/remote/mirror_fallback.h \
+	client/cli/admin/admin.c client/cli/admin/admin_assign.c \
+	client/cli/admin/admin_backup.c client/cli/admin/admin_backup.h \
+	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
+	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
+	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
+	client/cli/admin/admin_commands_access.c client/cli/admin/admin_commands_mirrors.c \
+	client/cli/admin/admin_brokers.c client/cli/history/retention.c client/cli/history/retention.h \
+	client/cli/remote/mirror_admin.c client/cli/remote/mirror_admin.h \
+	client/cli/admin/admin_upgrade.c \
+	client/cli/util/change_batch.c client/cli/util/change_batch.h \
+	client/cli/transfer/change.c client/cli/transfer/change.h \
+	client/cli/util/claims.c client/cli/util/claims.h \
+	client/cli/remote/clusters.c client/cli/remote/clusters.h client/cli/remote/clusters_health.c \
+	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
+	client/cli/history/diff.c client/cli/history/diff.h \
+	client/cli/remote/conflicts.c client/cli/status/contents.c client/cli/status/contents.h \
+	client/cli/transfer/descend.c client/cli/transfer/descend.h \
+	client/cli/remote/mirror_routing.c client/cli/remote/mirror_routing.h \
+	client/cli/transfer/copy.c client/cli/remote/copy_remote.c client/cli/remote/copy_remote.h \
+	client/cli/status/explain.c \
+	client/cli/access/gateways.c client/cli/access/gateways.h \
+	client/cli/transfer/get.c \
+	client/cli/transfer/get_batch.c client/cli/transfer/get_batch.h \
+	client/cli/transfer/get_tree.c client/cli/transfer/get_tree.h \
+	client/cli/status/analyze.c client/cli/access/audit.c \
+	client/cli/status/health.c client/cli/history/history.c \
+	client/cli/util/idset.c client/cli/util/idset.h \
+	client/cli/access/join.c client/cli/access/key.c \
+	client/cli/namespace/list.c client/cli/history/history_lock.c client/cli/history/history_lock.h \
+	client/cli/access/login.c \
 	client/tool/look.c client/tool/look.h \
-	client/cli/monitor.c client/cli/quota.c client/cli/quota.h \
-	client/cli/names.c \
-	client/cli/obstacle.c client/cli/obstacle.h \
-	client/cli/lookups.c client/cli/lookups.h \
+	client/cli/status/monitor.c client/cli/access/quota.c client/cli/access/quota.h \
+	client/cli/namespace/names.c \
+	client/cli/util/error_path.c client/cli/util/error_path.h \
+	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
 	client/tool/paths.c client/tool/paths.h \
-	client/cli/people.c client/cli/people.h \
-	client/cli/put.c \
-	client/cli/omitted.c client/cli/omitted.h \
-	client/cli/put_batch.c client/cli/put_batch.h \
-	client/cli/put_replicas.c client/cli/put_replicas.h \
-	client/cli/put_tree.c client/cli/put_tree.h \
-	client/cli/removed.h client/cli/restore.c \
-	client/cli/share.c client/cli/snapshot.c client/cli/sorted.c client/cli/sorted.h \
-	client/cli/spread.c client/cli/spread.h client/cli/stat.c \
-	client/cli/terminal.c client/cli/terminal.h \
-	client/cli/tree_check.c client/cli/tree_check.h \
-	client/cli/tree_settings.c client/cli/tree_settings.h \
-	client/cli/tree_take.c client/cli/tree_take.h \
-	client/cli/trees.c client/cli/trees.h \
+	client/cli/access/users.c client/cli/access/users.h \
+	client/cli/transfer/put.c \
+	client/cli/util/omitted.c client/cli/util/omitted.h \
+	client/cli/transfer/put_batch.c client/cli/transfer/put_batch.h \
+	client/cli/transfer/put_replicas.c client/cli/transfer/put_replicas.h \
+	client/cli/transfer/put_tree.c client/cli/transfer/put_tree.h \
+	client/cli/history/history.h client/cli/history/restore.c \
+	client/cli/access/share.c client/cli/history/snapshot.c client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
+	client/cli/remote/spread.c client/cli/remote/spread.h client/cli/namespace/stat.c \
+	client/cli/status/terminal.c client/cli/status/terminal.h \
+	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
+	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
+	client/cli/remote/takeover.c client/cli/remote/takeover.h \
+	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
 	client/cli/verbs.c client/cli/verbs.h \
-	client/cli/verbs_access.c client/cli/verbs_files.c client/cli/verbs_history.c \
-	client/cli/verbs_mirrors.c client/cli/verbs_status.c \
-	client/cli/verify.c client/cli/where.c \
-	client/cli/view.c client/cli/view.h \
-	client/cli/walk.c client/cli/walk.h
+	client/cli/commands_access.c client/cli/commands_files.c client/cli/commands_history.c \
+	client/cli/commands_mirrors.c client/cli/commands_status.c \
+	client/cli/status/verify.c client/cli/remote/where.c \
+	client/cli/status/view.c client/cli/status/view.h \
+	client/cli/transfer/walk.c client/cli/transfer/walk.h
 
 cli_fake = t/unit/cli_fake.c t/unit/cli_fake.h t/unit/cli_fake_private.h \
 	t/unit/cli_fake_admin.c t/unit/cli_fake_data.c t/unit/cli_fake_link.c \

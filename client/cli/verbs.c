@@ -2,9 +2,9 @@
 /* The topics under which dfs-client lists its commands. */
 #include "client/cli/verbs.h"
 
-#include "client/cli/abroad.h"
-#include "client/cli/admin_options.h"
-#include "client/cli/copies.h"
+#include "client/cli/admin/admin_commands.h"
+#include "client/cli/remote/mirror_fallback.h"
+#include "client/cli/remote/mirror_routing.h"
 
 static const tool_verb_t admin_verbs[] = {
     {.name = "admin",

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/view.h"
+#include "client/cli/status/view.h"
 #include "client/tool/look.h"
 #include "common/clock.h"
 #include "common/units.h"

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* admin audit: who changed users, rights, quotas, members, policies and holds. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "client/cli/access/users.h"
+#include "client/lib/dfs_past.h"
+#include "client/lib/dfs_people.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "client/tool/tool.h"
+
+typedef struct lister {
+    table_t *table;
+    out_array_t json;
+} lister_t;
+
+static int show (const dfs_audited_t *audited, void *arg)
+{
+    lister_t *lister = arg;
+    char time[64];
+
+    if (tool_common.json) {
+        json_t *o = json_pack (
+            "{s:o, s:o, s:o}", "version", out_number (audited->version), "user",
+            out_text (audited->user), "what", out_text (audited->what));
+        json_object_set_new (
+            o, "time",
+            json_string (out_time_json (audited->time_ns, time, sizeof time)));
+        out_array_add (&lister->json, o);
+        return 0;
+    }
+    table_row (lister->table, out_time (audited->time_ns, time, sizeof time),
+               *audited->user ? audited->user : "-", audited->what, NULL);
+    return 0;
+}
+
+int admin_audit (const char *since)
+{
+    dfs_t *dfs = tool_open ();
+    lister_t lister = {0};
+    dfs_moment_t from = {0};
+    dfs_error_t err = {0};
+
+    if (!tool_common.json) {
+        lister.table = table_new ("lll", stdout);
+        table_row (lister.table, "TIME", "USER", "CHANGE", NULL);
+    }
+    int rc = since ? dfs_moment (dfs, since, &from, &err) : 0;
+    if (rc == DFS_EPRUNED) /* all that there is came later */
+        rc = 0;
+    if (rc == 0)
+        rc = dfs_audit (dfs, from.time_ns, show, &lister, &err);
+    table_destroy (&lister.table);
+    if (tool_common.json)
+        out_array_end (&lister.json);
+    dfs_close (&dfs);
+    return rc < 0 ? tool_fail (since, &err) : 0;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/access/gateways.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/tool/tool.h"
+
+cluster_t *gateways_cluster (dfs_error_t *err)
+{
+    char *path = cluster_find (tool_common.config, err);
+    cluster_t *cluster = path ? cluster_load_client (path, err) : NULL;
+    free (path);
+    return cluster;
+}
+
+const cluster_node_t *gateways_find (const cluster_t *cluster, const char *name)
+{
+    return name                  ? cluster_gateway (cluster, name)
+           : cluster->n_gateways ? &cluster->gateways[0]
+                                 : NULL;
+}
+
+const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *name)
+{
+    const cluster_node_t *node = gateways_find (cluster, name);
+    if (!node && name)
+        tool_error (name, "no such gateway in %s", cluster->path);
+    else if (!node)
+        tool_error (cluster->path,
+                    "no gateway is configured; see dfs-gateway(8) to add one");
+    return node;
+}
+
+static unsigned port_of (const cluster_t *cluster, const cluster_node_t *node,
+                         enum gateways_door door, dfs_error_t *err)
+{
+    cluster_ready_t ready;
+    if (node->port)
+        return node->port + (unsigned)door;
+    if (cluster_ready_read (cluster, node->name, &ready, err) < 0)
+        return 0;
+    if (ready.n_ports <= (size_t)door) {
+        fail (err, DFS_EUNAVAIL, "gateway %s is not listening", node->name);
+        return 0;
+    }
+    return ready.ports[door];
+}
+
+/* Without a certificate it listens on the host's own address alone. */
+static bool is_hidden (const cluster_node_t *node)
+{
+    return !node->gateway.certificate && !node->gateway.plain;
+}
+
+char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
+                    enum gateways_door door, dfs_error_t *err)
+{
+    unsigned port = port_of (cluster, node, door, err);
+    const char *host = is_hidden (node) ? "127.0.0.1" : node->host;
+    bool bare6 = strchr (host, ':') && *host != '[';
+    char *url = NULL;
+    if (port && asprintf (&url, bare6 ? "%s://[%s]:%u" : "%s://%s:%u",
+                          node->gateway.certificate ? "https" : "http", host, port) < 0)
+        abort ();
+    return url;
+}
+
+unsigned gateways_hidden (const cluster_t *cluster, const cluster_node_t *node,
+                          enum gateways_door door)
+{
+    return is_hidden (node) && strncmp (node->host, "127.", 4) != 0
+               ? port_of (cluster, node, door, NULL)
+               : 0;
+}

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* key: keys for programs, which may do less than who makes them. */
+#include <getopt.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/access/gateways.h"
+#include "client/cli/verbs.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "msgs/path.h"
+
+enum { KEY_S3 = 256, KEY_DIR, KEY_READ, KEY_ADD, KEY_OWNER, KEY_MOUNT };
+
+const tool_option_t key_add_options[] = {
+    {KEY_S3, "s3", NULL, "create an S3 access key, and print its ID and secret"},
+    {KEY_DIR, "dir", "DIR", "restrict the key to DIR, such as a bucket (default: /)"},
+    {KEY_READ, "read", NULL, "allow the key only to read"},
+    {KEY_ADD, "add", NULL,
+     "allow the key only to read, to create files, and to change its own files for one "
+     "day"},
+    {KEY_OWNER, "owner", "USER", "create the key for USER (administrators only)"},
+    {KEY_MOUNT, "mount", NULL,
+     "create a key for a mount that all users of a machine share (administrators "
+     "only)"},
+    {0, NULL, NULL, NULL},
+};
+
+static const char *const rights[] = {"nothing", "read", "add", "write", "manage"};
+
+static json_t *key_json (const access_key_t *key)
+{
+    return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o}", "name", out_text (key->name),
+                      "id", key->id, "dir", out_text (key->dir), "read_only",
+                      key->most == DFS_RIGHT_READ, "right", rights[key->most], "owner",
+                      out_text (key->owner));
+}
+
+static int list_keys (dfs_t *dfs, dfs_error_t *err)
+{
+    access_keys_t keys = {0};
+    int rc = access_list (dfs, &keys, err);
+    if (rc < 0)
+        return rc;
+    if (tool_common.json) {
+        json_t *array = json_array ();
+        for (size_t i = 0; i < keys.n; i++)
+            json_array_append_new (array, key_json (&keys.all[i]));
+        out_json (array);
+    } else {
+        table_t *table = table_new ("lllll", stdout);
+        table_row (table, "KEY", "ACCESS KEY ID", "PERMISSION", "DIRECTORY", "OWNER",
+                   NULL);
+        for (size_t i = 0; i < keys.n; i++) {
+            const access_key_t *key = &keys.all[i];
+            char *name = tool_shown (key->name), *dir = tool_shown (key->dir);
+            table_row (table, name, *key->id ? key->id : "-", rights[key->most], dir,
+                       *key->owner ? key->owner : "-", NULL);
+            free (name);
+            free (dir);
+        }
+        table_destroy (&table);
+    }
+    access_clear (&keys);
+    return 0;
+}
+
+/* Where a program reaches the cluster by S3; NULL when this machine does not know. */
+static char *find_gateway (void)
+{
+    dfs_error_t err;
+    cluster_t *cluster = gateways_cluster (&err);
+    char *url = cluster && cluster->n_gateways
+                    ? gateways_url (cluster, &cluster->gateways[0], GATEWAYS_S3, NULL)
+                    : NULL;
+    cluster_destroy (&cluster);
+    return url;
+}
+
+static void show_access (const char *name, const dfs_program_options_t *options,
+                         const dfs_access_t *access)
+{
+    char *url = find_gateway ();
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:s, s:s, s:o, s:b, s:s?}", "name", out_text (name),
+                             "id", access->id, "secret", access->secret, "dir",
+                             out_text (access->dir), "read_only",
+                             options->most == DFS_RIGHT_READ, "endpoint", url));
+    else
+        printf (
+            "access key id:     %s\nsecret access key: %s\nendpoint:          %s\n",
+            access->id, access->secret,
+            url ? url
+                : "- (unknown; ask an administrator for the address of the gateway)");
+    free (url);
+}
+
+static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
+                dfs_error_t *err)
+{
+    dfs_access_t access = {0};
+    int rc = dfs_program_add (dfs, name, options, &access, err);
+    if (rc < 0)
+        return rc;
+    if (options->access)
+        show_access (name, options, &access);
+    else if (tool_common.json)
+        out_json (json_pack ("{s:o, s:o, s:s}", "name", out_text (name), "dir",
+                             out_text (options->dir), "right", rights[options->most]));
+    else
+        tool_say (
+            "created key %s with %s permission on %s; to use it, pass --user %s\n",
+            name, rights[options->most], options->dir, name);
+    explicit_bzero (access.secret, sizeof access.secret);
+    free (access.dir);
+    return 0;
+}
+
+int verb_key (int argc, char **argv)
+{
+    dfs_program_options_t options = {.most = DFS_RIGHT_WRITE};
+    char dir[PATH_MAX_LEN + 1] = "/";
+    dfs_error_t err = {0};
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1) {
+        if (key == KEY_S3)
+            options.access = true;
+        else if (key == KEY_MOUNT)
+            options.mount = true;
+        else if (key == KEY_READ || key == KEY_ADD) {
+            if (options.most != DFS_RIGHT_WRITE)
+                tool_usage ("give only one of --read and --add");
+            options.most = key == KEY_READ ? DFS_RIGHT_READ : DFS_RIGHT_ADD;
+        } else if (key == KEY_OWNER)
+            options.owner = value;
+        else if (path_normalise (value, strlen (value), dir, &err) < 0)
+            tool_usage ("--dir: %s", err.text);
+    }
+    options.dir = dir;
+    tool_check (argc, argv);
+    const char *what = argv[optind], *name = argv[optind + 1];
+    bool list = strcmp (what, "list") == 0, adds = strcmp (what, "add") == 0;
+    if (options.access && options.mount)
+        tool_usage ("--s3 and --mount cannot be used together");
+    dfs_t *dfs = tool_open ();
+    int rc = adds   ? add (dfs, name, &options, &err)
+             : list ? list_keys (dfs, &err)
+                    : access_remove (dfs, name, &err);
+    int status = rc < 0 ? tool_fail (name, &err) : 0;
+    dfs_close (&dfs);
+    return status;
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* login: a link that opens the page of a gateway for who asks, or the token for its
+ * figures. A broker makes the first, the key of the gateway's user the second. */
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/access/gateways.h"
+#include "client/cli/verbs.h"
+#include "client/lib/dfs_people.h"
+#include "msgs/token.h"
+
+enum { KEY_METRICS = 256 };
+
+const tool_option_t login_options[] = {
+    {KEY_METRICS, "metrics", NULL,
+     "print the Prometheus token for /metrics instead; this requires the key of the "
+     "gateway's user"},
+    {0, NULL, NULL, NULL},
+};
+
+static int print_link (const cluster_t *cluster, const cluster_node_t *node,
+                       const char *token, dfs_error_t *err)
+{
+    char *url = gateways_url (cluster, node, GATEWAYS_PAGE, err);
+    unsigned port = gateways_hidden (cluster, node, GATEWAYS_PAGE);
+    if (!url)
+        return err->code;
+    printf ("%s/#login=%s\n", url, token);
+    if (port)
+        tool_say ("The web interface accepts connections only from %s. On another "
+                  "machine, first open a tunnel:\nssh -N -L %u:127.0.0.1:%u %s\n",
+                  node->host, port, port, node->host);
+    free (url);
+    return 0;
+}
+
+/* What this machine does not know of the gateway the brokers tell. */
+static int let_in (const cluster_t *cluster, const char *name, dfs_error_t *err)
+{
+    const cluster_node_t *node = gateways_find (cluster, name);
+    dfs_login_t login;
+    dfs_t *dfs = tool_open ();
+    int rc = dfs_login (dfs, node ? node->name : name, &login, err);
+    dfs_close (&dfs);
+    if (rc == 0 && !node && !*login.gateway)
+        rc = fail (err, DFS_ENOENT, "no such gateway");
+    if (rc < 0)
+        return rc;
+    const cluster_node_t told = {
+        .name = login.gateway,
+        .host = login.host,
+        .port = login.port,
+        .gateway = {.certificate = login.tls ? login.host : NULL,
+                    .plain = login.plain}};
+    rc = print_link (cluster, node ? node : &told, login.token, err);
+    explicit_bzero (login.token, sizeof login.token);
+    return rc;
+}
+
+static int print_metrics (const cluster_t *cluster, const char *name, dfs_error_t *err)
+{
+    const cluster_node_t *node = gateways_choose (cluster, name);
+    char token[TOKEN_TEXT];
+    uint8_t key[32];
+    if (!node)
+        return DFS_ENOENT;
+    int rc = token_key (cluster, node->gateway.user, key, err);
+    if (rc < 0)
+        return rc;
+    token_make (key, TOKEN_METRICS, 0, token);
+    explicit_bzero (key, sizeof key);
+    puts (token);
+    return 0;
+}
+
+int verb_login (int argc, char **argv)
+{
+    bool metrics = false;
+    dfs_error_t err = {0};
+    while (tool_next (argc, argv, NULL) != -1)
+        metrics = true;
+    tool_operands (argc, 0, 1);
+    const char *name = argv[optind];
+    cluster_t *cluster = gateways_cluster (&err);
+    if (!cluster)
+        return tool_fail (NULL, &err);
+    int rc =
+        metrics ? print_metrics (cluster, name, &err) : let_in (cluster, name, &err);
+    int status = rc == 0    ? 0
+                 : err.code ? tool_fail (name, &err)
+                            : dfs_error_status (rc); /* it was said */
+    cluster_destroy (&cluster);
+    return status;
+}

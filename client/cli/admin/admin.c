@@ -1,0 +1,440 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* admin: what an operator does to a running cluster. */
+#include <assert.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/access/users.h"
+#include "client/cli/admin/admin_backup.h"
+#include "client/cli/admin/admin_commands.h"
+#include "client/cli/admin/admin_reclaim.h"
+#include "client/cli/history/retention.h"
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_admin.h"
+#include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
+#include "common/units.h"
+#include "msgs/grant.h"
+
+typedef struct wish {
+    uint32_t replicas, min_replicas; /* 0: not said */
+    uint64_t chunk_size;
+    bool recursive;
+    bool force;
+    bool dry_run;
+    bool add, follow;
+    past_wish_t past;
+    people_wish_t people;
+    trees_wish_t trees;
+} wish_t;
+
+typedef struct action {
+    const char *words[2]; /* the second may be NULL */
+    int (*run) (dfs_t *dfs, const wish_t *wish, char **operands, int n);
+} action_t;
+
+/* --- workers --- */
+
+static int do_drain (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_error_t err = {0};
+
+    (void)wish;
+    (void)n;
+    if (dfs_worker_drain (dfs, operands[0], true, &err) < 0)
+        return tool_fail (operands[0], &err);
+    tool_say (
+        "draining worker %s; 'dfs-client status' reports when it can be removed\n",
+        operands[0]);
+    return 0;
+}
+
+static int do_undrain (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_error_t err = {0};
+
+    (void)wish;
+    (void)n;
+    return dfs_worker_drain (dfs, operands[0], false, &err) < 0
+               ? tool_fail (operands[0], &err)
+               : 0;
+}
+
+static int do_remove (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_error_t err = {0};
+
+    (void)n;
+    if ((wish->force ? dfs_worker_abandon (dfs, operands[0], &err)
+                     : dfs_worker_remove (dfs, operands[0], &err)) < 0)
+        return tool_fail (operands[0], &err);
+    tool_say ("removed worker %s from the cluster; run 'dfs-cluster remove-worker' to "
+              "remove it from cluster.cfg too\n",
+              operands[0]);
+    return 0;
+}
+
+static int do_resume (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_error_t err = {0};
+
+    (void)wish;
+    (void)operands;
+    (void)n;
+    return dfs_repair_resume (dfs, &err) < 0 ? tool_fail (NULL, &err) : 0;
+}
+
+static int do_scrub (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_error_t err = {0};
+    unsigned told = 0;
+
+    (void)wish;
+    if (dfs_scrub (dfs, n ? operands[0] : NULL, &told, &err) < 0)
+        return tool_fail (n ? operands[0] : NULL, &err);
+    tool_say ("started a scrub on %u worker%s\n", told, told == 1 ? "" : "s");
+    return 0;
+}
+
+/* --- space --- */
+
+static int do_rebalance (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)wish;
+    (void)operands;
+    (void)n;
+    return admin_rebalance (dfs);
+}
+
+static int do_reclaim_status (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)wish;
+    (void)operands;
+    (void)n;
+    return admin_reclaim_status (dfs);
+}
+
+static int do_reclaim_resume (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)wish;
+    (void)operands;
+    (void)n;
+    return admin_reclaim_resume (dfs);
+}
+
+static int do_reclaim_undo (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)wish;
+    (void)operands;
+    (void)n;
+    return admin_reclaim_undo (dfs);
+}
+
+static int do_reclaim_explain (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)wish;
+    (void)n;
+    return admin_reclaim_explain (dfs, operands[0]);
+}
+
+/* --- policies --- */
+
+/* Ends the program when they cannot be had. */
+static dfs_policy_t *all_policies (dfs_t *dfs, size_t *n)
+{
+    dfs_policy_t *policies;
+    dfs_error_t err = {0};
+
+    if (dfs_policies (dfs, &policies, n, &err) < 0)
+        exit (tool_fail (NULL, &err));
+    return policies;
+}
+
+/* By name, or by number; false: there is none. */
+static bool find_policy (dfs_t *dfs, const char *name, dfs_policy_t *out)
+{
+    size_t n;
+    dfs_policy_t *policies = all_policies (dfs, &n);
+    bool found = false;
+    char number[16];
+
+    for (size_t i = 0; i < n && !found; i++) {
+        snprintf (number, sizeof number, "%u", policies[i].id);
+        found = strcmp (name, policies[i].name) == 0 || strcmp (name, number) == 0;
+        if (found)
+            *out = policies[i];
+    }
+    free (policies);
+    return found;
+}
+
+static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_operands)
+{
+    size_t n;
+    dfs_policy_t *policies = all_policies (dfs, &n);
+
+    (void)wish;
+    (void)operands;
+    (void)n_operands;
+    if (tool_common.json) {
+        json_t *array = json_array ();
+        for (size_t i = 0; i < n; i++) {
+            json_t *o = json_object ();
+            json_object_set_new (o, "id", out_number (policies[i].id));
+            json_object_set_new (o, "name", out_text (policies[i].name));
+            json_object_set_new (o, "replicas", out_number (policies[i].replicas));
+            json_object_set_new (o, "min_replicas",
+                                 out_number (policies[i].min_replicas));
+            json_object_set_new (o, "chunk_size", out_number (policies[i].chunk_size));
+            json_object_set_new (o, "removing", json_boolean (policies[i].removing));
+            admin_past_json (dfs, &policies[i], o);
+            json_array_append_new (array, o);
+        }
+        out_json (array);
+    } else {
+        table_t *table = table_new ("rlrrrrrrl", stdout);
+        table_row (table, "ID", "NAME", "REPLICAS", "MIN REPLICAS", "CHUNK SIZE",
+                   "HISTORY", "MAX HISTORY", "LOCK", "SNAPSHOTS", NULL);
+        for (size_t i = 0; i < n; i++) {
+            char size[32];
+            table_add (table, "%u", policies[i].id);
+            table_add (table, "%s%s", policies[i].name,
+                       policies[i].removing ? " (being removed)" : "");
+            table_add (table, "%u", policies[i].replicas);
+            table_add (table, "%u", policies[i].min_replicas);
+            table_add (table, "%s",
+                       units_format_size (size, sizeof size, policies[i].chunk_size));
+            admin_past_row (dfs, &policies[i], table);
+        }
+        table_destroy (&table);
+    }
+    free (policies);
+    return 0;
+}
+
+static void apply_wish (dfs_policy_t *policy, const wish_t *wish)
+{
+    if (wish->replicas) {
+        policy->replicas = wish->replicas;
+        if (policy->min_replicas > policy->replicas)
+            policy->min_replicas = policy->replicas;
+    }
+    if (wish->min_replicas)
+        policy->min_replicas = wish->min_replicas;
+    if (wish->chunk_size)
+        policy->chunk_size = wish->chunk_size;
+    if (policy->min_replicas > policy->replicas)
+        tool_usage ("--min-replicas must not exceed the replica count of the policy");
+}
+
+static int no_policy (const char *name)
+{
+    tool_error (name, "no such policy");
+    return dfs_error_status (DFS_ENOENT);
+}
+
+static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_policy_t policy = {0};
+    dfs_error_t err = {0};
+
+    (void)n;
+    if (!wish->replicas)
+        tool_usage ("missing option --replicas");
+    if (strlen (operands[0]) >= sizeof policy.name)
+        tool_usage ("a policy name must not be longer than 63 bytes");
+    if (!find_policy (dfs, "1", &policy)) {
+        tool_error (NULL, "the cluster has no default policy");
+        return TOOL_EXIT_FAILED;
+    }
+    policy.id = 0;
+    snprintf (policy.name, sizeof policy.name, "%s", operands[0]);
+    policy.min_replicas = wish->replicas < 2 ? wish->replicas : 2;
+    apply_wish (&policy, wish);
+    admin_past_prepare (&policy, &wish->past);
+    if (dfs_policy_set (dfs, &policy, &err) < 0)
+        return tool_fail (operands[0], &err);
+    admin_warn_few (dfs, &policy);
+    if (admin_past_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
+        return no_policy (operands[0]);
+    return admin_past_set (dfs, &policy, &wish->past);
+}
+
+static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_policy_t policy;
+    dfs_error_t err = {0};
+
+    (void)n;
+    if (!find_policy (dfs, operands[0], &policy))
+        return no_policy (operands[0]);
+    apply_wish (&policy, wish);
+    if (dfs_policy_set (dfs, &policy, &err) < 0)
+        return tool_fail (operands[0], &err);
+    admin_warn_few (dfs, &policy);
+    return admin_past_set (dfs, &policy, &wish->past);
+}
+
+static int do_policy_remove (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_policy_t policy;
+    dfs_error_t err = {0};
+
+    (void)wish;
+    (void)n;
+    if (!find_policy (dfs, operands[0], &policy))
+        return no_policy (operands[0]);
+    int rc = dfs_policy_remove (dfs, policy.id, &err);
+    if (rc < 0 && rc != DFS_ENOENT) /* that: it went when it was asked for before */
+        return tool_fail (operands[0], &err);
+    if (tool_common.json)
+        out_json (json_pack ("{s:I,s:s,s:b}", "id", (json_int_t)policy.id, "name",
+                             policy.name, "removed", 1));
+    else
+        tool_say ("removed policy %s\n", policy.name);
+    return 0;
+}
+
+static int do_assign (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    dfs_policy_t policy;
+    int status = 0;
+
+    if (!find_policy (dfs, operands[0], &policy))
+        return no_policy (operands[0]);
+    for (int i = 1; i < n; i++) {
+        char *path = path_remote (operands[i]);
+        dfs_error_t err = {0};
+        tool_worst (&status,
+                    path_check (dfs, operands[i], path, true, &err) < 0
+                        ? tool_fail (path, &err)
+                        : admin_assign (dfs, path, policy.id, wish->recursive));
+        free (path);
+    }
+    return status;
+}
+
+static int do_upgrade (dfs_t *dfs, const wish_t *wish, char **operands, int n)
+{
+    (void)operands;
+    (void)n;
+    return admin_upgrade (dfs, wish->dry_run);
+}
+
+static const action_t actions[] = {
+    {{"drain", NULL}, do_drain},
+    {{"undrain", NULL}, do_undrain},
+    {{"remove", NULL}, do_remove},
+    {{"rebalance", NULL}, do_rebalance},
+    {{"reclaim", "status"}, do_reclaim_status},
+    {{"reclaim", "explain"}, do_reclaim_explain},
+    {{"reclaim", "resume"}, do_reclaim_resume},
+    {{"reclaim", "undo"}, do_reclaim_undo},
+    {{"scrub", NULL}, do_scrub},
+    {{"upgrade", NULL}, do_upgrade},
+    {{"repair", "resume"}, do_resume},
+    {{"policy", "list"}, do_list},
+    {{"policy", "create"}, do_create},
+    {{"policy", "set"}, do_set},
+    {{"policy", "remove"}, do_policy_remove},
+    {{"policy", "assign"}, do_assign},
+    {{"policy", NULL}, do_list},
+};
+
+static const action_t *find_action (char **words, int n, int *used)
+{
+    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
+        const action_t *a = &actions[i];
+        if (n < 1 || strcmp (words[0], a->words[0]) != 0)
+            continue;
+        if (a->words[1] && (n < 2 || strcmp (words[1], a->words[1]) != 0))
+            continue;
+        *used = a->words[1] ? 2 : 1;
+        return a;
+    }
+    return NULL;
+}
+
+static uint32_t replica_count (const char *option, const char *value)
+{
+    uint32_t count = (uint32_t)tool_number (option, value, REPLICAS_MAX);
+
+    if (count == 0)
+        tool_usage ("%s must be between 1 and %d", option, REPLICAS_MAX);
+    return count;
+}
+
+static uint64_t chunk_size (const char *value)
+{
+    uint64_t size = tool_size ("--chunk-size", value);
+
+    if (size < 64 * KIB || size > 64 * MIB)
+        tool_usage ("--chunk-size must be between 64KiB and 64MiB");
+    return size;
+}
+
+int verb_admin (int argc, char **argv)
+{
+    wish_t wish = {0};
+    const char *value;
+    int key, used = 0;
+
+    while ((key = tool_next (argc, argv, &value)) != -1) {
+        if (key == ADMIN_REPLICAS)
+            wish.replicas = replica_count ("--replicas", value);
+        else if (key == ADMIN_MIN_REPLICAS)
+            wish.min_replicas = replica_count ("--min-replicas", value);
+        else if (key == ADMIN_CHUNK_SIZE)
+            wish.chunk_size = chunk_size (value);
+        else if (key >= PAST_HISTORY && key <= PAST_OLDER)
+            admin_past_wish (&wish.past, key, value);
+        else if (key >= PEOPLE_WRITE && key <= PEOPLE_USERS)
+            people_wish (&wish.people, key, value);
+        else if (key >= TREES_BANDWIDTH && key <= TREES_LOST)
+            trees_wish (&wish.trees, key, value);
+        else if (key == ADMIN_FORCE)
+            wish.force = true;
+        else if (key == ADMIN_DRY_RUN)
+            wish.dry_run = true;
+        else if (key == ADMIN_ADD)
+            wish.add = true;
+        else if (key == ADMIN_FOLLOW)
+            wish.follow = true;
+        else
+            wish.recursive = true;
+    }
+    if (wish.add && optind < argc && strcmp (argv[optind], "backup") != 0)
+        tool_usage ("--add applies only to 'admin backup'; to let a user add files, "
+                    "run 'dfs-client share DIR USER --add'");
+    tool_check (argc, argv);
+    /* They may be asked for when nobody leads. */
+    if (strcmp (argv[optind], "brokers") == 0)
+        return admin_brokers (argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "history") == 0)
+        return admin_history (argv[optind + 2], &wish.past, wish.dry_run);
+    if (strcmp (argv[optind], "backup") == 0)
+        return admin_backup (argv + optind + 1, argc - optind - 1, wish.add,
+                             wish.follow);
+    if (strcmp (argv[optind], "user") == 0)
+        return admin_user (&wish.people, argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "audit") == 0)
+        return admin_audit (wish.people.since);
+    if (strcmp (argv[optind], "group") == 0)
+        return admin_group (argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "tree") == 0)
+        return admin_tree (&wish.trees, argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "cluster") == 0)
+        return admin_cluster (&wish.people, argv + optind + 1, argc - optind - 1);
+    const action_t *action = find_action (argv + optind, argc - optind, &used);
+    assert (action);
+    optind += used;
+    dfs_t *dfs = tool_open ();
+    int status = action->run (dfs, &wish, argv + optind, argc - optind);
+    dfs_close (&dfs);
+    return status;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The table of the admin subcommands. It supplies their help, and decides which options
+ * and how many operands each accepts, so that no subcommand silently ignores one. An
+ * option that several subcommands share must have the same key in all of them. */
+#ifndef CLIENT_CLI_ADMIN_ADMIN_COMMANDS_H
+#define CLIENT_CLI_ADMIN_ADMIN_COMMANDS_H
+
+#include "client/tool/tool.h"
+
+/* Option keys. retention.h, mirror_admin.h and users.h have the others. */
+enum {
+    ADMIN_REPLICAS = 256,
+    ADMIN_MIN_REPLICAS,
+    ADMIN_CHUNK_SIZE,
+    ADMIN_FORCE,
+    ADMIN_DRY_RUN,
+    ADMIN_ADD,
+    ADMIN_FOLLOW
+};
+
+extern const tool_topic_t admin_topics[];
+/* The topics that have files of their own. */
+extern const tool_verb_t admin_access_verbs[], admin_mirror_verbs[];
+
+#endif

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The admin subcommands for users and groups, with their help text. */
+#include "client/cli/access/users.h"
+#include "client/cli/admin/admin_commands.h"
+
+static const tool_option_t add_options[] = {
+    {PEOPLE_READ, "read", "DIR", "grant read permission on DIR"},
+    {PEOPLE_WRITE, "write", "DIR", "grant write permission on DIR"},
+    {PEOPLE_ADMIN, "admin", NULL, "make the user an administrator"},
+    {PEOPLE_GATEWAY, "gateway", NULL,
+     "create the user of a gateway, which acts for its clients and has no permissions "
+     "of its own"},
+    {PEOPLE_FOR, "for", "TIME",
+     "let the invitation token expire after TIME (default: 3d)"},
+    {PEOPLE_KEY, "key", "KEY", "register this public key instead of printing a token"},
+    {PEOPLE_HERE, "here", NULL,
+     "create the key on this machine instead of printing a token, so that '--user "
+     "NAME' works immediately"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t invite_options[] = {
+    {PEOPLE_FOR, "for", "TIME",
+     "let the invitation token expire after TIME (default: 3d)"},
+    {PEOPLE_KEY, "key", "KEY", "register this public key instead of printing a token"},
+    {PEOPLE_HERE, "here", NULL,
+     "create the key on this machine instead of printing a token, so that '--user "
+     "NAME' works immediately"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t audit_options[] = {
+    {PEOPLE_SINCE, "since", "WHEN",
+     "show only the changes since WHEN, such as 1d or '2026-12-24 18:00'"},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_verb_t admin_access_verbs[] = {
+    {.name = "user",
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "manage users",
+     .description =
+         "Manage users and the machines from which they connect. Without a subcommand, "
+         "list the users. To change permissions, use 'dfs-client share'.",
+     .examples = "dfs-client admin user add --write /projects anna\n"
+                 "dfs-client admin user list\n"},
+    {.name = "user list",
+     .args = "",
+     .help = "list the users and their machines",
+     .description = "List the users with their role, state, registered machines and "
+                    "open invitations.",
+     .examples = "dfs-client admin user list\n"},
+    {.name = "user add",
+     .args = "NAME…",
+     .help = "create users and print their invitation tokens",
+     .options = add_options,
+     .description = "Create each user NAME, and print a 'dfs-client join' command for "
+                    "that user to run. The command contains an invitation token, which "
+                    "is a secret and works once. A new user can access only the "
+                    "directories that are shared with that user or with everyone.",
+     .examples = "dfs-client admin user add --write /projects anna\n"
+                 "dfs-client admin user add --admin --for 1h ben\n"},
+    {.name = "user invite",
+     .args = "NAME…",
+     .help = "invite an existing user on another machine",
+     .options = invite_options,
+     .description = "Print a new invitation token for each existing user NAME, so that "
+                    "the user can join from another machine.",
+     .examples = "dfs-client admin user invite anna\n"},
+    {.name = "user forget",
+     .args = "NAME MACHINE…",
+     .help = "revoke the keys of a user's lost machines",
+     .description = "Permanently revoke the keys that the user NAME has on each "
+                    "MACHINE. The other machines of the user keep their access. "
+                    "'dfs-client admin user list' shows the machine names. Use '' for "
+                    "the entries that it shows as 'a key file'.",
+     .examples = "dfs-client admin user forget anna laptop-7\n"},
+    {.name = "user disable",
+     .args = "NAME…",
+     .help = "suspend the access of users",
+     .description = "Suspend the access of each user NAME immediately, including "
+                    "transfers in progress. The user keeps all keys and permissions, "
+                    "and 'dfs-client admin user enable' restores access.",
+     .examples = "dfs-client admin user disable anna\n"},
+    {.name = "user enable",
+     .args = "NAME…",
+     .help = "restore the access of disabled users",
+     .description = "Restore the access of each disabled user NAME.",
+     .examples = "dfs-client admin user enable anna\n"},
+    {.name = "user remove",
+     .args = "NAME…",
+     .help = "remove users and revoke their keys permanently",
+     .description =
+         "Remove each user NAME, and permanently revoke all keys of that user. The "
+         "files of the user stay, and files and history still show the name. A later "
+         "user with the same name is a different user.",
+     .examples = "dfs-client admin user remove anna\n"},
+    {.name = "group",
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "manage groups",
+     .description =
+         "Manage groups of users. You can share a directory with a group in the same "
+         "way as with a user. Without a subcommand, list the groups.",
+     .examples = "dfs-client admin group add design anna ben\n"
+                 "dfs-client share --write /projects design\n"},
+    {.name = "group list",
+     .args = "",
+     .help = "list the groups and their members",
+     .description = "List each group with its members.",
+     .examples = "dfs-client admin group list\n"},
+    {.name = "group add",
+     .args = "GROUP USER…",
+     .help = "add users to a new or existing group",
+     .description =
+         "Add each USER to GROUP, and create the group if it does not exist.",
+     .examples = "dfs-client admin group add design anna ben\n"},
+    {.name = "group remove",
+     .args = "GROUP [USER…]",
+     .help = "remove users from a group, or delete the group",
+     .description = "Remove each USER from GROUP. Without USER, delete the group.",
+     .examples = "dfs-client admin group remove design ben\n"},
+    {.name = "audit",
+     .args = "",
+     .help = "show the log of administrative changes",
+     .options = audit_options,
+     .description = "Show the changes of the last year to users, permissions, quotas, "
+                    "workers and policies, and to the pauses of repair and reclaim. "
+                    "Each row has the time and the user who made the change.",
+     .examples = "dfs-client admin audit --since 7d\n"},
+    {0},
+};

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/history/diff.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/tool/paths.h"
+#include "common/error.h"
+#include "msgs/path.h"
+
+/* What is compared of an entry. */
+typedef struct entry {
+    char *path;
+    enum dfs_type type;
+    uint32_t mode;
+    uint64_t inode, version, size;
+    bool has_tree; /* the digest of its content is known */
+    uint8_t tree[32];
+    char *target; /* of a symlink */
+    bool met;     /* the other side has it as well */
+} entry_t;
+
+typedef struct side {
+    entry_t *rows;
+    size_t n, cap;
+} side_t;
+
+typedef struct comparison {
+    side_t before; /* sorted by paths */
+    side_t fresh;  /* what BEFORE does not have */
+    differences_t *out;
+    size_t cap;
+} comparison_t;
+
+static void add_entry (side_t *side, const char *path, const dfs_stat_t *st)
+{
+    if (side->n == side->cap) {
+        side->cap = side->cap ? 2 * side->cap : 1024;
+        side->rows = realloc (side->rows, side->cap * sizeof *side->rows);
+        assert (side->rows);
+    }
+    entry_t *e = &side->rows[side->n++];
+    *e = (entry_t){.path = strdup (path),
+                   .type = st->type,
+                   .mode = st->mode,
+                   .inode = st->inode,
+                   .version = st->version,
+                   .size = st->size,
+                   .has_tree = st->has_tree,
+                   .target = st->target ? strdup (st->target) : NULL};
+    memcpy (e->tree, st->sha256_tree, sizeof e->tree);
+    assert (e->path && (e->target || !st->target));
+}
+
+/* A file that was brought back is another one, with the content of the first. */
+static bool same_content (const entry_t *old, const dfs_stat_t *st)
+{
+    if (st->type == DFS_DIRECTORY || old->version == st->version)
+        return true;
+    if (old->target && st->target)
+        return strcmp (old->target, st->target) == 0;
+    return old->size == st->size && old->has_tree && st->has_tree &&
+           memcmp (old->tree, st->sha256_tree, sizeof old->tree) == 0;
+}
+
+static void clear_side (side_t *side)
+{
+    for (size_t i = 0; i < side->n; i++) {
+        free (side->rows[i].path);
+        free (side->rows[i].target);
+    }
+    free (side->rows);
+}
+
+static difference_t *add (comparison_t *self, enum difference_kind kind,
+                          const entry_t *entry)
+{
+    differences_t *out = self->out;
+    if (out->n == self->cap) {
+        self->cap = self->cap ? 2 * self->cap : 256;
+        out->rows = realloc (out->rows, self->cap * sizeof *out->rows);
+        assert (out->rows);
+    }
+    difference_t *d = &out->rows[out->n++];
+    *d = (difference_t){.kind = kind,
+                        .path = strdup (entry->path),
+                        .type = entry->type,
+                        .size = entry->size};
+    assert (d->path);
+    return d;
+}
+
+static int by_path (const void *a, const void *b)
+{
+    return strcmp (((const entry_t *)a)->path, ((const entry_t *)b)->path);
+}
+
+static int by_inode (const void *a, const void *b)
+{
+    uint64_t x = ((const entry_t *)a)->inode, y = ((const entry_t *)b)->inode;
+    return x < y ? -1 : x > y;
+}
+
+/* A directory, all that is in it, and what is called like it with more behind. */
+static int by_row (const void *a, const void *b)
+{
+    return path_order (((const difference_t *)a)->path,
+                       ((const difference_t *)b)->path);
+}
+
+static int take_before (const char *path, const dfs_stat_t *st, void *arg)
+{
+    add_entry (&((comparison_t *)arg)->before, path, st);
+    return 0;
+}
+
+static int take_after (const char *path, const dfs_stat_t *st, void *arg)
+{
+    comparison_t *self = arg;
+    entry_t key = {.path = (char *)(uintptr_t)path};
+    entry_t *old = self->before.n ? bsearch (&key, self->before.rows, self->before.n,
+                                             sizeof key, by_path)
+                                  : NULL;
+    if (!old || old->type != st->type) {
+        add_entry (&self->fresh, path, st);
+        return 0;
+    }
+    old->met = true;
+    if (old->mode == st->mode && same_content (old, st))
+        return 0;
+    add (self, DIFFERENCE_CHANGED, old)->size_before = old->size;
+    self->out->rows[self->out->n - 1].size = st->size;
+    return 0;
+}
+
+/* The tree PATH with its top, whose path is "". A missing one has nothing. */
+static int each (dfs_t *dfs, const char *path,
+                 int (*take) (const char *path, const dfs_stat_t *st, void *arg),
+                 void *arg, bool *there, dfs_error_t *err)
+{
+    dfs_list_options_t options = {.recursive = true};
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, err);
+    *there = rc == 0;
+    if (rc == DFS_ENOENT)
+        return 0;
+    if (rc == 0)
+        rc = take ("", &st, arg);
+    if (rc == 0 && st.type == DFS_DIRECTORY)
+        rc = dfs_list (dfs, path, &options, take, arg, err);
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+/* What is gone here and new there, and is the same inode, has moved. */
+static void find_moved (comparison_t *self)
+{
+    side_t *fresh = &self->fresh;
+    if (fresh->n)
+        qsort (fresh->rows, fresh->n, sizeof *fresh->rows, by_inode);
+    for (size_t i = 0; i < self->before.n; i++) {
+        const entry_t *old = &self->before.rows[i];
+        entry_t *now = old->met || !fresh->n ? NULL
+                                             : bsearch (old, fresh->rows, fresh->n,
+                                                        sizeof *old, by_inode);
+        if (now && !now->met) {
+            difference_t *d = add (self, DIFFERENCE_MOVED, now);
+            d->from = strdup (old->path);
+            d->size_before = old->size;
+            assert (d->from);
+            now->met = true;
+        } else if (!old->met)
+            add (self, DIFFERENCE_GONE, old)->size_before = old->size;
+    }
+    for (size_t i = 0; i < fresh->n; i++)
+        if (!fresh->rows[i].met)
+            add (self, DIFFERENCE_NEW, &fresh->rows[i]);
+}
+
+int compare_trees (dfs_t *before, dfs_t *after, const char *path, differences_t *out,
+                   dfs_error_t *err)
+{
+    comparison_t self = {.out = out};
+    bool was = false, is = false;
+    *out = (differences_t){0};
+    int rc = each (before, path, take_before, &self, &was, err);
+    if (self.before.n)
+        qsort (self.before.rows, self.before.n, sizeof *self.before.rows, by_path);
+    if (rc == 0)
+        rc = each (after, path, take_after, &self, &is, err);
+    if (rc == 0 && !was && !is)
+        rc = fail (err, DFS_ENOENT, "%s", dfs_error_text (DFS_ENOENT));
+    if (rc == 0)
+        find_moved (&self);
+    if (out->n)
+        qsort (out->rows, out->n, sizeof *out->rows, by_row);
+    clear_side (&self.before);
+    clear_side (&self.fresh);
+    return rc;
+}
+
+void compare_clear (differences_t *self)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        free (self->rows[i].path);
+        free (self->rows[i].from);
+    }
+    free (self->rows);
+    *self = (differences_t){0};
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* history, ls --deleted, and diff: what happened. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/history/diff.h"
+#include "client/cli/history/history.h"
+#include "client/cli/verbs.h"
+#include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
+#include "common/units.h"
+
+enum { KEY_NAME = 256 };
+
+const tool_option_t history_options[] = {
+    {KEY_NAME, "name", NULL,
+     "show the changes under this path, instead of following the file through renames"},
+    {'n', "lines", "N", "show only the last N changes (default: 1000)"},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct teller {
+    table_t *table;
+    out_array_t json;
+    const char *path; /* of the operand */
+    bool first;
+} teller_t;
+
+static int tell_event (const dfs_event_t *event, void *arg)
+{
+    teller_t *teller = arg;
+    char time[64], size[32];
+    if (tool_common.json) {
+        out_array_add (&teller->json, out_event_json (event));
+        return 0;
+    }
+    if (!teller->table) {
+        teller->table = table_new ("rllrl", stdout);
+        table_row (teller->table, "VERSION", "TIME", "USER", "SIZE", "CHANGE", NULL);
+    }
+    bool sized = event->size || event->what == DFS_WHAT_WRITTEN;
+    table_add (teller->table, "%" PRIu64, event->version);
+    table_add (teller->table, "%s",
+               event->time_ns ? out_time (event->time_ns, time, sizeof time) : "-");
+    table_add (teller->table, "%s", *event->user ? event->user : "-");
+    table_add (teller->table, "%s",
+               sized ? units_format_size (size, sizeof size, event->size) : "");
+    if (event->path) {
+        char *path = tool_shown (event->path);
+        table_add (teller->table, "%s %s", out_event_name (event->what), path);
+        free (path);
+    } else if (teller->first && event->what == DFS_WHAT_REMOVED) {
+        char *path = tool_quoted (teller->path);
+        table_add (teller->table, "removed; to restore it: dfs-client restore %s",
+                   path);
+        free (path);
+    } else
+        table_add (teller->table, "%s", out_event_name (event->what));
+    teller->first = false;
+    return 0;
+}
+
+int verb_history (int argc, char **argv)
+{
+    bool by_name = false;
+    size_t max = 0;
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == KEY_NAME)
+            by_name = true;
+        else
+            max = tool_number ("-n", value, 10000);
+    tool_operands (argc, 1, 1);
+    dfs_t *dfs = tool_open ();
+    char *path = path_remote (argv[optind]);
+    teller_t teller = {.path = path, .first = true};
+    dfs_error_t err = {0};
+    int rc = dfs_history (dfs, path, by_name, max, tell_event, &teller, &err);
+    int status = 0;
+    table_destroy (&teller.table);
+    if (rc == 0) {
+        if (tool_common.json)
+            out_array_end (&teller.json);
+    } else
+        status = tool_fail (path, &err);
+    free (path);
+    dfs_close (&dfs);
+    return status;
+}
+
+/* --- ls --deleted --- */
+
+static int tell_removed (const dfs_removed_t *removed, void *arg)
+{
+    teller_t *teller = arg;
+    char time[64], size[32];
+    char *path = path_join (teller->path, removed->path);
+    if (tool_common.json)
+        out_array_add (&teller->json, out_removed_json (path, removed));
+    else {
+        char *shown = tool_shown (removed->path);
+        bool directory = removed->st.type == DFS_DIRECTORY;
+        table_add (teller->table, "%" PRIu64, removed->version);
+        table_add (teller->table, "%s",
+                   removed->time_ns ? out_time (removed->time_ns, time, sizeof time)
+                                    : "-");
+        table_add (teller->table, "%s", *removed->user ? removed->user : "-");
+        table_add (teller->table, "%s",
+                   directory ? ""
+                             : units_format_size (size, sizeof size, removed->st.size));
+        table_add (teller->table, "%s%s", shown, directory ? "/" : "");
+        free (shown);
+    }
+    free (path);
+    return ferror (stdout) ? DFS_EIO : 0;
+}
+
+int removed_show (char **operands, int n, bool recursive)
+{
+    int status = 0;
+    dfs_t *dfs = tool_open ();
+    teller_t teller = {0};
+    if (!tool_common.json)
+        teller.table = table_new ("rllrl", stdout);
+    for (int i = 0; i < n; i++) {
+        char *path = path_remote (operands[i]);
+        dfs_error_t err = {0};
+        teller.path = path;
+        if (dfs_removed (dfs, path, recursive, tell_removed, &teller, &err) < 0)
+            tool_worst (&status, tool_fail (path, &err));
+        free (path);
+    }
+    table_destroy (&teller.table);
+    if (tool_common.json)
+        out_array_end (&teller.json);
+    dfs_close (&dfs);
+    return status;
+}
+
+/* --- diff --- */
+
+static dfs_t *open_at (const char *when)
+{
+    dfs_t *dfs = tool_open_now ();
+    dfs_moment_t moment;
+    dfs_error_t err = {0};
+    if (dfs_moment (dfs, when, &moment, &err) < 0)
+        exit (tool_fail (when, &err));
+    dfs_read_at (dfs, moment.version);
+    return dfs;
+}
+
+static void tell_difference (const difference_t *d, const char *top, out_array_t *array)
+{
+    static const char *const names[] = {"new", "gone", "changed", "moved"};
+    char *path = path_join (top, d->path);
+    char *from = d->from ? path_join (top, d->from) : NULL;
+    if (tool_common.json) {
+        json_t *o = json_object ();
+        json_object_set_new (o, "what", json_string (names[d->kind]));
+        json_object_set_new (o, "path", out_text (path));
+        json_object_set_new (o, "type", json_string (out_type_name (d->type)));
+        if (from)
+            json_object_set_new (o, "from", out_text (from));
+        if (d->kind != DIFFERENCE_GONE)
+            json_object_set_new (o, "size", out_number (d->size));
+        if (d->kind != DIFFERENCE_NEW)
+            json_object_set_new (o, "size_before", out_number (d->size_before));
+        out_array_add (array, o);
+    } else {
+        char *shown = tool_shown (path), *old = from ? tool_shown (from) : NULL;
+        const char *slash = d->type == DFS_DIRECTORY ? "/" : "";
+        if (old)
+            printf ("%-7s  %s%s -> %s%s\n", names[d->kind], old, slash, shown, slash);
+        else
+            printf ("%-7s  %s%s\n", names[d->kind], shown, slash);
+        free (shown);
+        free (old);
+    }
+    free (path);
+    free (from);
+}
+
+int verb_diff (int argc, char **argv)
+{
+    while (tool_next (argc, argv, NULL) != -1)
+        continue;
+    tool_operands (argc, 2, 3);
+    char *path = path_remote (argv[argc - 1]);
+    dfs_t *before = open_at (argv[optind]);
+    dfs_t *after = argc - optind == 3 ? open_at (argv[optind + 1]) : tool_open_now ();
+    differences_t found;
+    out_array_t array = {0};
+    dfs_error_t err = {0};
+    int status = 0;
+    if (compare_trees (before, after, path, &found, &err) < 0)
+        status = tool_fail (path, &err);
+    for (size_t i = 0; i < found.n && !status; i++)
+        tell_difference (&found.rows[i], path, &array);
+    if (tool_common.json && !status)
+        out_array_end (&array);
+    compare_clear (&found);
+    dfs_close (&before);
+    dfs_close (&after);
+    free (path);
+    return status;
+}

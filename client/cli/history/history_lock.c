@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/history/history_lock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/lib/dfs_past.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/units.h"
+
+/* Under which the past of PATH is; 0: nobody knows. */
+static uint32_t policy_of (dfs_t *dfs, const char *path)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, NULL);
+    if (rc == DFS_ENOENT) {
+        char *parent = path_above (path);
+        rc = dfs_stat (dfs, parent, true, &st, NULL);
+        free (parent);
+    }
+    uint32_t policy = rc < 0 ? 0 : st.policy;
+    dfs_stat_clear (&st);
+    return policy;
+}
+
+int locks_check (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    dfs_policy_past_t past = {0};
+    char time[32];
+    uint32_t policy = policy_of (dfs, path);
+    if (policy == 0 || dfs_policy_past (dfs, policy, &past, NULL) < 0 ||
+        past.lock_ns == 0)
+        return 0;
+    err->code = DFS_EPERM;
+    /* A dry run must report the same text as the broker's refusal of the real run. */
+    snprintf (
+        err->text, sizeof err->text,
+        "the history is locked: replaced and deleted files must be retained for %s",
+        units_format_duration (time, sizeof time, past.lock_ns));
+    return err->code;
+}
+
+static int tell_one (const dfs_snapshot_t *snapshot, void *arg)
+{
+    const uint32_t *policy = arg;
+    char time[32];
+    bool has = snapshot->n_policies == 0;
+    for (size_t i = 0; i < snapshot->n_policies; i++)
+        has = has || snapshot->policies[i] == *policy;
+    if (has && snapshot->locked_ns)
+        tool_say ("the versions in snapshot %s are kept, because it is locked for "
+                  "another %s\n",
+                  snapshot->name,
+                  units_format_duration (time, sizeof time, snapshot->locked_ns));
+    return 0;
+}
+
+void locks_tell (dfs_t *dfs, const char *path)
+{
+    uint32_t policy = policy_of (dfs, path);
+    dfs_snapshots (dfs, tell_one, &policy, NULL);
+}

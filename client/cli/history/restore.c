@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* restore: brings back what was. */
+#include <assert.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/history/diff.h"
+#include "client/cli/verbs.h"
+#include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+enum { KEY_TO = 256, KEY_MISSING, KEY_DRY, KEY_PARTIAL };
+
+const tool_option_t restore_options[] = {
+    {TOOL_AT, "at", "WHEN",
+     "restore the state at WHEN: a time ago (10m), a time (14:00), a version or a "
+     "snapshot name (default: just before the deletion)"},
+    {KEY_TO, "to", "DEST", "restore to this path instead of in place"},
+    {KEY_MISSING, "missing", NULL, "restore only deleted files, and change no others"},
+    {KEY_PARTIAL, "partial", NULL,
+     "skip the files that cannot be restored, and exit with status 1 if there are any"},
+    {KEY_DRY, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct restorer {
+    dfs_t *dfs, *then;
+    uint64_t at; /* 0: before it was removed */
+    const char *to;
+    bool missing, dry, partial;
+} restorer_t;
+
+/* --- one request --- */
+
+typedef struct outcome {
+    const char *path;
+    bool silent;
+    dfs_restore_report_t report;
+    uint64_t version;
+} outcome_t;
+
+static void print_note (enum dfs_restore_note kind, const char *below,
+                        const char *reason, void *arg)
+{
+    const outcome_t *outcome = arg;
+    char *path = path_join (outcome->path, below);
+
+    tool_error (path, "%s%s",
+                kind == DFS_RESTORE_FAILED   ? "cannot be restored: "
+                : kind == DFS_RESTORE_EXEMPT ? "not restored: "
+                                             : "",
+                reason);
+    free (path);
+}
+
+static int request (const restorer_t *self, dfs_restore_options_t options,
+                    outcome_t *outcome, dfs_error_t *err)
+{
+    options.flags |= self->partial ? DFS_RESTORE_PARTIAL : 0;
+    options.report = &outcome->report;
+    options.note = outcome->silent ? NULL : print_note;
+    options.arg = outcome;
+    return dfs_restore (self->dfs, outcome->path, &options, &outcome->version, err);
+}
+
+/* Reports the result RC of a request, and returns the exit status. */
+static int report_status (const restorer_t *self, const outcome_t *outcome, int rc,
+                          const dfs_error_t *err)
+{
+    const uint64_t failed = outcome->report.failed;
+
+    if (rc < 0 && (!failed || self->partial))
+        return tool_fail (outcome->path, err);
+    if (rc < 0)
+        tool_error (outcome->path, "nothing was restored; use --partial to skip the "
+                                   "paths that cannot be restored");
+    else if (failed)
+        tool_error (outcome->path, "%" PRIu64 " path%s not restored", failed,
+                    failed == 1 ? " was" : "s were");
+    return rc < 0 ? dfs_error_status (rc) : failed ? TOOL_EXIT_FAILED : 0;
+}
+
+/* --- what is different --- */
+
+typedef struct sums {
+    uint64_t back, changed, gone, bytes, lost;
+} sums_t;
+
+static int count_lost (const char *path, const dfs_stat_t *st, void *arg)
+{
+    (void)path;
+    (void)st;
+    (*(uint64_t *)arg)++;
+    return 0;
+}
+
+static sums_t add_up (const restorer_t *self, const char *path, const differences_t *d)
+{
+    sums_t sums = {0};
+    dfs_list_options_t options = {.recursive = true, .lost = true};
+    for (size_t i = 0; i < d->n; i++) {
+        const difference_t *row = &d->rows[i];
+        if (row->type != DFS_FILE)
+            continue;
+        sums.back += row->kind == DIFFERENCE_NEW;
+        sums.changed +=
+            row->kind == DIFFERENCE_CHANGED || row->kind == DIFFERENCE_MOVED;
+        sums.gone += row->kind == DIFFERENCE_GONE;
+        sums.bytes += row->kind == DIFFERENCE_GONE ? 0 : row->size;
+    }
+    dfs_list (self->then, path, &options, count_lost, &sums.lost, NULL);
+    return sums;
+}
+
+static int tell_plan (const restorer_t *self, const char *path, const differences_t *d)
+{
+    char size[32];
+    sums_t sums = add_up (self, path, d);
+    if (self->missing)
+        sums.changed = sums.gone = 0;
+    if (tool_common.json) {
+        json_t *o = json_object ();
+        json_object_set_new (o, "path", out_text (path));
+        json_object_set_new (o, "back", out_number (sums.back));
+        json_object_set_new (o, "changed", out_number (sums.changed));
+        json_object_set_new (o, "gone", out_number (sums.gone));
+        json_object_set_new (o, "bytes", out_number (sums.bytes));
+        json_object_set_new (o, "lost", out_number (sums.lost));
+        out_json (o);
+        return 0;
+    }
+    char *shown = tool_shown (path);
+    printf ("%s: would recover %" PRIu64 " deleted files, revert %" PRIu64
+            " and delete %" PRIu64 " (%s to restore)\n",
+            shown, sums.back, sums.changed, sums.gone,
+            units_format_size (size, sizeof size, sums.bytes));
+    if (sums.lost)
+        printf ("%" PRIu64
+                " files at that point in time need chunks that no live worker has\n",
+                sums.lost);
+    free (shown);
+    return 0;
+}
+
+/* Restores each topmost missing name; a directory comes back with its content. */
+static int restore_missing (const restorer_t *self, const char *path,
+                            const differences_t *d)
+{
+    const dfs_restore_options_t options = {.at = self->at, .no_replace = true};
+    int status = 0;
+    uint64_t files = 0;
+    const char *top = NULL;
+    bool counted =
+        false; /* the files below TOP are; brokers count from format level 3 on */
+
+    for (size_t i = 0; i < d->n; i++) {
+        const difference_t *row = &d->rows[i];
+        if (row->kind != DIFFERENCE_NEW)
+            continue;
+        if (!top || !path_is_within (row->path, top)) {
+            char *one = path_join (path, row->path);
+            outcome_t outcome = {.path = one};
+            dfs_error_t err = {0};
+            int rc = request (self, options, &outcome, &err);
+            tool_worst (&status, report_status (self, &outcome, rc, &err));
+            files += rc < 0 ? 0 : outcome.report.files;
+            counted = rc < 0 || outcome.report.at;
+            top = row->path;
+            free (one);
+        }
+        files += !counted && row->type != DFS_DIRECTORY;
+    }
+    if (tool_common.json)
+        out_json (json_pack ("{s:o,s:o}", "path", out_text (path), "back",
+                             out_number (files)));
+    else
+        tool_say ("restored %" PRIu64 " file%s\n", files, files == 1 ? "" : "s");
+    return status;
+}
+
+static int by_difference (const restorer_t *self, const char *path)
+{
+    differences_t found;
+    dfs_error_t err = {0};
+    int status = compare_trees (self->dfs, self->then, path, &found, &err) < 0
+                     ? tool_fail (path, &err)
+                 : self->dry ? tell_plan (self, path, &found)
+                             : restore_missing (self, path, &found);
+    compare_clear (&found);
+    return status;
+}
+
+/* --- a path as a whole --- */
+
+static void print_json (const char *dest, const outcome_t *outcome)
+{
+    const dfs_restore_report_t *report = &outcome->report;
+    json_t *o = json_object ();
+
+    json_object_set_new (o, "path", out_text (dest));
+    json_object_set_new (o, "version", out_number (outcome->version));
+    json_object_set_new (o, "at", out_number (report->at));
+    json_object_set_new (o, "files", out_number (report->files));
+    json_object_set_new (o, "back", out_number (report->back));
+    json_object_set_new (o, "changed", out_number (report->changed));
+    json_object_set_new (o, "gone", out_number (report->gone));
+    json_object_set_new (o, "failed", out_number (report->failed));
+    out_json (o);
+}
+
+static void print_result (const char *dest, bool existed, const outcome_t *outcome)
+{
+    const dfs_restore_report_t *report = &outcome->report;
+    char *quoted = tool_quoted (dest), *shown = tool_shown (dest), time[64];
+
+    tool_say ("restored %s", shown);
+    if (report->at)
+        tool_say (" as of %s%sversion %" PRIu64 ", with %" PRIu64 " file%s",
+                  report->at_ns ? out_time (report->at_ns, time, sizeof time) : "",
+                  report->at_ns ? ", " : "", report->at, report->files,
+                  report->files == 1 ? "" : "s");
+    if (existed)
+        tool_say ("; to undo this: dfs-client restore --at %" PRIu64 " %s\n",
+                  outcome->version - 1, quoted);
+    else
+        tool_say ("; to undo this: dfs-client rm -r %s\n", quoted);
+    free (quoted);
+    free (shown);
+}
+
+/* Below format level 3 a restore creates new directories. */
+static void warn_of_settings (dfs_t *dfs, const char *dest)
+{
+    dfs_stat_t st = {0};
+
+    if (dfs_stat (dfs, dest, false, &st, NULL) == 0 && st.type == DFS_DIRECTORY)
+        tool_error (dest, "warning: below format level 3, a restore drops quotas and "
+                          "brings back old permissions; check them, and run "
+                          "'dfs-client admin upgrade'");
+    dfs_stat_clear (&st);
+}
+
+static int restore_root (const restorer_t *self);
+
+static int restore_whole (const restorer_t *self, const char *path)
+{
+    const char *dest = self->to ? self->to : path;
+    outcome_t outcome = {.path = path};
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    bool existed = dfs_stat (self->dfs, dest, false, &st, NULL) == 0;
+
+    dfs_stat_clear (&st);
+    int rc = request (self, (dfs_restore_options_t){.at = self->at, .to = self->to},
+                      &outcome, &err);
+    if (rc == DFS_EINVAL && strcmp (path, "/") == 0 && !self->to)
+        return restore_root (self);
+    if (rc == 0 && tool_common.json)
+        print_json (dest, &outcome);
+    else if (rc == 0)
+        print_result (dest, existed, &outcome);
+    if (rc == 0 && !outcome.report.at)
+        warn_of_settings (self->dfs, dest);
+    return report_status (self, &outcome, rc, &err);
+}
+
+/* The last version that had PATH, which is not there any more. */
+static int keep_removal (const dfs_event_t *event, void *arg)
+{
+    *(uint64_t *)arg = event->version - 1;
+    return 1;
+}
+
+/* --- the root, which brokers below format level 3 cannot restore in one request --- */
+
+/* A name of the root that is different: it comes back whole, or goes. */
+static int restore_name (const restorer_t *self, const char *name, bool then)
+{
+    dfs_restore_options_t options = {.at = self->at};
+    dfs_error_t err = {0};
+    char *path = path_join ("/", name);
+    int rc = then ? dfs_restore (self->dfs, path, &options, NULL, &err)
+                  : dfs_unlink (self->dfs, path, true, &err);
+    int status = rc < 0 ? tool_fail (path, &err) : 0;
+    if (rc == 0 && then)
+        warn_of_settings (self->dfs, path);
+    free (path);
+    return status;
+}
+
+static bool was_there (const restorer_t *self, const char *name)
+{
+    dfs_stat_t st = {0};
+    char *path = path_join ("/", name);
+    bool there = dfs_stat (self->then, path, false, &st, NULL) == 0;
+    dfs_stat_clear (&st);
+    free (path);
+    return there;
+}
+
+static int by_name (const void *a, const void *b)
+{
+    return strcmp (*(char *const *)a, *(char *const *)b);
+}
+
+/* The names in the root under which something is different; returned owned, as is the
+ * array. What moved is different at both ends. */
+static char **changed_names (const differences_t *found, size_t *n)
+{
+    char **names = calloc (2 * found->n + 1, sizeof *names);
+    assert (names);
+    *n = 0;
+    for (size_t i = 0; i < 2 * found->n; i++) {
+        const difference_t *row = &found->rows[i / 2];
+        const char *path = i % 2 ? row->from : row->path;
+        if (path && *path && !(names[(*n)++] = strndup (path, strcspn (path, "/"))))
+            abort ();
+    }
+    qsort (names, *n, sizeof *names, by_name);
+    return names;
+}
+
+/* The root stays. What is in it goes back name by name, but for what is as it was. */
+static int restore_root (const restorer_t *self)
+{
+    differences_t found;
+    dfs_moment_t now = {0};
+    dfs_error_t err = {0};
+    size_t n;
+    int status = 0;
+    if (!self->at) {
+        tool_error ("/",
+                    "the path exists; use --at to choose the point in time to restore");
+        return dfs_error_status (DFS_EEXIST);
+    }
+    if (dfs_moment (self->dfs, "0s", &now, &err) < 0 ||
+        compare_trees (self->dfs, self->then, "/", &found, &err) < 0)
+        return tool_fail ("/", &err);
+    char **names = changed_names (&found, &n);
+    for (size_t i = 0; i < n; i++)
+        if ((i == 0 || strcmp (names[i], names[i - 1]) != 0) &&
+            strcmp (names[i], PATH_SYSTEM_NAME) != 0)
+            tool_worst (&status,
+                        restore_name (self, names[i], was_there (self, names[i])));
+    for (size_t i = 0; i < n; i++)
+        free (names[i]);
+    free (names);
+    compare_clear (&found);
+    if (status == 0)
+        tool_say ("restored /; to undo this: dfs-client restore --at %" PRIu64 " /\n",
+                  now.version);
+    return status;
+}
+
+/* Finds the last version that had PATH, for a user or a cluster without dry runs. */
+static int find_removal (const restorer_t *self, const char *path, uint64_t *at,
+                         dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+
+    if (dfs_stat (self->dfs, path, false, &st, NULL) < 0)
+        return dfs_history (self->dfs, path, true, 1, keep_removal, at, err);
+    dfs_stat_clear (&st);
+    return fail (err, DFS_EEXIST,
+                 "the path exists; use --at to choose the point in time to restore");
+}
+
+static int restore_one (const restorer_t *self, const char *path)
+{
+    outcome_t trial = {.path = path, .silent = self->missing};
+    dfs_error_t err = {0};
+    restorer_t own = *self;
+    int rc = 0, status = 0;
+
+    if (!self->missing && !self->dry)
+        return restore_whole (self, path);
+    if (!self->missing || !self->at)
+        rc = request (
+            self, (dfs_restore_options_t){.at = self->at, .flags = DFS_RESTORE_DRY_RUN},
+            &trial, &err);
+    const bool answered = trial.report.at && rc != DFS_EEXIST;
+    if (answered && !self->missing) {
+        status = report_status (self, &trial, rc, &err);
+        if (rc < 0)
+            return status;
+    }
+    if (!self->at) {
+        own.at = trial.report.at;
+        if (!answered && find_removal (self, path, &own.at, &err) < 0)
+            return tool_fail (path, &err);
+        dfs_read_at (self->then, own.at);
+    }
+    tool_worst (&status, by_difference (&own, path));
+    return status;
+}
+
+int verb_restore (int argc, char **argv)
+{
+    restorer_t self = {0};
+    char *to = NULL;
+    const char *value;
+    int key, status = 0;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == KEY_TO)
+            to = path_remote (value);
+        else if (key == KEY_MISSING)
+            self.missing = true;
+        else if (key == KEY_PARTIAL)
+            self.partial = true;
+        else
+            self.dry = true;
+    tool_operands (argc, 1, to ? 1 : INT32_MAX);
+    if (to && (self.missing || self.dry))
+        tool_usage ("--to cannot be used with --missing or --dry-run");
+    self.to = to;
+    self.dfs = tool_open_now ();
+    self.then = tool_open ();
+    self.at = tool_moment ();
+    for (; optind < argc; optind++) {
+        char *path = path_remote (argv[optind]);
+        tool_worst (&status, restore_one (&self, path));
+        free (path);
+    }
+    dfs_close (&self.dfs);
+    dfs_close (&self.then);
+    free (to);
+    return status;
+}

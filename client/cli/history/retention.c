@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/history/retention.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/history/history_lock.h"
+#include "client/lib/dfs_past.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/units.h"
+
+static uint64_t duration (const char *option, const char *text)
+{
+    uint64_t ns = UINT64_MAX;
+    dfs_error_t err;
+    if (text && units_parse_duration (text, &ns, &err) < 0)
+        tool_usage ("%s: %s", option, err.text);
+    return ns;
+}
+
+static const char *const keep_names[] = {"hourly", "daily", "weekly", "monthly"};
+
+/* "hourly=24,daily=14"; "none". */
+static void parse_keep (const char *text, dfs_policy_past_t *past)
+{
+    uint32_t *const counts[] = {&past->hourly, &past->daily, &past->weekly,
+                                &past->monthly};
+    past->keep = true;
+    if (strcmp (text, "none") == 0)
+        return;
+    while (*text) {
+        char name[16];
+        unsigned count;
+        int n = 0, which = 0;
+        if (sscanf (text, "%15[a-z]=%4u%n", name, &count, &n) == 2)
+            while (which < 4 && strcmp (name, keep_names[which]) != 0)
+                which++;
+        if (n == 0 || which == 4 || (text[n] && text[n] != ',') ||
+            (text[n] == ',' && !text[n + 1]))
+            tool_usage ("--keep: '%s' is not of the form hourly=24,daily=14,weekly=8,"
+                        "monthly=12, or none",
+                        text);
+        *counts[which] = count;
+        text += n + (text[n] == ',');
+    }
+}
+
+static dfs_policy_past_t take (const past_wish_t *wish)
+{
+    dfs_policy_past_t past = {.history_ns = duration ("--history", wish->history),
+                              .history_max_ns =
+                                  duration ("--history-max", wish->history_max),
+                              .lock_ns = duration ("--lock", wish->lock)};
+    if (wish->keep)
+        parse_keep (wish->keep, &past);
+    return past;
+}
+
+void admin_past_wish (past_wish_t *wish, int key, const char *value)
+{
+    if (key == PAST_HISTORY)
+        wish->history = value;
+    else if (key == PAST_MAX)
+        wish->history_max = value;
+    else if (key == PAST_KEEP)
+        wish->keep = value;
+    else if (key == PAST_OLDER)
+        wish->older = value;
+    else
+        wish->lock = value;
+    take (wish);
+}
+
+void admin_past_prepare (dfs_policy_t *policy, const past_wish_t *wish)
+{
+    const dfs_policy_past_t past = take (wish);
+
+    if (wish->history)
+        policy->history_ns = past.history_ns;
+    if (wish->lock && past.lock_ns > policy->history_ns)
+        tool_usage ("--lock must not be longer than the history retention; set "
+                    "--history to at least the same time");
+}
+
+bool admin_past_given (const past_wish_t *wish)
+{
+    return wish->history || wish->history_max || wish->keep || wish->lock;
+}
+
+int admin_past_set (dfs_t *dfs, const dfs_policy_t *policy, const past_wish_t *wish)
+{
+    dfs_policy_past_t past = take (wish);
+    dfs_error_t err = {0};
+    if (!admin_past_given (wish))
+        return 0;
+    return dfs_policy_past_set (dfs, policy->id, &past, &err) < 0
+               ? tool_fail (policy->name, &err)
+               : 0;
+}
+
+/* One that has just been removed has none. */
+static dfs_policy_past_t past_of (dfs_t *dfs, const dfs_policy_t *policy)
+{
+    dfs_policy_past_t past = {0};
+    dfs_error_t err;
+    if (dfs_policy_past (dfs, policy->id, &past, &err) < 0)
+        past = (dfs_policy_past_t){0};
+    return past;
+}
+
+static void add_duration (table_t *table, uint64_t ns)
+{
+    char text[32];
+    table_add (table, "%s", ns ? units_format_duration (text, sizeof text, ns) : "-");
+}
+
+void admin_past_row (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
+{
+    const dfs_policy_past_t past = past_of (dfs, policy);
+    const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
+    char keep[128] = "";
+    size_t len = 0;
+    for (int i = 0; i < 4; i++)
+        if (counts[i])
+            len += (size_t)snprintf (keep + len, sizeof keep - len, "%s%s=%u",
+                                     len ? "," : "", keep_names[i], counts[i]);
+    add_duration (table, past.history_ns);
+    add_duration (table,
+                  past.history_max_ns > past.history_ns ? past.history_max_ns : 0);
+    add_duration (table, past.lock_ns);
+    if (past.variant_of)
+        table_add (table, "same as policy %" PRIu64, past.variant_of);
+    else
+        table_row (table, len ? keep : "-", NULL);
+}
+
+void admin_past_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
+{
+    const dfs_policy_past_t past = past_of (dfs, policy);
+    const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
+    json_t *keep = json_object ();
+    for (int i = 0; i < 4; i++)
+        json_object_set_new (keep, keep_names[i], out_number (counts[i]));
+    json_object_set_new (object, "history_seconds", out_number (past.history_ns / SEC));
+    json_object_set_new (object, "history_max_seconds",
+                         out_number (past.history_max_ns / SEC));
+    json_object_set_new (object, "lock_seconds", out_number (past.lock_ns / SEC));
+    json_object_set_new (object, "keep", keep);
+    if (past.variant_of)
+        json_object_set_new (object, "variant_of", out_number (past.variant_of));
+}
+
+typedef struct removed_sum {
+    uint64_t names, bytes, up_to;
+} removed_sum_t;
+
+static int add_removed (const dfs_removed_t *removed, void *arg)
+{
+    removed_sum_t *sum = arg;
+    if (sum->up_to && removed->version > sum->up_to)
+        return 0;
+    sum->names++;
+    sum->bytes += removed->st.size;
+    return 0;
+}
+
+static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
+{
+    removed_sum_t sum = {.up_to = up_to};
+    dfs_error_t err = {0};
+    char size[32];
+    if (!dry_run) {
+        if (dfs_erase (dfs, path, up_to, &err) < 0)
+            return tool_fail (path, &err);
+        tool_say ("pruned the old versions of %s from history and snapshots; their "
+                  "space will be reclaimed later\n",
+                  path);
+        locks_tell (dfs, path);
+        return 0;
+    }
+    if (locks_check (dfs, path, &err) < 0 ||
+        dfs_removed (dfs, path, true, add_removed, &sum, &err) < 0)
+        return tool_fail (path, &err);
+    if (tool_common.json) {
+        out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (path), "names",
+                             out_number (sum.names), "bytes", out_number (sum.bytes)));
+        return 0;
+    }
+    printf ("%s: would erase %" PRIu64
+            " deleted path%s (%s), and the old versions of replaced files\n",
+            path, sum.names, sum.names == 1 ? "" : "s",
+            units_format_size (size, sizeof size, sum.bytes));
+    locks_tell (dfs, path);
+    return 0;
+}
+
+int admin_history (const char *operand, const past_wish_t *wish, bool dry_run)
+{
+    dfs_moment_t moment = {0};
+    dfs_error_t err = {0};
+    dfs_t *dfs = tool_open ();
+    char *path = path_remote (operand);
+    int status = wish->older && dfs_moment (dfs, wish->older, &moment, &err) < 0
+                     ? tool_fail (wish->older, &err)
+                     : prune (dfs, path, moment.version, dry_run);
+    free (path);
+    dfs_close (&dfs);
+    return status;
+}
+
+void admin_warn_few (dfs_t *dfs, const dfs_policy_t *policy)
+{
+    dfs_status_t status;
+    dfs_error_t err;
+    size_t n = 0;
+
+    if (dfs_status (dfs, &status, &err) < 0)
+        return;
+    for (size_t i = 0; i < status.n_workers; i++)
+        n += strcmp (status.workers[i].state, "removed") != 0 &&
+             strcmp (status.workers[i].state, "draining") != 0;
+    dfs_status_clear (&status);
+    if (policy->replicas > n)
+        tool_error (
+            policy->name,
+            "warning: the policy requires %u replicas, but the cluster has only %zu "
+            "worker%s; its chunks stay under-replicated until you add workers",
+            policy->replicas, n, n == 1 ? "" : "s");
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* ls and find. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/history/history.h"
+#include "client/cli/namespace/list_sort.h"
+#include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
+#include "common/units.h"
+
+enum { KEY_DELETED = 256 };
+
+const tool_option_t ls_options[] = {
+    {'l', "long", NULL,
+     "also show the mode, replica count, owner, size, modification time and version"},
+    {'R', "recursive", NULL, "list subdirectories recursively"},
+    {'d', "directory", NULL, "list directories themselves, not their contents"},
+    {'h', "human-readable", NULL, "with -l, show sizes with units, such as 1.5 MiB"},
+    {'t', "", NULL, "sort by modification time, newest first"},
+    {'S', "", NULL, "sort by size, largest first"},
+    {'r', "reverse", NULL, "reverse the sort order"},
+    {'a', "all", NULL, NULL}, /* nothing is hidden */
+    {'A', "almost-all", NULL, NULL},
+    {'F', "classify", NULL, NULL}, /* directories have their slash */
+    {'1', "", NULL, NULL},
+    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
+    {KEY_DELETED, "deleted", NULL,
+     "list deleted entries, with the version, time and user of the deletion, and their "
+     "size"},
+    {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct lister {
+    dfs_t *dfs;
+    bool details, whole_paths, itself;
+    bool human; /* sizes */
+    bool raw;   /* paths for a program, each ended by a NUL */
+    dfs_list_options_t options;
+    const char *owner; /* only what is theirs; NULL: all */
+    const char *top;   /* listed now */
+    bool sort;       /* otherwise than by name: shown at the end */
+    sorted_t sorted;
+    table_t *table;
+    out_array_t json;
+    int status;
+} lister_t;
+
+/* NAME is what a person sees of PATH. */
+static void show (lister_t *lister, const char *path, const char *name,
+                  const dfs_stat_t *st)
+{
+    if (tool_common.json) {
+        out_array_add (&lister->json, out_stat_json (path, st));
+        return;
+    }
+    if (lister->raw) {
+        fwrite (path, 1, strlen (path) + 1, stdout);
+        return;
+    }
+    char *shown = tool_shown (name);
+    if (lister->details) {
+        char mode[11], time[32], size[32];
+        table_add (lister->table, "%s", out_mode (st, mode));
+        if (st->type == DFS_FILE)
+            table_add (lister->table, "%u", st->replicas);
+        else
+            table_add (lister->table, "-");
+        table_add (lister->table, "%s", *st->owner ? st->owner : "-");
+        if (lister->human)
+            table_add (lister->table, "%s",
+                       units_format_size (size, sizeof size, st->size));
+        else
+            table_add (lister->table, "%" PRIu64, st->size);
+        table_add (lister->table, "%s", out_time (st->mtime_ns, time, sizeof time));
+        table_add (lister->table, "%" PRIu64, st->version);
+        if (st->type == DFS_SYMLINK && st->target) {
+            char *target = tool_shown (st->target);
+            table_add (lister->table, "%s -> %s", shown, target);
+            free (target);
+        } else
+            table_add (lister->table, "%s%s", shown,
+                       st->type == DFS_DIRECTORY ? "/" : "");
+    } else
+        printf ("%s%s\n", shown,
+                st->type == DFS_DIRECTORY && name[strlen (name) - 1] != '/' ? "/" : "");
+    free (shown);
+}
+
+static void show_sorted (const sorted_entry_t *entry, void *arg)
+{
+    show (arg, entry->path, entry->name, &entry->st);
+}
+
+static void meet (lister_t *lister, const char *path, const char *name,
+                  const dfs_stat_t *st)
+{
+    if (lister->sort)
+        sorted_add (&lister->sorted, path, name, st);
+    else
+        show (lister, path, name, st);
+}
+
+static int each (const char *rel, const dfs_stat_t *st, void *arg)
+{
+    lister_t *lister = arg;
+    if (lister->owner && strcmp (st->owner, lister->owner) != 0)
+        return 0;
+    char *path = path_join (lister->top, rel);
+    meet (lister, path, lister->whole_paths ? path : rel, st);
+    free (path);
+    return ferror (stdout) ? DFS_EIO : 0;
+}
+
+static void list_one (lister_t *lister, const char *operand)
+{
+    char *path = path_remote (operand);
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    /* As ls(1): "dir/" and a symlink to a directory list it, unless -l shows the link.
+     */
+    bool follow = !lister->details || path_means_directory (operand);
+    int rc = path_check (lister->dfs, operand, path, true, &err);
+    if (rc == 0)
+        rc = dfs_stat (lister->dfs, path, follow && !lister->itself, &st, &err);
+    lister->top = path;
+    if (rc == 0 && (st.type != DFS_DIRECTORY || lister->itself))
+        meet (lister, path, path, &st);
+    else if (rc == 0)
+        rc = dfs_list (lister->dfs, path, &lister->options, each, lister, &err);
+    if (rc < 0)
+        tool_worst (&lister->status, tool_fail (path, &err));
+    dfs_stat_clear (&st);
+    free (path);
+}
+
+static int run (lister_t *lister, char **operands, int n)
+{
+    lister->dfs = tool_open ();
+    if (lister->details && !tool_common.json)
+        lister->table = table_new ("lrlrlrl", stdout);
+    for (int i = 0; i < n; i++)
+        list_one (lister, operands[i]);
+    sorted_each (&lister->sorted, show_sorted, lister);
+    table_destroy (&lister->table);
+    if (tool_common.json)
+        out_array_end (&lister->json);
+    dfs_close (&lister->dfs);
+    return lister->status;
+}
+
+int verb_ls (int argc, char **argv)
+{
+    static char root[] = "/";
+    char *nothing[] = {root};
+    lister_t lister = {0};
+    bool deleted = false;
+    int key;
+    while ((key = tool_next (argc, argv, NULL)) != -1)
+        switch (key) {
+        case KEY_DELETED:
+            deleted = true;
+            break;
+        case 'l':
+            lister.details = true;
+            break;
+        case 'R':
+            lister.options.recursive = true;
+            break;
+        case 'd':
+            lister.itself = true;
+            break;
+        case 'h':
+            lister.human = true;
+            break;
+        case 't':
+            lister.sorted.by = SORTED_TIME;
+            break;
+        case 'S':
+            lister.sorted.by = SORTED_SIZE;
+            break;
+        case 'r':
+            lister.sorted.reverse = true;
+            break;
+        default:
+            break;
+        }
+    int n = argc - optind;
+    if (lister.human && !lister.details && n == 0)
+        tool_help (); /* alone it says nothing about a list */
+    if (deleted && tool_common.at)
+        tool_usage ("--deleted cannot be used with --at");
+    if (deleted &&
+        (lister.itself || lister.sorted.by != SORTED_NAME || lister.sorted.reverse))
+        tool_usage ("--deleted cannot be used with -d, -t, -S or -r");
+    if (deleted)
+        return removed_show (n ? argv + optind : nothing, n ? n : 1,
+                             lister.options.recursive);
+    lister.whole_paths = n > 1;
+    lister.sort = lister.sorted.by != SORTED_NAME || lister.sorted.reverse;
+    lister.options.brief = !lister.details && !lister.sort && !tool_common.json;
+    return n ? run (&lister, argv + optind, n) : run (&lister, nothing, 1);
+}
+
+/* A pattern is matched with names, so it has no '/': what begins with one is a
+ * directory, on either side of it. Returns how many directories are left of N operands.
+ */
+static int take_pattern (char **operands, int n, const char **pattern)
+{
+    int at = 0;
+    while (at < n && operands[at][0] == '/')
+        at++;
+    if (at == n) /* everything in these */
+        return n;
+    *pattern = operands[at];
+    memmove (&operands[at], &operands[at + 1], (size_t)(n - 1 - at) * sizeof *operands);
+    return n - 1;
+}
+
+int verb_find (int argc, char **argv)
+{
+    static char root[] = "/";
+    char *nothing[] = {root};
+    lister_t lister = {.whole_paths = true, .options = {.recursive = true}};
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == 'l')
+            lister.details = true;
+        else if (key == 'u')
+            lister.owner = value;
+        else
+            lister.raw = true;
+    if (lister.raw && (lister.details || tool_common.json))
+        tool_usage ("-0 cannot be used with -l or --json");
+    tool_operands (argc, 1, INT32_MAX);
+    int n = take_pattern (argv + optind, argc - optind, &lister.options.pattern);
+    lister.options.brief = !lister.details && !tool_common.json && !lister.owner;
+    return n ? run (&lister, argv + optind, n) : run (&lister, nothing, 1);
+}

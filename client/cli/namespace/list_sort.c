@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/namespace/list_sort.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+static char *copy (const char *text)
+{
+    char *new = strdup (text);
+    assert (new);
+    return new;
+}
+
+void sorted_add (sorted_t *self, const char *path, const char *name,
+                 const dfs_stat_t *st)
+{
+    if (self->n == self->cap) {
+        self->cap = self->cap ? 2 * self->cap : 64;
+        self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
+        assert (self->entries);
+    }
+    sorted_entry_t *entry = &self->entries[self->n++];
+    *entry = (sorted_entry_t){copy (path), copy (name), *st};
+    if (st->target)
+        entry->st.target = copy (st->target);
+}
+
+/* Times before 1970 are two's complement. */
+static int compare (const void *left, const void *right, void *arg)
+{
+    const sorted_entry_t *a = left, *b = right;
+    const sorted_t *self = arg;
+    int64_t ta = (int64_t)a->st.mtime_ns, tb = (int64_t)b->st.mtime_ns;
+    int way = 0;
+    if (self->by == SORTED_TIME)
+        way = (ta < tb) - (ta > tb);
+    else if (self->by == SORTED_SIZE)
+        way = (a->st.size < b->st.size) - (a->st.size > b->st.size);
+    if (way == 0)
+        way = strcmp (a->path, b->path);
+    return self->reverse ? -way : way;
+}
+
+void sorted_each (sorted_t *self, void (*each) (const sorted_entry_t *entry, void *arg),
+                  void *arg)
+{
+    if (self->n)
+        qsort_r (self->entries, self->n, sizeof *self->entries, compare, self);
+    for (size_t i = 0; i < self->n; i++) {
+        sorted_entry_t *entry = &self->entries[i];
+        each (entry, arg);
+        free (entry->path);
+        free (entry->name);
+        dfs_stat_clear (&entry->st);
+    }
+    free (self->entries);
+    self->entries = NULL;
+    self->n = self->cap = 0;
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* rm, mv, mkdir and rmdir. */
+#include <assert.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/history/history_lock.h"
+#include "client/cli/util/change_batch.h"
+#include "client/cli/util/claims.h"
+#include "client/cli/util/error_path.h"
+#include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "common/io.h"
+
+#define RM_BATCH 512
+
+enum { KEY_NOW = 256 };
+
+const tool_option_t rm_options[] = {
+    {'r', "recursive", NULL, "delete directories and their contents atomically"},
+    {'f', "force", NULL, "ignore paths that do not exist"},
+    {KEY_NOW, "now", NULL,
+     "also erase PATH from history and snapshots, permanently (administrators only)"},
+    {'R', "", NULL, NULL},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t move_options[] = {
+    {'n', "no-clobber", NULL, "do not overwrite anything; exit with status 4 instead"},
+    {'f', "force", NULL, NULL},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t mkdir_options[] = {
+    {'p', "parents", NULL, "create missing parents, and accept existing directories"},
+    {'m', "mode", "MODE", "set the mode bits, in octal (default: 777 minus umask)"},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct rm {
+    dfs_t *dfs;
+    bool force;
+    int status;
+    char *paths[RM_BATCH];
+    size_t n;
+} rm_t;
+
+static void rm_report (rm_t *rm, const char *path, int code, const char *text)
+{
+    if (code >= 0 || (rm->force && code == DFS_ENOENT))
+        return;
+    dfs_error_t err = {.code = code};
+    snprintf (err.text, sizeof err.text, "%s",
+              code == DFS_EISDIR ? "is a directory; use -r to delete directories"
+                                 : text);
+    tool_worst (&rm->status, tool_fail (path, &err));
+}
+
+/* Who typed it into the wrong window reads this. */
+static void rm_hint (const char *path)
+{
+    if (tool_common.quiet || !isatty (STDERR_FILENO))
+        return;
+    char *quoted = tool_quoted (path);
+    fprintf (stderr, "to undo this: dfs-client restore %s\n", quoted);
+    free (quoted);
+}
+
+static void rm_flush (rm_t *rm)
+{
+    int codes[RM_BATCH] = {0};
+    dfs_error_t err = {0};
+    if (rm->n == 0)
+        return;
+    int rc =
+        dfs_unlink_many (rm->dfs, (const char *const *)rm->paths, rm->n, codes, &err);
+    bool told = false;
+    for (size_t i = 0; i < rm->n; i++) {
+        told = told || codes[i] < 0;
+        rm_report (rm, rm->paths[i], codes[i], dfs_error_text (codes[i]));
+        free (rm->paths[i]);
+    }
+    if (rc < 0 && !told)
+        tool_worst (&rm->status, tool_fail (NULL, &err));
+    rm->n = 0;
+}
+
+/* What is not there may have been. */
+static int rm_now (const rm_t *rm, const char *path, bool recursive, dfs_error_t *err)
+{
+    int removed = dfs_unlink (rm->dfs, path, recursive, err);
+
+    if (removed != 0 && removed != DFS_ENOENT)
+        return removed;
+    int rc = dfs_erase (rm->dfs, path, 0, err);
+    if (rc < 0 && removed == 0) {
+        const dfs_error_t why = *err;
+        snprintf (err->text, sizeof err->text,
+                  "deleted, but its history was not erased: %.400s", why.text);
+    }
+    if (rc == 0)
+        locks_tell (rm->dfs, path);
+    return rc;
+}
+
+int verb_rm (int argc, char **argv)
+{
+    rm_t *rm = calloc (1, sizeof *rm);
+    assert (rm);
+    bool recursive = false, now = false;
+    int key;
+    while ((key = tool_next (argc, argv, NULL)) != -1)
+        if (key == 'r' || key == 'R')
+            recursive = true;
+        else if (key == KEY_NOW)
+            now = true;
+        else
+            rm->force = true;
+    tool_operands (argc, 1, INT32_MAX);
+    rm->dfs = tool_open ();
+    for (; optind < argc; optind++) {
+        char *path = path_remote (argv[optind]);
+        dfs_error_t err = {0};
+        if (strcmp (path, "/") == 0) {
+            tool_error (path, "cannot delete the root directory");
+            tool_worst (&rm->status, TOOL_EXIT_FAILED);
+        } else if (now) {
+            int rc = rm_now (rm, path, recursive, &err);
+            rm_report (rm, path, rc, err.text);
+        } else if (recursive || path_means_directory (argv[optind])) {
+            int rc = path_check (rm->dfs, argv[optind], path, false, &err);
+            if (rc == 0)
+                rc = dfs_unlink (rm->dfs, path, recursive, &err);
+            if (rc == 0 && recursive)
+                rm_hint (path);
+            rm_report (rm, path, rc, err.text);
+        } else {
+            rm->paths[rm->n++] = path;
+            path = NULL;
+            if (rm->n == RM_BATCH)
+                rm_flush (rm);
+        }
+        free (path);
+    }
+    rm_flush (rm);
+    int status = rm->status;
+    dfs_close (&rm->dfs);
+    free (rm);
+    return status;
+}
+
+/* Changes that a command has made. */
+typedef struct run {
+    dfs_t *dfs;
+    claims_t claims;
+    int status;
+} run_t;
+
+static void move_done (const dfs_change_t *change, void *arg)
+{
+    run_t *move = arg;
+    if (change->err.code < 0)
+        tool_worst (&move->status, obstacle_fail (move->dfs, change->path,
+                                                  change->other, &change->err));
+    else
+        claims_take (&move->claims, change->other);
+}
+
+/* The operand, which is FROM, gets the name TO. */
+static void move_one (run_t *move, batch_t *batch, const char *operand,
+                      const char *from, const char *to, bool no_replace)
+{
+    dfs_error_t err = {0};
+    if (!claims_operand (&move->claims, from, from, to))
+        return;
+    batch_before (batch, from, to);
+    if (claims_taken (&move->claims, from, to, &move->status))
+        return;
+    if (path_check (move->dfs, operand, from, false, &err) < 0)
+        tool_worst (&move->status, tool_fail (from, &err));
+    else
+        batch_add (batch, &(dfs_change_t){.kind = DFS_CHANGE_RENAME,
+                                          .path = from,
+                                          .other = to,
+                                          .option = no_replace});
+}
+
+int verb_mv (int argc, char **argv)
+{
+    bool no_replace = false;
+    target_t target = {0};
+    dfs_error_t err = {0};
+    int key;
+    while ((key = tool_next (argc, argv, NULL)) != -1)
+        no_replace = key == 'n'; /* the last one counts, as with mv(1) */
+    tool_operands (argc, 2, INT32_MAX);
+    int n = argc - optind - 1;
+    run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}};
+    batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
+    const char *dest = argv[argc - 1];
+    /* `mv DIR NEW/` names a directory that is about to be. */
+    int rc = target_remote (move.dfs, dest, n > 1, &target, &err);
+    if (rc == DFS_ENOENT && n == 1 && !target.exists) {
+        dfs_stat_t st = {0};
+        char *from = path_remote (argv[optind]);
+        if (dfs_stat (move.dfs, from, false, &st, NULL) == 0 &&
+            st.type == DFS_DIRECTORY)
+            rc = 0;
+        dfs_stat_clear (&st);
+        free (from);
+    }
+    if (rc < 0)
+        move.status = tool_fail (dest, &err);
+    for (int i = 0; i < n && rc == 0; i++) {
+        char *from = path_remote (argv[optind + i]);
+        char *to = target_for (&target, path_last (from));
+        move_one (&move, &batch, argv[optind + i], from, to, no_replace);
+        free (from);
+        free (to);
+    }
+    batch_end (&batch);
+    target_clear (&target);
+    claims_clear (&move.claims);
+    dfs_close (&move.dfs);
+    return move.status;
+}
+
+static void make_done (const dfs_change_t *change, void *arg)
+{
+    run_t *run = arg;
+    if (change->err.code < 0)
+        tool_worst (&run->status,
+                    obstacle_fail (run->dfs, NULL, change->path, &change->err));
+}
+
+int verb_mkdir (int argc, char **argv)
+{
+    bool parents = false;
+    uint32_t mode = 0777 & ~io_umask ();
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == 'p')
+            parents = true;
+        else {
+            char *end;
+            unsigned long number = strtoul (value, &end, 8);
+            if (!*value || *end || number > 07777)
+                tool_usage ("--mode: '%s' is not an octal mode", value);
+            mode = (uint32_t)number;
+        }
+    tool_operands (argc, 1, INT32_MAX);
+    int n = argc - optind;
+    char **paths = path_remotes (argv + optind, n);
+    run_t make = {.dfs = tool_open ()};
+    batch_t batch = {.dfs = make.dfs, .done = make_done, .arg = &make};
+    for (int i = 0; i < n; i++) {
+        dfs_error_t err = {0};
+        if (!parents)
+            batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
+                                               .path = paths[i],
+                                               .mode = mode});
+        else if (path_make (make.dfs, paths[i], mode, &err) < 0)
+            tool_worst (&make.status, obstacle_fail (make.dfs, NULL, paths[i], &err));
+    }
+    batch_end (&batch);
+    path_free (paths, n);
+    dfs_close (&make.dfs);
+    return make.status;
+}
+
+static void rmdir_done (const dfs_change_t *change, void *arg)
+{
+    run_t *run = arg;
+    if (change->err.code < 0)
+        tool_worst (&run->status, tool_fail (change->path, &change->err));
+}
+
+int verb_rmdir (int argc, char **argv)
+{
+    while (tool_next (argc, argv, NULL) != -1)
+        continue;
+    tool_operands (argc, 1, INT32_MAX);
+    run_t run = {.dfs = tool_open ()};
+    batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
+    for (; optind < argc; optind++) {
+        char *path = path_remote (argv[optind]);
+        batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
+        free (path);
+    }
+    batch_end (&batch);
+    dfs_close (&run.dfs);
+    return run.status;
+}

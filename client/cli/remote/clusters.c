@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/clusters.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/remote/clusters_users.h"
+#include "client/cli/remote/mirror_admin.h"
+#include "client/lib/dfs_people.h"
+#include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
+#include "common/digest.h"
+#include "common/error.h"
+#include "common/io.h"
+#include "msgs/cluster.h"
+#include "msgs/invitation.h"
+#include "msgs/keys.h"
+
+#define CARD_MAX  16384
+#define CARD_USER "clusters" /* as whom others come in, unless it is said */
+#define BOM       "\xef\xbb\xbf"
+
+static char *dirname_of (const char *path)
+{
+    char *dir = strndup (path, (size_t)(strrchr (path, '/') - path));
+
+    assert (dir);
+    return dir;
+}
+
+/* --- opening --- */
+
+/* Where this cluster's own cluster.cfg is; ends the program when there is none. */
+static char *own_config (void)
+{
+    dfs_error_t err = {0};
+    char *path = cluster_find (tool_common.config, &err);
+
+    if (!path)
+        exit (tool_fail (NULL, &err));
+    return path;
+}
+
+char *clusters_config (const char *name)
+{
+    char *own = own_config (), *path = name ? cluster_known (own, name) : NULL;
+
+    if (!path)
+        return own;
+    free (own);
+    return path;
+}
+
+char *clusters_own_name (void)
+{
+    dfs_error_t err = {0};
+    char *path = own_config ();
+    cluster_t *cluster = cluster_load_client (path, &err);
+
+    free (path);
+    if (!cluster)
+        exit (tool_fail (NULL, &err));
+    char *name = strdup (cluster->name);
+    assert (name);
+    cluster_destroy (&cluster);
+    return name;
+}
+
+int clusters_id (const char *name, char id[33], dfs_error_t *err)
+{
+    char *path = clusters_config (name);
+    cluster_t *cluster = cluster_load_client (path, err);
+
+    free (path);
+    if (!cluster)
+        return err->code;
+    digest_hex (cluster->id, 16, id);
+    cluster_destroy (&cluster);
+    return 0;
+}
+
+int clusters_check (const char *name, dfs_error_t *err)
+{
+    char *config = own_config ();
+    int rc = known_check (config, name, err);
+
+    free (config);
+    return rc;
+}
+
+dfs_t *clusters_open (const char *name)
+{
+    const dfs_options_t options = tool_options (tool_common.timeout_ms);
+    char *config = own_config ();
+    dfs_error_t err = {0};
+    dfs_t *dfs = known_open (config, name, &options, &err);
+
+    free (config);
+    if (!dfs)
+        exit (tool_fail (err.code == DFS_ENOENT ? NULL : name, &err));
+    return dfs;
+}
+
+/* --- cards --- */
+
+/* NAME is there: another card makes no administrator of them. */
+static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    int rc = dfs_rights (dfs, "/", name, &rights, NULL, NULL, err);
+
+    return rc < 0 || rights.admin
+               ? rc
+               : fail (err, DFS_EEXIST,
+                       "this user exists and is not an administrator; choose a new "
+                       "name with 'admin cluster card --admin NAME'");
+}
+
+/* The user as whom another cluster comes in: NAME, made if need be. */
+static int invite (dfs_t *dfs, const people_wish_t *wish, const char *name, char **line,
+                   dfs_error_t *err)
+{
+    const dfs_user_options_t options = {.admin = wish->admin, .for_ns = wish->for_ns};
+    int rc = dfs_user_add (dfs, name, &options, line, err);
+    bool made = rc == 0;
+
+    if (rc == DFS_EEXIST)
+        rc = wish->admin ? check_admin (dfs, name, err) : 0;
+    if (rc == 0 && !made)
+        rc = dfs_user_invite (dfs, name, &options, line, err);
+    const char *read =
+        wish->read || wish->write || wish->admin || !made ? wish->read : "/";
+    if (rc == 0 && read)
+        rc = dfs_share (dfs, read, name, DFS_RIGHT_READ, err);
+    if (rc == 0 && wish->write)
+        rc = dfs_share (dfs, wish->write, name, DFS_RIGHT_WRITE, err);
+    return rc;
+}
+
+static int card (const people_wish_t *wish, const char *name)
+{
+    dfs_t *dfs = tool_open ();
+    dfs_error_t err = {0};
+    char *line = NULL;
+    int status = 0;
+
+    dfs_rights_t rights = {0};
+    /* With an administrator's card the other cluster can take over, and this one then
+     * follows. */
+    if (invite (dfs, wish, name, &line, &err) < 0 ||
+        dfs_rights (dfs, "/", name, &rights, NULL, NULL, &err) < 0 ||
+        (rights.admin && admin_tree_user (dfs, &err) < 0))
+        status = tool_fail (name, &err);
+    else {
+        if (tool_common.json)
+            out_json (json_pack ("{s:o, s:b, s:s}", "name", out_text (name), "admin",
+                                 rights.admin, "card", line));
+        else
+            printf ("%s\n", line);
+        fflush (stdout);
+        if (!tool_common.quiet)
+            fprintf (stderr,
+                     "This cluster invitation (card) is a secret and works once. On "
+                     "the other cluster, run: dfs-client admin cluster add CARD\nThat "
+                     "cluster will authenticate as %s, %s.\n",
+                     name,
+                     rights.admin ? "an administrator of this cluster"
+                                  : "a user with access only to the directories shared "
+                                    "with that name");
+    }
+    free (line);
+    dfs_close (&dfs);
+    return status;
+}
+
+/* What is in the file OPERAND ("-": standard input); or the card itself. */
+static int read_card (const char *operand, char card[CARD_MAX], dfs_error_t *err)
+{
+    if (strncmp (operand, "dfs1_", 5) == 0) {
+        snprintf (card, CARD_MAX, "%s", operand);
+        return 0;
+    }
+    FILE *file = strcmp (operand, "-") == 0 ? stdin : fopen (operand, "r");
+    if (!file)
+        return fail_errno (err, "%s", operand);
+    size_t n = fread (card, 1, CARD_MAX - 1, file);
+    card[n] = 0;
+    if (file != stdin)
+        fclose (file);
+    if (strncmp (card, BOM, strlen (BOM)) == 0)
+        memmove (card, card + strlen (BOM), n + 1 - strlen (BOM));
+    return 0;
+}
+
+/* NAME is free, or that very cluster; and not the one that takes it in. */
+static int check_name (const char *config, const char *name,
+                       const Dfs__Invitation *invitation, dfs_error_t *err)
+{
+    char *path = cluster_known (config, name);
+    cluster_t *own = cluster_load_client (config, err);
+    cluster_t *there =
+        access (path, F_OK) == 0 ? cluster_load_client (path, NULL) : NULL;
+    int rc = own ? 0 : err->code;
+
+    if (rc == 0 && cluster_check_name (name, NULL) < 0)
+        rc = fail (err, DFS_EINVAL,
+                   "'%s' is not a valid cluster name for CLUSTER:PATH; choose another "
+                   "name, as in 'admin cluster add CARD office'",
+                   name);
+    if (rc == 0 && memcmp (own->id, invitation->cluster_id.data, 16) == 0)
+        rc = fail (err, DFS_EINVAL,
+                   "this cluster issued the invitation; add it on the other cluster");
+    if (rc == 0 && there && memcmp (there->id, invitation->cluster_id.data, 16) != 0)
+        rc = fail (err, DFS_EEXIST,
+                   "a different cluster is already named '%s' here; choose another "
+                   "name, as in 'admin cluster add CARD %s2'",
+                   name, name);
+    cluster_destroy (&own);
+    cluster_destroy (&there);
+    free (path);
+    return rc;
+}
+
+/* This cluster was not let in: what it needed for that goes. */
+static void drop (const char *path, const Dfs__Invitation *invitation)
+{
+    char *dir = dirname_of (path), *keys = NULL;
+
+    if (asprintf (&keys, "%s/keys", dir) < 0)
+        abort ();
+    if (access (path, F_OK) != 0) {
+        for (size_t i = 0; i < invitation->n_brokers; i++)
+            keys_forget (keys, "broker", invitation->brokers[i]->name);
+        rmdir (keys);
+        rmdir (dir);
+    }
+    free (keys);
+    free (dir);
+}
+
+static int add_card (const char *operand, const char *as, bool users)
+{
+    char text[CARD_MAX], *config = own_config (), *name = NULL, *path = NULL;
+    dfs_error_t err = {0};
+    int status = 0, rc = read_card (operand, text, &err);
+    Dfs__Invitation *invitation = rc == 0 ? invitation_read (text, &err) : NULL;
+
+    if (invitation) {
+        name = strdup (as ? as : invitation->cluster);
+        assert (name);
+        path = cluster_known (config, name);
+    }
+    bool good = invitation && check_name (config, name, invitation, &err) == 0;
+    if (good && invitation->guests)
+        status = clusters_enter (invitation, name);
+    else if (!good || dfs_join (text, path, NULL, NULL, &err) < 0) {
+        status = tool_fail (strncmp (operand, "dfs1_", 5) == 0 ? NULL : operand, &err);
+        if (path)
+            drop (path, invitation);
+    } else
+        tool_say (
+            "added cluster %s; to copy from it, try: dfs-client cp -r %s:/docs /docs\n",
+            name, name);
+    if (users && status == 0)
+        status = clusters_let_in (name);
+    explicit_bzero (text, sizeof text);
+    invitation_free (invitation);
+    free (config);
+    free (name);
+    free (path);
+    return status;
+}
+
+/* One that is known needs no card to have its users let in. */
+static int add (const people_wish_t *wish, const char *operand, const char *as)
+{
+    char *config = own_config ();
+    bool known = wish->users && known_check (config, operand, NULL) == 0;
+
+    free (config);
+    return known ? clusters_let_in (operand) : add_card (operand, as, wish->users);
+}
+
+/* --- those that are known --- */
+
+static int list (void)
+{
+    char *config = own_config (), **names = known_names (config);
+    json_t *array = json_array ();
+
+    for (char **name = names; *name; name++)
+        if (tool_common.json)
+            json_array_append_new (array,
+                                   json_pack ("{s:o}", "name", out_text (*name)));
+        else
+            printf ("%s\n", *name);
+    if (tool_common.json)
+        out_json (array);
+    else
+        json_decref (array);
+    known_names_free (names);
+    free (config);
+    return 0;
+}
+
+/* Its brokers' keys, this cluster's own there, and its cluster.cfg. */
+static void forget (const char *path)
+{
+    cluster_t *cluster = cluster_load_client (path, NULL);
+    char *dir = dirname_of (path);
+
+    if (cluster && strncmp (cluster->keys_dir, dir, strlen (dir)) == 0) {
+        keys_forget (cluster->keys_dir, "user", cluster->user);
+        for (size_t i = 0; i < cluster->n_brokers; i++)
+            keys_forget (cluster->keys_dir, "broker", cluster->brokers[i].name);
+        rmdir (cluster->keys_dir);
+    }
+    unlink (path);
+    rmdir (dir);
+    cluster_destroy (&cluster);
+    free (dir);
+}
+
+static int forget_cluster (const char *name)
+{
+    char *config = own_config (), *path = cluster_known (config, name);
+    dfs_error_t err = {0};
+    int status = 0;
+
+    if (known_check (config, name, &err) < 0)
+        status = tool_fail (NULL, &err);
+    else if ((status = clusters_shut_out (name)) == 0) {
+        forget (path);
+        tool_say (
+            "removed cluster %s; to revoke the key that was used there, run "
+            "'dfs-client admin user remove' or 'admin user forget' on that cluster\n",
+            name);
+    }
+    free (path);
+    free (config);
+    return status;
+}
+
+int admin_cluster (const people_wish_t *wish, char **operands, int n)
+{
+    const char *what = n ? operands[0] : "list";
+
+    if (strcmp (what, "list") == 0)
+        return list ();
+    if (strcmp (what, "card") == 0)
+        return card (wish, n > 1 ? operands[1] : CARD_USER);
+    if (strcmp (what, "add") == 0)
+        return add (wish, operands[1], n > 2 ? operands[2] : NULL);
+    return forget_cluster (operands[1]);
+}

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* How this cluster and those that it knows get on: clusters shows it, and what is new
+ * goes by it. All are asked at once, so that one that is silent holds up nobody. */
+#include <assert.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/verbs.h"
+#include "client/link/known.h"
+#include "client/tool/output.h"
+#include "client/tool/table.h"
+#include "common/clock.h"
+#include "common/units.h"
+#include "msgs/cluster.h"
+
+#define BEST_MS 3000 /* for the answer of one that something new may go to */
+#define ALIKE   5    /* room that differs by less than a fifth */
+
+typedef struct row {
+    char *name, *config, *user; /* USER NULL: of this cluster */
+    bool here, skipped;
+    pthread_t thread;
+    uint32_t timeout_ms; /* for its answer; 0: some seconds */
+    /* what the thread finds */
+    bool answered;
+    dfs_status_t status;
+    uint64_t answer_ns; /* that a question takes */
+    dfs_error_t err;
+} row_t;
+
+static void *ask (void *arg)
+{
+    row_t *row = arg;
+    dfs_options_t options = tool_options (row->timeout_ms);
+    dfs_status_t again = {0};
+
+    options.config = row->config;
+    options.user = row->here ? tool_common.user : row->user;
+    options.trace = NULL; /* it is for one call at a time */
+    dfs_t *dfs = status_of (&options, &row->status, &row->err);
+    row->answered = dfs != NULL;
+    uint64_t begun = clock_mono ();
+    if (dfs && dfs_status (dfs, &again, &row->err) == 0)
+        row->answer_ns = clock_mono () - begun;
+    dfs_status_clear (&again);
+    dfs_close (&dfs);
+    return NULL;
+}
+
+/* --- what is told of each --- */
+
+typedef struct sums {
+    const char *leader; /* borrowed, or NULL */
+    size_t up;
+    uint64_t cpu, disk, used, left; /* thousandths on average, and bytes */
+} sums_t;
+
+static sums_t add_up (const dfs_status_t *status)
+{
+    sums_t sums = {0};
+
+    for (size_t i = 0; i < status->n_brokers; i++)
+        if (strcmp (status->brokers[i].role, "leader") == 0)
+            sums.leader = status->brokers[i].name;
+    for (size_t i = 0; i < status->n_workers; i++) {
+        const dfs_worker_info_t *worker = &status->workers[i];
+        if (strcmp (worker->state, "up") != 0)
+            continue;
+        sums.up++;
+        sums.cpu += worker->cpu_permille;
+        sums.disk += worker->disk_permille;
+        sums.used += worker->bytes_used;
+        sums.left += worker->bytes_free;
+    }
+    if (sums.up) {
+        sums.cpu /= sums.up;
+        sums.disk /= sums.up;
+    }
+    return sums;
+}
+
+static void show (table_t *table, const row_t *row)
+{
+    const dfs_status_t *status = &row->status;
+    sums_t sums = add_up (status);
+    uint64_t size = sums.used + sums.left;
+    char room[32];
+
+    table_add (table, "%s%s", row->name, row->here ? " (local)" : "");
+    if (!row->answered) {
+        table_row (table, "unreachable", "-", "-", "-", "-", "-", "-", "-", NULL);
+        return;
+    }
+    table_row (table, status->health, sums.leader ? sums.leader : "-", NULL);
+    table_add (table, "%zu/%zu", sums.up, status->n_workers);
+    table_add (table, "%" PRIu64 "%%", sums.cpu / 10);
+    table_add (table, "%" PRIu64 "%%", sums.disk / 10);
+    table_add (table, "%u%%",
+               size ? (unsigned)((double)sums.used / (double)size * 100) : 0);
+    table_row (table, units_format_size (room, sizeof room, df_room (status)), NULL);
+    table_add (table, "%.1f ms", (double)row->answer_ns / (double)MS);
+}
+
+static json_t *as_json (const row_t *row)
+{
+    const dfs_status_t *status = &row->status;
+    json_t *o = json_object ();
+
+    json_object_set_new (o, "name", out_text (row->name));
+    json_object_set_new (o, "here", json_boolean (row->here));
+    json_object_set_new (o, "health",
+                         out_text (row->answered ? status->health : "silent"));
+    if (!row->answered) {
+        json_object_set_new (o, "reason", out_text (row->err.text));
+        return o;
+    }
+    sums_t sums = add_up (status);
+    json_object_set_new (o, "leader",
+                         sums.leader ? out_text (sums.leader) : json_null ());
+    json_object_set_new (o, "workers", out_number (status->n_workers));
+    json_object_set_new (o, "workers_up", out_number (sums.up));
+    json_object_set_new (o, "cpu_permille", out_number (sums.cpu));
+    json_object_set_new (o, "disk_permille", out_number (sums.disk));
+    json_object_set_new (o, "bytes_used", out_number (sums.used));
+    json_object_set_new (o, "bytes_free", out_number (sums.left));
+    json_object_set_new (o, "bytes_available", out_number (df_room (status)));
+    json_object_set_new (o, "answer_ns", out_number (row->answer_ns));
+    return o;
+}
+
+static void print_text (const row_t *rows, size_t n)
+{
+    table_t *table = table_new ("lllrrrrrr", stdout);
+
+    table_row (table, "CLUSTER", "HEALTH", "LEADER", "WORKERS UP", "CPU", "DISK BUSY",
+               "USE%", "AVAILABLE", "LATENCY", NULL);
+    for (size_t i = 0; i < n; i++)
+        show (table, &rows[i]);
+    table_destroy (&table);
+    for (size_t i = 0; i < n; i++)
+        if (!rows[i].answered)
+            printf ("%s: %s\n", rows[i].name, rows[i].err.text);
+}
+
+static void print_json (const row_t *rows, size_t n)
+{
+    json_t *array = json_array ();
+
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new (array, as_json (&rows[i]));
+    out_json (array);
+}
+
+/* --- all of them --- */
+
+/* This cluster, and behind it those that it knows. Returns owned. */
+static row_t *find_all (size_t *n)
+{
+    dfs_error_t err = {0};
+    char *config = clusters_config (NULL), **names = known_names (config);
+    cluster_t *own = cluster_load_client (config, &err);
+    size_t known = 0;
+
+    if (!own)
+        exit (tool_fail (NULL, &err));
+    while (names[known])
+        known++;
+    row_t *rows = calloc (known + 1, sizeof *rows);
+    assert (rows);
+    rows[0] = (row_t){.name = strdup (own->name), .config = config, .here = true};
+    assert (rows[0].name);
+    for (size_t i = 0; i < known; i++) {
+        rows[i + 1].name = names[i];
+        rows[i + 1].config = cluster_known (config, names[i]);
+        rows[i + 1].user = cluster_user (rows[i + 1].config);
+    }
+    free (names); /* the rows have the names themselves */
+    cluster_destroy (&own);
+    *n = known + 1;
+    return rows;
+}
+
+static void ask_all (row_t *rows, size_t n, uint32_t timeout_ms)
+{
+    for (size_t i = 0; i < n; i++) {
+        rows[i].timeout_ms = timeout_ms;
+        int rc =
+            rows[i].skipped ? 0 : pthread_create (&rows[i].thread, NULL, ask, &rows[i]);
+        assert (rc == 0);
+        (void)rc;
+    }
+    for (size_t i = 0; i < n; i++)
+        if (!rows[i].skipped)
+            pthread_join (rows[i].thread, NULL);
+}
+
+static void free_all (row_t *rows, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        dfs_status_clear (&rows[i].status);
+        free (rows[i].config);
+        free (rows[i].user);
+        free (rows[i].name);
+    }
+    free (rows);
+}
+
+/* Whether NAME is one of NAMES, which have spaces between them. */
+static bool is_among (const char *name, const char *names)
+{
+    size_t len = strlen (name);
+
+    for (const char *p = names; *p; p += strspn (p, " ")) {
+        size_t next = strcspn (p, " ");
+        if (next == len && memcmp (p, name, len) == 0)
+            return true;
+        p += next;
+    }
+    return false;
+}
+
+static bool is_better (const row_t *row, const row_t *best)
+{
+    uint64_t room = df_room (&row->status), most = best ? df_room (&best->status) : 0;
+    bool well = strcmp (row->status.health, "ok") == 0;
+    bool best_well = best && strcmp (best->status.health, "ok") == 0;
+
+    if (room == 0 || !best || well != best_well)
+        return room > 0 && (!best || well);
+    if (room > most / ALIKE * (ALIKE - 1) && most > room / ALIKE * (ALIKE - 1))
+        return row->answer_ns < best->answer_ns;
+    return room > most;
+}
+
+char *clusters_best (const char *names)
+{
+    const row_t *best = NULL;
+    size_t n;
+    row_t *rows = find_all (&n);
+
+    for (size_t i = 0; i < n; i++)
+        rows[i].skipped = !is_among (rows[i].name, names);
+    ask_all (rows, n, BEST_MS);
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].answered && is_better (&rows[i], best))
+            best = &rows[i];
+    char *name = best ? strdup (best->name) : NULL;
+    assert (name || !best);
+    free_all (rows, n);
+    return name;
+}
+
+int verb_clusters (int argc, char **argv)
+{
+    size_t n;
+
+    while (tool_next (argc, argv, NULL) != -1)
+        continue;
+    tool_operands (argc, 0, 0);
+    row_t *rows = find_all (&n);
+    ask_all (rows, n, tool_common.timeout_ms);
+    if (tool_common.json)
+        print_json (rows, n);
+    else
+        print_text (rows, n);
+    int status = rows[0].answered ? 0 : dfs_error_status (rows[0].err.code);
+    free_all (rows, n);
+    return status;
+}

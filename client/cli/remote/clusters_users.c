@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/clusters_users.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_admin.h"
+#include "client/lib/guests.h"
+#include "client/lib/invite.h"
+#include "client/link/guests.h"
+#include "client/link/trees.h"
+#include "client/tool/tool.h"
+#include "common/clock.h"
+#include "common/error.h"
+#include "msgs/cluster.h"
+
+/* How the record is called: no directory has such a name. Returns owned. */
+static char *record_of (const char *name)
+{
+    char *path = NULL;
+
+    if (asprintf (&path, "*@%s", name) < 0)
+        abort ();
+    return path;
+}
+
+/* A dfs-link asks the other cluster from then on who is there. */
+static int note (dfs_t *dfs, const char *name, const char *path, dfs_error_t *err)
+{
+    tree_t tree = {0};
+    char id[33];
+    int rc = tree_load (dfs, path, &tree, err);
+
+    if (rc == DFS_ENOENT)
+        rc = 0;
+    if (rc == 0)
+        rc = clusters_id (name, id, err);
+    if (rc == 0) {
+        tree_set (&tree.path, path);
+        tree_set (&tree.cluster, name);
+        tree_set (&tree.source, "");
+        tree_set (&tree.id, id);
+        tree.people = true;
+        tree.time_ns = clock_wall ();
+        rc = tree_save (dfs, &tree, err);
+    }
+    tree_clear (&tree);
+    return rc == DFS_ECONFLICT ? 0
+                               : rc; /* a dfs-link has noted something: it was there */
+}
+
+int clusters_let_in (const char *name)
+{
+    char *config = clusters_config (NULL), *path = record_of (name), *line = NULL;
+    dfs_t *dfs = tool_open ();
+    dfs_error_t err = {0};
+    size_t n = 0;
+    int rc = guests_renew (dfs, config, name, &n, &err);
+
+    if (rc == 0)
+        rc = admin_tree_user (dfs, &err);
+    if (rc == 0)
+        rc = note (dfs, name, path, &err);
+    if (rc == 0 && !(line = guest_card (dfs, name, &err)))
+        rc = err.code;
+    if (rc == 0) {
+        tool_say (
+            "%zu user%s of cluster %s can now authenticate here as NAME@%s, with the "
+            "permissions granted to that name or to everyone. dfs-link keeps the list "
+            "of users up to date. Each user must run this command once:\n",
+            n, n == 1 ? "" : "s", name, name);
+        printf ("dfs-client admin cluster add %s\n", line);
+    }
+    int status = rc < 0 ? tool_fail (name, &err) : 0;
+    dfs_close (&dfs);
+    free (line);
+    free (path);
+    free (config);
+    return status;
+}
+
+int clusters_shut_out (const char *name)
+{
+    char *path = record_of (name);
+    dfs_t *dfs = tool_open ();
+    dfs_error_t err = {0};
+    tree_t tree = {0};
+    int rc = tree_load (dfs, path, &tree, &err);
+
+    tree_clear (&tree);
+    /* Who may not read that has let nobody in. */
+    bool some = rc != DFS_ENOENT && rc != DFS_EPERM;
+    if (rc == 0)
+        rc = tree_forget (dfs, path, &err);
+    if (rc == 0)
+        rc = guests_end (dfs, name, &err);
+    int status = some && rc < 0 ? tool_fail (name, &err) : 0;
+    dfs_close (&dfs);
+    free (path);
+    return status;
+}
+
+/* --- coming in elsewhere --- */
+
+int clusters_enter (const Dfs__Invitation *card, const char *name)
+{
+    char *config = clusters_config (NULL), *path = clusters_config (name), *as = NULL;
+    dfs_error_t err = {0};
+    cluster_t *own = cluster_load_client (config, &err);
+    const char *env = getenv ("DFS_USER");
+    const char *user = tool_common.user ? tool_common.user
+                       : env && *env    ? env
+                       : own            ? own->user
+                                        : "";
+    keypair_t pair = {0};
+    int rc = own ? 0 : err.code;
+
+    if (rc == 0 && access (path, F_OK) == 0)
+        rc = fail (&err, DFS_EEXIST, "cluster %s was already added on this machine",
+                   name);
+    if (rc == 0)
+        rc = keys_load_secret (own->keys_dir, "user", user, &pair, &err);
+    if (rc == 0)
+        rc = invite_enter (card, path, user, &pair, &as, &err);
+    explicit_bzero (&pair, sizeof pair);
+    int status = rc < 0 ? tool_fail (NULL, &err) : 0;
+    if (rc == 0)
+        tool_say ("added cluster %s; your user name there is %s\n", name, as);
+    cluster_destroy (&own);
+    free (as);
+    free (path);
+    free (config);
+    return status;
+}

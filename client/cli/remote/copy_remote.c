@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/copy_remote.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/util/omitted.h"
+#include "client/lib/dfs_past.h"
+#include "client/lib/routes.h"
+#include "client/link/apply.h"
+#include "client/link/known.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
+#include "common/units.h"
+
+#define REMOVE_MAX 1000
+
+typedef struct copying {
+    const copy_far_t *wish;
+    dfs_t *from, *to;
+    int status;
+    link_done_t sum; /* of the operands that are done */
+} copying_t;
+
+/* --- telling --- */
+
+int copy_far_progress (const link_done_t *done, void *arg)
+{
+    const dfs_progress_t now = {.bytes = done->bytes,
+                                .bytes_total = done->bytes_total,
+                                .files = done->files,
+                                .files_total = done->files_total,
+                                .bytes_sent = done->fetched};
+
+    (void)arg;
+    return progress_update (&now, NULL);
+}
+
+static void on_failure (const char *path, const dfs_error_t *err, void *arg)
+{
+    copying_t *self = arg;
+
+    tool_worst (&self->status, tool_fail (path, err));
+}
+
+static void add_up (link_done_t *sum, const link_done_t *done)
+{
+    sum->files += done->files;
+    sum->bytes += done->bytes;
+    sum->fetched += done->fetched;
+    sum->removed += done->removed;
+}
+
+static void tell_sum (const link_done_t *sum)
+{
+    char bytes[32], fetched[32];
+
+    tool_say ("%" PRIu64 " file%s copied (%s, of which %s was transferred), %" PRIu64
+              " path%s deleted\n",
+              sum->files, sum->files == 1 ? "" : "s",
+              units_format_size (bytes, sizeof bytes, sum->bytes),
+              units_format_size (fetched, sizeof fetched, sum->fetched), sum->removed,
+              sum->removed == 1 ? "" : "s");
+}
+
+/* --- copying --- */
+
+/* An empty source, or the wrong directory, must not empty the copy. */
+static int check_removal (const copying_t *self, const link_plan_t *plan,
+                          dfs_error_t *err)
+{
+    uint64_t most = self->wish->remove_max;
+
+    if (most == 0)
+        most = plan->there / 3 > REMOVE_MAX ? plan->there / 3 : REMOVE_MAX;
+    if (!self->wish->remove || plan->removed <= most)
+        return 0;
+    return fail (err, DFS_ECONFLICT,
+                 "--delete would delete %" PRIu64 " of the %" PRIu64
+                 " paths in the destination, so nothing was changed; to allow it, add "
+                 "--delete-max %" PRIu64,
+                 plan->removed, plan->there, plan->removed);
+}
+
+/* PLAN NULL: a tree, which is compared. */
+static void copy (copying_t *self, const char *from, const char *to,
+                  const link_plan_t *plan)
+{
+    const link_tree_t source = {self->from, from}, dest = {self->to, to};
+    const link_options_t options = {.remove = self->wish->remove,
+                                    .no_clobber = self->wish->no_clobber,
+                                    .progress = copy_far_progress,
+                                    .failed = on_failure,
+                                    .arg = self};
+    link_plan_t found = {0};
+    link_done_t done = {0};
+    dfs_error_t err = {0};
+    int rc = plan ? 0 : link_compare (&source, &dest, &found, &err);
+
+    if (rc == 0)
+        rc = check_removal (self, &found, &err);
+    if (rc == 0 &&
+        link_apply (&source, &dest, plan ? plan : &found, &options, &done, &err) < 0 &&
+        self->status == 0)
+        rc = err.code;
+    for (size_t i = 0; i < found.omitted.n; i++)
+        omitted_report (from, found.omitted.paths[i], &self->status);
+    link_plan_clear (&found);
+    add_up (&self->sum, &done);
+    if (rc < 0)
+        tool_worst (&self->status, tool_fail (to, &err));
+}
+
+static void copy_leaf (copying_t *self, const char *from, const char *to,
+                       const dfs_stat_t *st)
+{
+    link_change_t change = {.act = st->type == DFS_FILE ? LINK_FILE : LINK_MAKE,
+                            .type = st->type,
+                            .unsure = true,
+                            .mode = st->mode,
+                            .mtime_ns = st->mtime_ns,
+                            .set = DFS_ATTR_MODE | DFS_ATTR_MTIME,
+                            .size = st->size,
+                            .path = (char[]){""},
+                            .target = st->target};
+
+    copy (self, from, to, &(link_plan_t){.changes = &change, .n_changes = 1});
+}
+
+/* DEST is the copy of a tree, whether it is there or not, so that the same command goes
+ * on; it goes below it under its name when DEST ends in a slash, or takes several. */
+static void copy_one (copying_t *self, const char *operand, const char *dest, bool many)
+{
+    const char *name;
+    char *from = path_source (operand, &name), *to;
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    target_t target = {0};
+
+    if (dfs_stat (self->from, from, !self->wish->recursive, &st, &err) < 0)
+        tool_worst (&self->status, tool_fail (from, &err));
+    else if (st.type == DFS_DIRECTORY && !self->wish->recursive) {
+        tool_error (from, "is a directory; use -r to copy directories");
+        tool_worst (&self->status, dfs_error_status (DFS_EISDIR));
+    } else if (st.type == DFS_DIRECTORY) {
+        char *top = path_remote (dest);
+        to = path_join (top, many || path_means_directory (dest) ? name : "");
+        copy (self, from, to, NULL);
+        free (top);
+        free (to);
+    } else if (target_remote (self->to, dest, many, &target, &err) < 0)
+        tool_worst (&self->status, tool_fail (dest, &err));
+    else {
+        to = target_for (&target, name);
+        copy_leaf (self, from, to, &st);
+        free (to);
+    }
+    target_clear (&target);
+    dfs_stat_clear (&st);
+    free (from);
+}
+
+/* --- where from, where to --- */
+
+/* The cluster that OPERAND names, NULL: this one. A directory of this cluster that is
+ * called so, as in "b:/docs", stays one unless a cluster has that name. */
+static char *cluster_of (const char *operand, const char **path)
+{
+    char *name, *above;
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    const char *there = known_split (operand, &name);
+
+    *path = operand;
+    if (!there)
+        return NULL;
+    if (clusters_check (name, &err) < 0) {
+        dfs_t *dfs = tool_open_now ();
+        if (asprintf (&above, "/%s:", name) < 0)
+            abort ();
+        bool ours = dfs_stat (dfs, above, true, &st, NULL) == 0;
+        dfs_stat_clear (&st);
+        dfs_close (&dfs);
+        free (above);
+        free (name);
+        if (!ours)
+            exit (tool_fail (NULL, &err));
+        return NULL;
+    }
+    *path = there;
+    return name;
+}
+
+static dfs_t *open_one (const char *name)
+{
+    dfs_t *dfs = name ? clusters_open (name) : tool_open_now ();
+
+    route_trees (dfs,
+                 &(route_trees_t){0}); /* what comes from there must not go there */
+    return dfs;
+}
+
+static bool same (const char *a, const char *b)
+{
+    return a == b || (a && b && strcmp (a, b) == 0);
+}
+
+/* One moment of the source for all of it: what changes meanwhile comes the next time.
+ */
+static void pin (dfs_t *dfs)
+{
+    dfs_moment_t moment = {0};
+    dfs_error_t err = {0};
+
+    if (dfs_moment (dfs, tool_common.at ? tool_common.at : "0s", &moment, &err) < 0)
+        exit (tool_fail (tool_common.at ? "--at" : NULL, &err));
+    dfs_read_at (dfs, moment.version);
+}
+
+bool copy_far (const copy_far_t *self, char **operands, int n, int *status)
+{
+    copying_t copying = {.wish = self};
+    const char **paths = calloc ((size_t)n, sizeof *paths);
+    char *from = NULL, *to;
+
+    if (!paths)
+        abort ();
+    for (int i = 0; i < n - 1; i++) {
+        char *name = cluster_of (operands[i], &paths[i]);
+        if (i > 0 && !same (name, from))
+            tool_usage ("all sources must be in the same cluster");
+        free (from);
+        from = name;
+    }
+    to = cluster_of (operands[n - 1], &paths[n - 1]);
+    bool far = from || to;
+    if (!far && (self->remove || self->remove_max))
+        tool_usage ("--delete and --delete-max require a path in another cluster, such "
+                    "as office:/docs");
+    if (far) {
+        copying.from = open_one (from);
+        copying.to = open_one (to);
+        pin (copying.from);
+        progress_begin ("cp", tool_common.quiet);
+        for (int i = 0; i < n - 1; i++)
+            copy_one (&copying, paths[i], paths[n - 1], n > 2);
+        progress_end ();
+        progress_finish_signal ();
+        if (copying.status == 0)
+            tell_sum (&copying.sum);
+        dfs_close (&copying.from);
+        dfs_close (&copying.to);
+        *status = copying.status;
+    }
+    free (from);
+    free (to);
+    free (paths);
+    return far;
+}

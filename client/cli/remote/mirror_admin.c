@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/mirror_admin.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_check.h"
+#include "client/cli/remote/spread.h"
+#include "client/cli/remote/takeover.h"
+#include "client/lib/dfs_people.h"
+#include "client/lib/home.h"
+#include "client/link/compare.h"
+#include "client/link/known.h"
+#include "client/link/pace.h"
+#include "client/link/settings.h"
+#include "client/link/trees.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/error.h"
+#include "msgs/cluster.h"
+
+void trees_wish (trees_wish_t *wish, int key, const char *value)
+{
+    dfs_error_t err;
+    int from, to;
+
+    if (key == TREES_LOST) {
+        wish->lost = true;
+        return;
+    }
+    if (key == TREES_BANDWIDTH) {
+        uint64_t bandwidth = tool_size ("--bandwidth", value);
+        if (bandwidth > 0 && bandwidth < PACE_LEAST)
+            tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
+                        "or 0 for no limit",
+                        value);
+        wish->bandwidth = value;
+        return;
+    }
+    if (pace_parse (value, &from, &to, &err) < 0)
+        tool_usage ("--hours: %s", err.text);
+    wish->hours = value;
+}
+
+/* --- following --- */
+
+int admin_tree_user (dfs_t *dfs, dfs_error_t *err)
+{
+    const dfs_user_options_t options = {.admin = true, .here = true};
+    const dfs_options_t as = {.config = tool_common.config, .user = CLUSTER_LINK_USER};
+    char *line = NULL;
+    dfs_t *its = dfs_open (&as, NULL);
+    int rc = 0;
+
+    if (!its)
+        rc = dfs_user_add (dfs, CLUSTER_LINK_USER, &options, &line, err);
+    if (rc == DFS_EEXIST) /* it has come from another machine so far */
+        rc = dfs_user_invite (dfs, CLUSTER_LINK_USER, &options, &line, err);
+    dfs_close (&its);
+    free (line);
+    /* Where nobody can prove who they are, dfs-link comes as everybody else. */
+    return rc == DFS_EINVAL ? 0 : rc;
+}
+
+static bool is_empty (dfs_t *dfs, const char *path)
+{
+    dfs_usage_t usage = {0};
+    int rc = dfs_usage (dfs, (dfs_at_t){0, path}, &usage, NULL);
+
+    return rc == DFS_ENOENT ||
+           (rc == 0 && usage.files + usage.directories + usage.others == 0);
+}
+
+/* Nothing that is there is taken for a copy without a word. */
+static int check_place (dfs_t *dfs, const char *name, const char *source,
+                        const char *path, dfs_error_t *err)
+{
+    const link_tree_t to = {dfs, path};
+    link_tree_t from = {clusters_open (name), source};
+    link_plan_t plan = {0};
+    dfs_stat_t st = {0};
+    uint64_t lost = 0;
+
+    int rc = dfs_stat (from.dfs, source, false, &st, err);
+    if (rc == 0 && st.type != DFS_DIRECTORY)
+        rc = fail (err, DFS_ENOTDIR, "%s:%s is not a directory", name, source);
+    if (rc == 0 && !is_empty (dfs, path)) /* else it would be long for nothing */
+        rc = link_compare (&from, &to, &plan, err);
+    dfs_stat_clear (&st);
+    if (rc == DFS_ENOENT)
+        rc = fail (err, rc, "%s:%s: %s", name, source, dfs_error_text (rc));
+    for (size_t i = 0; rc == 0 && i < plan.n_changes; i++)
+        lost += plan.changes[i].there && !plan.changes[i].unsure;
+    if (rc == 0 && plan.removed + lost > 0)
+        rc = fail (err, DFS_ENOTEMPTY,
+                   "%" PRIu64
+                   " existing path%s would be deleted or overwritten to match %s:%s; "
+                   "to accept that, first run 'dfs-client cp -r --delete %s:%s %s'",
+                   plan.removed + lost, plan.removed + lost == 1 ? "" : "s", name,
+                   source, name, source, path);
+    link_plan_clear (&plan);
+    dfs_close (&from.dfs);
+    return rc;
+}
+
+static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+                        const char *source, const char *path, dfs_error_t *err)
+{
+    tree_t tree = {0};
+    char id[33];
+    int rc = tree_load (dfs, path, &tree, err);
+    bool late = rc == 0 && tree.late; /* the other cluster has said how it is called */
+    bool other =
+        rc == 0 && !late &&
+        (strcmp (tree.cluster, name) != 0 || strcmp (tree.source, source) != 0);
+    uint64_t bandwidth =
+        wish->bandwidth ? tool_size ("--bandwidth", wish->bandwidth) : tree.bandwidth;
+
+    if (wish->hours && bandwidth == 0)
+        tool_usage ("--hours requires a bandwidth limit; set one with --bandwidth");
+    if (rc == DFS_ENOENT || late || (rc == 0 && tree.home && !other)) {
+        rc = tree_return (dfs, name, source, path, late, err);
+        if (rc == 0 && tree.home)
+            rc = fail (err, DFS_EEXIST,
+                       "%s is the primary; run 'admin tree follow' on the other "
+                       "cluster instead",
+                       path);
+        else if (rc == 0)
+            rc = check_place (dfs, name, source, path, err);
+        tree.home = tree.lost = tree.late = false;
+        tree.version = tree.time_ns = tree.omitted = 0;
+    } else if (other)
+        rc = fail (err, DFS_EEXIST,
+                   "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
+                   tree.home ? "is already the primary of" : "is already a mirror of",
+                   tree.cluster, tree.source);
+    if (rc >= 0)
+        rc = admin_tree_user (dfs, err);
+    if (rc == 0)
+        rc = clusters_id (name, id, err);
+    if (rc == 0) {
+        tree_set (&tree.path, path);
+        tree_set (&tree.cluster, name);
+        tree_set (&tree.source, source);
+        tree_set (&tree.id, id);
+        tree.bandwidth = bandwidth;
+        if (wish->hours)
+            tree_set (&tree.hours, wish->hours);
+        bool fresh = tree.record == 0 || late;
+        rc = tree_save (dfs, &tree, err);
+        if (rc == 0 && fresh)
+            tool_say ("%s is now a mirror of %s:%s; copying starts when dfs-link is "
+                      "running, and 'dfs-client trees' shows the progress\n",
+                      path, name, source);
+    }
+    tree_clear (&tree);
+    return rc;
+}
+
+/* A dfs-link that copies the tree notes there how far it is. */
+static int follow (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+                   const char *source, const char *path, dfs_error_t *err)
+{
+    int rc = DFS_ECONFLICT;
+
+    for (int i = 0; i < TREE_TRIES && rc == DFS_ECONFLICT; i++)
+        rc = follow_once (dfs, wish, name, source, path, err);
+    return rc;
+}
+
+/* What is there stays there, and PATH leads to it. */
+static int mount (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+                  const char *source, const char *path, dfs_error_t *err)
+{
+    dfs_t *there = clusters_open (name);
+    dfs_stat_t st = {0};
+    char *target = NULL;
+
+    (void)wish;
+    if (asprintf (&target, "%s:%s", name, source) < 0)
+        abort ();
+    int rc = dfs_stat (there, source, true, &st, err);
+    if (rc == 0 && st.type != DFS_DIRECTORY)
+        rc = fail (err, DFS_ENOTDIR, "is not a directory");
+    if (rc < 0) /* ERR may have no other text */
+        rc = fail (err, rc, "%s: %s", target, dfs_error_text (rc));
+    if (rc == 0)
+        rc = home_lead (dfs, path, target, err);
+    if (rc == 0)
+        tool_say (
+            "%s is now a remote link to %s; 'dfs-client rm %s' deletes only the link\n",
+            path, target, path);
+    dfs_stat_clear (&st);
+    dfs_close (&there);
+    free (target);
+    return rc;
+}
+
+typedef int (pair_f) (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+                      const char *source, const char *path, dfs_error_t *err);
+
+/* WHAT, done by RUN, is about a path of another cluster and one of this. */
+static int do_pair (dfs_t *dfs, const trees_wish_t *wish, const char *what, pair_f *run,
+                    char **operands, int n)
+{
+    dfs_error_t err = {0};
+    char *name, *source = NULL, *path;
+    const char *there = known_split (operands[0], &name);
+
+    if (!there)
+        tool_usage ("tree %s: '%s' is not of the form CLUSTER:PATH", what, operands[0]);
+    source = path_remote (there);
+    path = path_remote (n > 1 ? operands[1] : there);
+    int status = clusters_check (name, &err) < 0 ? tool_fail (NULL, &err) : 0;
+    if (status == 0 && run (dfs, wish, name, source, path, &err) < 0)
+        status = tool_fail (path, &err);
+    free (name);
+    free (source);
+    free (path);
+    return status;
+}
+
+/* --- ending it --- */
+
+static int forget (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+                   dfs_error_t *err)
+{
+    tree_t tree;
+    int rc = tree_load (dfs, path, &tree, err);
+
+    (void)wish;
+    if (rc == DFS_ENOENT) { /* a takeover that broke off leaves only the mark */
+        rc = home_set (dfs, path, "", err);
+        if (rc == 0)
+            tool_say ("%s is now an ordinary directory\n", path);
+        return rc;
+    }
+    if (rc < 0)
+        return rc;
+    tree_clear (&tree);
+    rc = tree_forget (dfs, path, err);
+    if (rc == 0)
+        rc = link_settings_remove (dfs, path, err);
+    if (rc == 0)
+        rc = home_set (dfs, path, "", err);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+static int allow_removal (tree_t *tree, void *arg, dfs_error_t *err)
+{
+    (void)arg;
+    (void)err;
+    tree->remove_max = UINT64_MAX >> 1;
+    return 0;
+}
+
+static int go (dfs_t *dfs, const trees_wish_t *wish, const char *path, dfs_error_t *err)
+{
+    (void)wish;
+    return tree_change (dfs, path, allow_removal, NULL, err);
+}
+
+static int take (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+                 dfs_error_t *err)
+{
+    return tree_take (dfs, path, wish->lost, err);
+}
+
+static int check (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+                  dfs_error_t *err)
+{
+    (void)wish;
+    return tree_check (dfs, path, err);
+}
+
+/* OPERANDS: a path, and clusters. */
+static int spread (dfs_t *dfs, char **operands, int n)
+{
+    char *path = path_remote (operands[0]);
+    dfs_error_t err = {0};
+    int status = 0;
+
+    if (spread_over (dfs, path, operands + 1, n - 1, &err) < 0)
+        status = tool_fail (path, &err);
+    free (path);
+    return status;
+}
+
+int admin_tree (const trees_wish_t *wish, char **operands, int n)
+{
+    static const struct {
+        const char *name;
+        int (*run) (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+                    dfs_error_t *err);
+    } actions[] = {{"take", take}, {"check", check}, {"forget", forget}, {"go", go}};
+    const char *what = operands[0];
+    pair_f *pair = strcmp (what, "follow") == 0  ? follow
+                   : strcmp (what, "mount") == 0 ? mount
+                                                 : NULL;
+    bool spreads = strcmp (what, "spread") == 0;
+    dfs_error_t err = {0};
+    int status = -1;
+    size_t i = 0;
+
+    while (i < sizeof actions / sizeof *actions && strcmp (what, actions[i].name) != 0)
+        i++;
+    assert (spreads || pair || i < sizeof actions / sizeof *actions);
+    dfs_t *dfs = tool_open ();
+    if (spreads)
+        status = spread (dfs, operands + 1, n - 1);
+    else if (pair)
+        status = do_pair (dfs, wish, what, pair, operands + 1, n - 1);
+    else {
+        char *path = path_remote (operands[1]);
+        status =
+            actions[i].run (dfs, wish, path, &err) < 0 ? tool_fail (path, &err) : 0;
+        free (path);
+    }
+    dfs_close (&dfs);
+    return status;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/mirror_check.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/lib/dfs_past.h"
+#include "client/link/check.h"
+#include "client/link/trees.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/clock.h"
+#include "common/error.h"
+
+typedef struct printer {
+    const char *top, *label;
+    json_t *list; /* with --json */
+} printer_t;
+
+static void show (const char *path, void *arg)
+{
+    const printer_t *printer = arg;
+    char *whole = path_join (printer->top, path), *shown = tool_shown (whole);
+
+    if (printer->list)
+        json_array_append_new (printer->list, out_text (whole));
+    else
+        printf ("%s: %s\n", printer->label, shown);
+    free (shown);
+    free (whole);
+}
+
+static int mend (tree_t *tree, void *arg, dfs_error_t *err)
+{
+    (void)arg;
+    (void)err;
+    tree->check = clock_wall ();
+    return 0;
+}
+
+static int compare (const tree_t *tree, link_checked_t *checked, dfs_error_t *err)
+{
+    dfs_t *here = tool_open_now (), *there = clusters_open (tree->cluster);
+    const link_tree_t from = {there, tree->source}, to = {here, tree->path};
+
+    dfs_read_at (here, tree->whole);
+    dfs_read_at (there, tree->version);
+    printer_t differs = {tree->path, "differs",
+                         tool_common.json ? json_array () : NULL};
+    printer_t omitted = {tree->path, "omitted",
+                         tool_common.json ? json_array () : NULL};
+    int rc = link_check (&from, &to, show, &differs, checked, err);
+    for (size_t i = 0; i < checked->omitted.n; i++)
+        show (checked->omitted.paths[i], &omitted);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:o, s:o}", "names", out_number (checked->names),
+                             "differs", differs.list, "omitted", omitted.list));
+    dfs_close (&there);
+    dfs_close (&here);
+    return rc;
+}
+
+int tree_check (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    link_checked_t checked = {0};
+    char when[64];
+    tree_t tree;
+    int rc = tree_load (dfs, path, &tree, err);
+
+    if (rc < 0)
+        return rc;
+    if (tree.home)
+        rc = fail (err, DFS_EINVAL,
+                   "this directory is the primary; run the check on the cluster that "
+                   "has the mirror");
+    else if (tree.whole == 0)
+        rc = fail (err, DFS_EUNAVAIL, "the mirror has not completed its initial sync");
+    else
+        rc = compare (&tree, &checked, err);
+    if (rc == 0 && checked.differs == 0 && checked.omitted.n > 0)
+        rc = fail (err, DFS_EPERM,
+                   "the mirror omits %zu director%s that it has no permission to read "
+                   "in cluster %s; everything else matches",
+                   checked.omitted.n, checked.omitted.n == 1 ? "y" : "ies",
+                   tree.cluster);
+    else if (rc == 0 && checked.differs == 0)
+        tool_say ("%s matches %s:%s as of %s: compared %" PRIu64
+                  " paths and their contents\n",
+                  path, tree.cluster, tree.source,
+                  out_time (tree.time_ns, when, sizeof when), checked.names);
+    else if (rc == 0) {
+        rc = tree_change (dfs, path, mend, NULL, err);
+        if (rc == 0)
+            rc = fail (err, DFS_EDAMAGED,
+                       "%" PRIu64 " of %" PRIu64
+                       " paths differ from %s:%.200s; dfs-link will now compare the "
+                       "entire mirror and repair it",
+                       checked.differs, checked.names, tree.cluster, tree.source);
+    }
+    link_paths_clear (&checked.omitted);
+    tree_clear (&tree);
+    return rc;
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/mirror_settings.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/copy_remote.h"
+#include "client/link/apply.h"
+#include "client/link/pull.h"
+#include "client/link/settings.h"
+#include "client/tool/tool.h"
+
+/* --- a takeover --- */
+
+typedef struct adoption {
+    dfs_t *dfs;
+    const tree_t *tree;
+    char *own_name;
+    uint64_t quotas, shares; /* that were set */
+} adoption_t;
+
+static const char *const right_names[] = {"", "read", "add", "write", "manage"};
+
+/* Returns the name that the old primary's user WHO has here, to be freed. */
+static char *local_name (const adoption_t *self, const char *who)
+{
+    const char *at = strchr (who, '@');
+    char *name = NULL;
+
+    if (at && strcmp (at + 1, self->own_name) == 0)
+        name = strndup (who, (size_t)(at - who));
+    else if (asprintf (&name, "%s%s%s", who, at ? "" : "@",
+                       at ? "" : self->tree->cluster) < 0)
+        abort ();
+    return name;
+}
+
+static int find_share (const dfs_grant_t *grant, void *arg)
+{
+    const link_share_t *share = arg;
+
+    return strcmp (grant->who, share->who) == 0 && grant->right == share->right;
+}
+
+/* A local user or group of the same name is somebody else, so only an administrator can
+ * decide to share with it. */
+static void adopt_share (adoption_t *self, const char *path, link_share_t share)
+{
+    char *name = local_name (self, share.who);
+    dfs_rights_t rights;
+
+    if (dfs_share (self->dfs, path, name, share.right, NULL) == 0)
+        self->shares++;
+    else if (dfs_rights (self->dfs, path, NULL, &rights, find_share, &share, NULL) != 1)
+        tool_error (path,
+                    "permission not copied: %s had %s permission in cluster %s, but "
+                    "has no account in this cluster",
+                    share.who, right_names[share.right], self->tree->cluster);
+    free (name);
+}
+
+static void adopt (const link_setting_t *setting, void *arg)
+{
+    adoption_t *self = arg;
+    char *path = link_path (self->tree->path, setting->path);
+    dfs_error_t err = {0};
+
+    if (setting->omitted)
+        tool_error (path,
+                    "content is missing: the mirror had no permission to read this "
+                    "directory in cluster %s",
+                    self->tree->cluster);
+    if (setting->quota_bytes || setting->quota_files) {
+        if (dfs_quota_set (self->dfs, (dfs_at_t){0, path}, setting->quota_bytes,
+                           setting->quota_files, &err) < 0)
+            tool_error (path, "quota not copied: %s", err.text);
+        else
+            self->quotas++;
+    }
+    for (size_t i = 0; i < setting->n_shares; i++)
+        adopt_share (self, path, setting->shares[i]);
+    free (path);
+}
+
+int tree_settings_adopt (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
+{
+    link_settings_t *settings = link_settings_load (dfs, tree->path, err);
+
+    if (!settings)
+        return err->code;
+    adoption_t self = {dfs, tree, clusters_own_name (), 0, 0};
+    link_settings_each (settings, adopt, &self);
+    tool_say ("copied %" PRIu64 " quota%s and %" PRIu64
+              " permission%s from %s; policies, access keys and "
+              "the settings of directories above the tree are not copied\n",
+              self.quotas, self.quotas == 1 ? "" : "s", self.shares,
+              self.shares == 1 ? "" : "s", tree->cluster);
+    link_settings_destroy (&settings);
+    free (self.own_name);
+    return 0;
+}
+
+/* --- omitted directories --- */
+
+static void print_omitted (const link_setting_t *setting, void *top)
+{
+    char *path = link_path (top, setting->path), *shown = tool_shown (path);
+
+    if (setting->omitted)
+        printf ("omitted: %s\n", shown);
+    free (shown);
+    free (path);
+}
+
+void tree_settings_print_omitted (dfs_t *dfs, const tree_t *tree)
+{
+    dfs_error_t err; /* only administrators may read the names */
+    link_settings_t *settings = link_settings_load (dfs, tree->path, &err);
+
+    if (settings)
+        link_settings_each (settings, print_omitted, tree->path);
+    link_settings_destroy (&settings);
+}
+
+typedef struct sender {
+    const link_tree_t *mine, *theirs;
+    int code;
+    dfs_error_t *err;
+} sender_t;
+
+static void send_omitted (const link_setting_t *setting, void *arg)
+{
+    const link_options_t options = {.no_clobber = true, .progress = copy_far_progress};
+    sender_t *self = arg;
+
+    if (!setting->omitted || self->code < 0)
+        return;
+    char *source = link_path (self->mine->path, setting->path);
+    char *dest = link_path (self->theirs->path, setting->path);
+    const link_tree_t from = {self->mine->dfs, source}, to = {self->theirs->dfs, dest};
+    link_plan_t plan = {0};
+    link_done_t done;
+    self->code = link_compare (&from, &to, &plan, self->err);
+    if (self->code == 0)
+        self->code = link_apply (&from, &to, &plan, &options, &done, self->err);
+    else if (self->code == DFS_ENOENT) /* it was deleted here since */
+        self->code = 0;
+    link_plan_clear (&plan);
+    free (source);
+    free (dest);
+}
+
+int tree_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
+                                dfs_error_t *err)
+{
+    link_settings_t *settings = link_settings_load (theirs->dfs, theirs->path, err);
+    sender_t self = {mine, theirs, settings ? 0 : err->code, err};
+
+    if (settings)
+        link_settings_each (settings, send_omitted, &self);
+    link_settings_destroy (&settings);
+    if (self.code != DFS_EPERM)
+        return self.code;
+    return fail (
+        err, DFS_EPERM,
+        "the new primary lacks private directories of this tree; sending them requires "
+        "an invitation that was created there with 'admin cluster card --admin'");
+}

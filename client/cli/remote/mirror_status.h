@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* How trees that follow their homes in other clusters get on. Main thread. */
+#ifndef CLIENT_CLI_REMOTE_MIRROR_STATUS_H
+#define CLIENT_CLI_REMOTE_MIRROR_STATUS_H
+
+#include <jansson.h>
+
+#include "client/link/trees.h"
+
+/* "follower", "stuck", "home" … */
+const char *trees_state (const tree_t *tree);
+
+/* Those of DFS that have been getting nowhere for a minute, and why: for `status`. Returns
+ * owned. */
+json_t *trees_stuck (dfs_t *dfs);
+void trees_print_stuck (const json_t *stuck);
+
+#endif

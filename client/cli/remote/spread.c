@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/remote/spread.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_routing.h"
+#include "client/lib/home.h"
+#include "client/link/known.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/error.h"
+#include "msgs/cluster.h"
+
+/* --- saying so --- */
+
+static int join_names (char *const *names, int n, char **joined, dfs_error_t *err)
+{
+    char *own = clusters_own_name ();
+    size_t len;
+    FILE *file = open_memstream (joined, &len);
+    int rc = 0;
+
+    assert (file);
+    for (int i = 0; i < n; i++) {
+        if (rc == 0 && strcmp (names[i], own) != 0)
+            rc = clusters_check (names[i], err);
+        fprintf (file, "%s%s", i ? " " : "", names[i]);
+    }
+    fclose (file);
+    free (own);
+    return rc;
+}
+
+int spread_over (dfs_t *dfs, const char *path, char *const *names, int n,
+                 dfs_error_t *err)
+{
+    tree_t tree = {0};
+    char *joined = NULL;
+    int rc = join_names (names, n, &joined, err);
+
+    if (rc == 0)
+        rc = path_make (dfs, path, 0755, err);
+    if (rc == 0)
+        rc = tree_load (dfs, path, &tree, err);
+    if (rc == DFS_ENOENT)
+        rc = 0;
+    else if (rc == 0 && !tree.spread)
+        rc = fail (err, DFS_EEXIST,
+                   "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
+                   tree.home ? "is already the primary of" : "is already a mirror of",
+                   tree.cluster, tree.source);
+    if (rc == 0) {
+        tree_set (&tree.path, path);
+        tree_set (&tree.cluster, joined);
+        tree_set (&tree.source, path);
+        tree.home = tree.spread = true;
+        rc = tree_save (dfs, &tree, err);
+    }
+    tree_clear (&tree);
+    free (joined);
+    return rc;
+}
+
+/* --- a new directory --- */
+
+/* The directory that is spread and has PATH below it; NULL: none. */
+static const tree_t *spread_above (dfs_t *dfs, const char *path)
+{
+    const trees_t *trees = copies_trees (dfs);
+
+    for (size_t i = 0; i < trees->n; i++)
+        if (trees->all[i].spread && strcmp (path, trees->all[i].path) != 0 &&
+            path_is_within (path, trees->all[i].path))
+            return &trees->all[i];
+    return NULL;
+}
+
+/* The new directory PATH in cluster NAME, and the name here that leads to it. */
+static int make_there (dfs_t *dfs, const char *name, const char *path, uint32_t mode,
+                       dfs_error_t *err)
+{
+    const dfs_options_t options = tool_options (tool_common.timeout_ms);
+    char *config = clusters_config (NULL), *above = path_above (path), *target = NULL;
+    dfs_t *there = known_open (config, name, &options, err);
+    dfs_error_t why = {0};
+
+    if (asprintf (&target, "%s:%s", name, path) < 0)
+        abort ();
+    int rc = there ? dfs_mkdir (there, above, 0755, true, &why) : err->code;
+    if (rc == 0)
+        rc = dfs_mkdir (there, path, mode, false, &why);
+    if (rc == 0) {
+        rc = home_lead (dfs, path, target, err);
+        if (rc < 0)
+            dfs_rmdir (there, path, NULL);
+    } else if (there)
+        fail (err, rc, "%s: %.300s", target, why.text);
+    dfs_close (&there);
+    free (config);
+    free (above);
+    free (target);
+    return rc;
+}
+
+int spread_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
+{
+    const tree_t *tree = spread_above (dfs, path);
+    dfs_stat_t st = {0};
+    int rc = 0;
+
+    if (!tree)
+        return 0;
+    size_t top = strlen (tree->path) == 1 ? 0 : strlen (tree->path);
+    size_t len = top + 1 + strcspn (path + top + 1, "/");
+    char *unit = strndup (path, len);
+    assert (unit);
+    if (dfs_stat (dfs, unit, false, &st, NULL) == DFS_ENOENT) {
+        char *name = clusters_best (tree->cluster), *own = clusters_own_name ();
+        if (!name)
+            rc = fail (err, DFS_ENOSPC,
+                       "none of these clusters is reachable and has free space: %.200s",
+                       tree->cluster);
+        else if (strcmp (name, own) != 0)
+            rc = make_there (dfs, name, unit, path[len] ? 0755 : mode, err);
+        if (rc == 0 && name && strcmp (name, own) != 0)
+            rc = path[len] == 0;
+        free (name);
+        free (own);
+    }
+    dfs_stat_clear (&st);
+    free (unit);
+    return rc;
+}

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* cp: moves no data, also with -r. */
+#include <assert.h>
+#include <getopt.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/remote/copy_remote.h"
+#include "client/cli/transfer/change.h"
+#include "client/cli/transfer/descend.h"
+#include "client/cli/transfer/resume_hint.h"
+#include "client/cli/util/change_batch.h"
+#include "client/cli/util/claims.h"
+#include "client/cli/util/error_path.h"
+#include "client/cli/util/omitted.h"
+#include "client/cli/util/stat_batch.h"
+#include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "common/memory.h"
+
+const tool_option_t cp_options[] = {
+    {'r', "recursive", NULL, "copy directories and their contents, file by file"},
+    {'n', "no-clobber", NULL,
+     "do not overwrite files; exit with status 4 if one exists"},
+    {'R', "", NULL, NULL},
+    {'a', "archive", NULL, NULL}, /* mode and time are always kept */
+    {'p', "", NULL, NULL},
+    {'f', "force", NULL, NULL},
+    {TOOL_AT, "at", "WHEN",
+     "copy SRC as it was at WHEN: a time ago (10m), a time (14:00), a version or a "
+     "snapshot name"},
+    {COPY_DELETE, "delete", NULL,
+     "delete the entries in DEST that SRC does not have (only between clusters)"},
+    {COPY_DELETE_MAX, "delete-max", "N",
+     "change nothing if --delete would delete more than N entries (default: 1000 or a "
+     "third of DEST, whichever is more)"},
+    {0, NULL, NULL, NULL},
+};
+
+/* A directory that was made. */
+typedef struct later {
+    char *path;
+    uint64_t mtime_ns;
+    struct later *next;
+} later_t;
+
+typedef struct copy {
+    dfs_t *dfs;
+    dfs_t *source; /* the same, or, with --at, as it was then */
+    bool recursive, no_replace;
+    const char *from, *to; /* tops of the tree under way */
+    descend_t way;         /* of the tree under way */
+    bool told;             /* why it ended early */
+    claims_t claims;
+    batch_t clones;
+    int status;
+    later_t *later;
+} copy_t;
+
+static void clone_done (const dfs_change_t *change, void *arg)
+{
+    copy_t *copy = arg;
+    dfs_error_t target = {.code = change->err.code};
+    if (obstacle_is_target (target.code))
+        tool_worst (&copy->status, tool_fail (change->other, &target));
+    else if (target.code < 0)
+        tool_worst (&copy->status,
+                    tool_fail (target.code == DFS_EQUOTA ? change->other : change->path,
+                               &change->err));
+}
+
+static void clone (copy_t *copy, const char *from, const char *to)
+{
+    batch_add (&copy->clones, &(dfs_change_t){.kind = DFS_CHANGE_CLONE,
+                                              .path = from,
+                                              .other = to,
+                                              .option = copy->no_replace});
+}
+
+static void copy_leaf (copy_t *copy, const char *from, const char *to,
+                       const dfs_stat_t *st)
+{
+    dfs_error_t err = {0};
+    int rc = 0;
+    if (claims_taken (&copy->claims, from, to, &copy->status))
+        return;
+    if (st->type == DFS_SYMLINK)
+        rc = dfs_symlink (copy->dfs, st->target ? st->target : "", to,
+                          !copy->no_replace, &err);
+    else if (copy->claims.many)
+        clone (copy, from, to);
+    else
+        rc = dfs_clone (copy->source, from, to, copy->no_replace, &err);
+    if (rc < 0)
+        tool_worst (&copy->status, obstacle_fail (copy->dfs, from, to, &err));
+    else
+        claims_take (&copy->claims, to);
+}
+
+/* What is copied into the directory TO changes its time: it gets the right one after.
+ */
+static void keep_time (copy_t *copy, const char *to, const dfs_stat_t *st)
+{
+    later_t *later = malloc (sizeof *later);
+    assert (later);
+    *later = (later_t){strdup (to), st->mtime_ns, copy->later};
+    assert (later->path);
+    copy->later = later;
+}
+
+static void finish (copy_t *copy)
+{
+    batch_flush (&copy->clones);
+    tool_finish (copy->source);
+    if (copy->dfs != copy->source)
+        tool_finish (copy->dfs);
+}
+
+static void set_times (copy_t *copy)
+{
+    finish (copy);
+    while (copy->later) {
+        later_t *later = copy->later;
+        copy->later = later->next;
+        change_attributes (copy->dfs, &copy->status, later->path, UINT32_MAX,
+                           later->mtime_ns);
+        free (later->path);
+        free (later);
+    }
+}
+
+/* The directory REL of the tree, ST in the source, is made at TO if it is not there. */
+static int copy_directory (copy_t *copy, const char *rel, const char *to, bool named,
+                           const dfs_stat_t *st)
+{
+    dfs_error_t err = {0};
+    int rc = 0;
+    switch (descend (&copy->way, copy->dfs, rel, to, named, &err)) {
+    case DESCENT_REFUSED:
+        rc = err.code;
+        break;
+    case DESCENT_FRESH:
+        rc = *rel ? dfs_mkdir (copy->dfs, to, st->mode, true, &err)
+                  : path_make (copy->dfs, to, st->mode, &err);
+        break;
+    case DESCENT_THERE:
+        break;
+    }
+    if (rc < 0)
+        tool_worst (&copy->status, obstacle_fail (copy->dfs, NULL, to, &err));
+    else
+        keep_time (copy, to, st);
+    return rc;
+}
+
+/* The user can read the source anyway, so a copy that cannot be private only gets a
+ * warning. */
+static void make_private (const copy_t *copy, const char *to)
+{
+    dfs_error_t err = {0};
+
+    if (dfs_share_private (copy->dfs, to, true, &err) < 0)
+        tool_error (to,
+                    "warning: the source is a private directory, but the copy could "
+                    "not be made private: %s",
+                    err.text);
+}
+
+static bool is_private (dfs_t *dfs, const char *path)
+{
+    dfs_stat_t st = {0};
+    list_extra_t extra = {0};
+    int code;
+
+    stat_hashed (dfs, &path, 1, true, &st, &extra, &code, NULL);
+    dfs_stat_clear (&st);
+    return extra.is_private;
+}
+
+static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                 void *arg)
+{
+    copy_t *copy = arg;
+    if (descend_skips (&copy->way, rel))
+        return 0;
+    char *from = path_join (copy->from, rel), *to = path_join (copy->to, rel);
+    int rc = 0;
+    if (st->type == DFS_DIRECTORY) {
+        dfs_stat_t marked = *st;
+        marked.mode = list_copy_mode (st, extra);
+        rc = copy_directory (copy, rel, to, false, &marked);
+        if (rc == 0 && extra->is_private && !extra->denied)
+            make_private (copy, to);
+        if (descend_skips (&copy->way, rel))
+            rc = 0; /* the rest of the tree has its place */
+    } else if (!claims_taken (&copy->claims, from, to, &copy->status)) {
+        claims_take (&copy->claims, to);
+        if (st->type == DFS_SYMLINK)
+            change_symlink (copy->dfs, &copy->status, st->target ? st->target : "", to,
+                            st->mtime_ns, !copy->no_replace);
+        else
+            clone (copy, from, to);
+    }
+    free (from);
+    free (to);
+    copy->told = rc < 0;
+    return rc;
+}
+
+/* NAMED: the user said TO, which may then be a symlink to a directory. */
+static void copy_tree (copy_t *copy, const char *from, const char *to, bool named,
+                       const dfs_stat_t *st)
+{
+    dfs_error_t err = {0};
+    if (path_is_within (to, from)) { /* would never end */
+        tool_error (from, "cannot copy a directory into itself");
+        tool_worst (&copy->status, dfs_error_status (DFS_ELOOP));
+        return;
+    }
+    if (copy_directory (copy, "", to, named, st) == 0) {
+        copy->from = from;
+        copy->to = to;
+        copy->told = false;
+        if (is_private (copy->source, from))
+            make_private (copy, to);
+        if (omitted_list (copy->source, from, each, copy, &copy->status, &err) < 0 &&
+            !copy->told)
+            tool_worst (&copy->status, tool_fail (from, &err));
+        set_times (copy);
+        finish (copy);
+    }
+    descend_clear (&copy->way);
+}
+
+/* Number I of LOOKUPS, which is called NAME in its new place. */
+static void copy_one (copy_t *copy, lookups_t *lookups, size_t i, const char *name,
+                      const target_t *target)
+{
+    const char *from = lookups->paths[i];
+    char *to = target_for (target, name);
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    if (!claims_operand (&copy->claims, from, from, to))
+        ;
+    else if (lookups_get (lookups, i, &st, &err) < 0)
+        tool_worst (&copy->status, tool_fail (from, &err));
+    else if (st.type != DFS_DIRECTORY)
+        copy_leaf (copy, from, to, &st);
+    else if (copy->recursive) {
+        if (*name && target->into)
+            again_warn ("cp", &(again_place_t){copy->source, from},
+                        &(again_place_t){copy->dfs, target->path});
+        copy_tree (copy, from, to, !target->into || !*name, &st);
+    } else {
+        tool_error (from, "is a directory; use -r to copy directories");
+        tool_worst (&copy->status, dfs_error_status (DFS_EISDIR));
+    }
+    dfs_stat_clear (&st);
+    free (to);
+}
+
+static void copy_all (copy_t *copy, char **operands, int n, const target_t *target)
+{
+    const char **names = memory_zalloc ((size_t)n * sizeof *names);
+    lookups_t lookups = {.dfs = copy->source,
+                         .operands = operands,
+                         .paths = memory_zalloc ((size_t)n * sizeof *lookups.paths),
+                         .n = (size_t)n,
+                         .follow = !copy->recursive};
+    for (int i = 0; i < n; i++)
+        lookups.paths[i] = path_source (operands[i], &names[i]);
+    for (int i = 0; i < n; i++)
+        copy_one (copy, &lookups, (size_t)i, names[i], target);
+    finish (copy);
+    lookups_clear (&lookups);
+    path_free (lookups.paths, n);
+    free (names);
+}
+
+int verb_cp (int argc, char **argv)
+{
+    copy_t copy = {0};
+    copy_far_t far = {0};
+    target_t target = {0};
+    dfs_error_t err = {0};
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == 'r' || key == 'R' || key == 'a')
+            copy.recursive = true;
+        else if (key == 'n')
+            copy.no_replace = true;
+        else if (key == COPY_DELETE)
+            far.remove = true;
+        else if (key == COPY_DELETE_MAX)
+            far.remove_max = tool_number ("--delete-max", value, UINT64_MAX);
+    tool_operands (argc, 2, INT32_MAX);
+    int n = argc - optind - 1;
+    far.recursive = copy.recursive;
+    far.no_clobber = copy.no_replace;
+    if (copy_far (&far, argv + optind, n + 1, &copy.status))
+        return copy.status;
+    const char *dest = argv[argc - 1];
+    copy.claims.many = n > 1;
+    copy.source = tool_open ();
+    copy.dfs = tool_common.at ? tool_open_now () : copy.source;
+    copy.clones = (batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
+    if (target_remote (copy.dfs, dest, n > 1, &target, &err) < 0)
+        copy.status = tool_fail (dest, &err);
+    else
+        copy_all (&copy, argv + optind, n, &target);
+    batch_end (&copy.clones);
+    target_clear (&target);
+    claims_clear (&copy.claims);
+    if (copy.dfs != copy.source)
+        dfs_close (&copy.source);
+    dfs_close (&copy.dfs);
+    return copy.status;
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* get and cat. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/transfer/get_tree.h"
+#include "client/cli/transfer/resume_hint.h"
+#include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+
+enum { KEY_RANGE = 256, KEY_SYNC };
+
+const tool_option_t get_options[] = {
+    {'r', "recursive", NULL, "download directories and their contents"},
+    {'R', "", NULL, NULL},
+    {KEY_RANGE, "range", "A-B",
+     "download only bytes A to B inclusive, counted from 0; A- reads to the end, and "
+     "-N reads the last N bytes"},
+    {KEY_SYNC, "sync", NULL, "fsync each file before renaming it into place"},
+    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
+    {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+/* Bytes FIRST to LAST; "-N": suffix. */
+typedef struct range {
+    bool given, suffix;
+    uint64_t first, last;
+} range_t;
+
+typedef struct order {
+    bool recursive, sync;
+    range_t range;
+} order_t;
+
+static range_t parse_range (const char *text)
+{
+    range_t range = {.given = true, .last = UINT64_MAX};
+    const char *dash = strchr (text, '-');
+    char first[32];
+    if (!dash || !text[1] || (size_t)(dash - text) >= sizeof first)
+        tool_usage ("--range: '%s' is not of the form A-B, A- or -N", text);
+    snprintf (first, sizeof first, "%.*s", (int)(dash - text), text);
+    range.suffix = !*first;
+    if (range.suffix)
+        range.first = tool_number ("--range", dash + 1, UINT64_MAX);
+    else {
+        range.first = tool_number ("--range", first, UINT64_MAX);
+        if (dash[1])
+            range.last = tool_number ("--range", dash + 1, UINT64_MAX - 1);
+    }
+    if (range.first > range.last)
+        tool_usage ("--range: '%s' ends before it starts", text);
+    return range;
+}
+
+/* Offset and length of RANGE in a file of SIZE bytes. */
+static int apply_range (const range_t *range, uint64_t size, uint64_t *offset,
+                        uint64_t *length, dfs_error_t *err)
+{
+    *offset = range->first;
+    if (range->suffix)
+        *offset = range->first < size ? size - range->first : 0;
+    else if (range->first >= size)
+        return fail (err, DFS_EINVAL,
+                     "the range starts at or after the end of the file (%" PRIu64
+                     " bytes)",
+                     size);
+    uint64_t last = range->suffix || range->last >= size ? size - 1 : range->last;
+    *length = size ? last - *offset + 1 : 0;
+    return 0;
+}
+
+/* The tree SOURCE, which the user calls OPERAND and which is NAME in the place of the
+ * target. */
+static void get_directory (get_batch_t *batch, const char *operand, const char *source,
+                           const char *name, const dfs_stat_t *st,
+                           const target_t *target, const char *dest)
+{
+    if (*name && target->into)
+        again_warn ("get", &(again_place_t){batch->dfs, source},
+                    &(again_place_t){NULL, target->path});
+    else if (*name && !target->exists)
+        batch->first_copy = operand;
+    get_tree (batch, source, st, dest, !target->into || !*name);
+}
+
+/* SOURCE itself, also when it is a symlink; but a name that leads to another cluster is what
+ * is there. */
+static int look_at (dfs_t *dfs, const char *source, dfs_stat_t *st, dfs_error_t *err)
+{
+    char *cluster = NULL, *there = NULL;
+    int rc = dfs_stat (dfs, source, false, st, err);
+
+    if (rc == 0 && st->type == DFS_SYMLINK &&
+        dfs_where (dfs, source, &cluster, &there, NULL) > 0) {
+        dfs_stat_clear (st);
+        rc = dfs_stat (dfs, source, true, st, err);
+    }
+    free (cluster);
+    free (there);
+    return rc;
+}
+
+/* One source to TARGET, or to standard output when that is NULL. */
+static void get_one (get_batch_t *batch, const order_t *order, const char *operand,
+                     const target_t *target)
+{
+    const char *name;
+    char *source = path_source (operand, &name);
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    uint64_t offset = 0, length = UINT64_MAX;
+    bool look =
+        order->recursive || order->range.given || path_means_directory (operand);
+    int rc = 0;
+    if (look)
+        rc = order->recursive ? look_at (batch->dfs, source, &st, &err)
+                              : dfs_stat (batch->dfs, source, true, &st, &err);
+    if (rc == 0 && order->range.given && st.type == DFS_FILE)
+        rc = apply_range (&order->range, st.size, &offset, &length, &err);
+    if (rc == 0 && look && path_means_directory (operand) && st.type != DFS_DIRECTORY)
+        rc = fail (&err, DFS_ENOTDIR, "not a directory");
+    char *dest = target ? target_for (target, name) : NULL;
+    if (rc < 0)
+        tool_worst (&batch->status, tool_fail (source, &err));
+    else if (dest && !claims_operand (&batch->claims, source, source, dest))
+        ;
+    else if (order->recursive && st.type == DFS_DIRECTORY && dest)
+        get_directory (batch, operand, source, name, &st, target, dest);
+    else if (order->recursive && st.type == DFS_SYMLINK && dest) {
+        if (get_batch_claims (batch, source, dest, false) &&
+            path_symlink (st.target ? st.target : "", dest, st.mtime_ns, &err) < 0)
+            tool_worst (&batch->status, tool_fail (NULL, &err));
+    } else
+        get_batch_add (batch, source, dest, STDOUT_FILENO, offset, length);
+    dfs_stat_clear (&st);
+    free (dest);
+    free (source);
+}
+
+/* As `cat /a /b` is typed, which means two files: here the second is local. */
+static void warn_dest (dfs_t *dfs, const char *operand, const char *dest,
+                       const target_t *target)
+{
+    dfs_stat_t st = {0};
+    if (!tool_common.quiet && !target->into && *dest == '/' && strcmp (operand, dest) &&
+        dfs_stat (dfs, dest, true, &st, NULL) == 0 && st.type == DFS_FILE)
+        tool_error (
+            operand,
+            "warning: the last operand is the destination, so this file is written to "
+            "the local path %s; the file of that name in the cluster is not downloaded",
+            dest);
+    dfs_stat_clear (&st);
+}
+
+static int run (const order_t *order, char **operands, int n, const char *dest)
+{
+    get_batch_t batch;
+    target_t target = {0};
+    dfs_error_t err = {0};
+    bool to_stdout = strcmp (dest, "-") == 0;
+    dfs_t *dfs = tool_open ();
+    get_batch_init (&batch, dfs, order->sync);
+    batch.claims.many = n > 1;
+    progress_begin ("get", tool_common.quiet || (to_stdout && isatty (STDOUT_FILENO)));
+    if (!to_stdout && target_local (dest, n > 1, &target, &err) < 0)
+        batch.status = tool_fail (dest, &err);
+    else {
+        if (!to_stdout)
+            warn_dest (dfs, operands[0], dest, &target);
+        for (int i = 0; i < n && !batch.canceled; i++)
+            get_one (&batch, order, operands[i], to_stdout ? NULL : &target);
+        get_batch_flush (&batch);
+    }
+    progress_end ();
+    if (batch.first_copy && (batch.canceled || progress_interrupted ()))
+        again_stopped ("get", batch.first_copy, dest);
+    progress_sum (batch.files, batch.bytes, "");
+    int status = batch.status;
+    target_clear (&target);
+    get_batch_clear (&batch);
+    dfs_close (&dfs);
+    progress_finish_signal ();
+    return status;
+}
+
+int verb_get (int argc, char **argv)
+{
+    order_t order = {0};
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        switch (key) {
+        case 'r':
+        case 'R':
+            order.recursive = true;
+            break;
+        case KEY_RANGE:
+            order.range = parse_range (value);
+            break;
+        case KEY_SYNC:
+            order.sync = true;
+            break;
+        default:
+            break;
+        }
+    tool_operands (argc, 1, INT32_MAX);
+    int n = argc - optind;
+    char **operands = argv + optind;
+    const char *dest = n == 1 ? "." : operands[--n];
+    if (order.recursive && strcmp (dest, "-") == 0)
+        tool_usage ("-r cannot write to standard output");
+    if (order.recursive && order.range.given)
+        tool_usage ("--range cannot be used with -r");
+    return run (&order, operands, n, dest);
+}
+
+int verb_cat (int argc, char **argv)
+{
+    order_t order = {0};
+    while (tool_next (argc, argv, NULL) != -1)
+        continue;
+    tool_operands (argc, 1, INT32_MAX);
+    return run (&order, argv + optind, argc - optind, "-");
+}

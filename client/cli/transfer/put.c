@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* put, update and append. */
+#include <errno.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/access/quota.h"
+#include "client/cli/transfer/put_tree.h"
+#include "client/cli/transfer/resume_hint.h"
+#include "client/cli/util/error_path.h"
+#include "client/cli/verbs.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "common/io.h"
+#include "common/units.h"
+#include "msgs/grant.h"
+
+enum { KEY_IF_VERSION = 256, KEY_CHUNK_SIZE, KEY_REPLICAS };
+
+#define OPTION_VERSION                                                                 \
+    {                                                                                  \
+        KEY_IF_VERSION, "if-version", "N",                                             \
+            "write only if the file is at version N; otherwise exit with status 4"     \
+    }
+#define OPTION_CHUNK                                                                   \
+    {                                                                                  \
+        KEY_CHUNK_SIZE, "chunk-size", "SIZE",                                          \
+            "split the data into chunks of SIZE (64KiB to 64MiB)"                      \
+    }
+
+const tool_option_t put_options[] = {
+    {'r', "recursive", NULL, "upload directories and their contents"},
+    {'R', "", NULL, NULL},
+    {'p', "parents", NULL, "create missing parent directories of DEST"},
+    {'n', "no-clobber", NULL,
+     "do not overwrite files; exit with status 4 if one exists"},
+    {KEY_REPLICAS, "replicas", "N",
+     "keep N replicas of each chunk (default: as the policy specifies)"},
+    OPTION_VERSION,
+    OPTION_CHUNK,
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t update_options[] = {
+    OPTION_VERSION,
+    OPTION_CHUNK,
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct order {
+    int flags; /* enum dfs_put_flags */
+    bool recursive;
+    uint64_t if_version, chunk_size;
+    uint32_t replicas; /* 0: as the directory says */
+} order_t;
+
+static void read_options (order_t *order, int argc, char **argv)
+{
+    const char *value;
+    int key;
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        switch (key) {
+        case 'r':
+        case 'R':
+            order->recursive = true;
+            break;
+        case 'p':
+            order->flags |= DFS_PUT_PARENTS;
+            break;
+        case 'n':
+            order->flags &= ~DFS_PUT_REPLACE;
+            break;
+        case KEY_REPLICAS:
+            order->replicas = (uint32_t)tool_number ("--replicas", value, REPLICAS_MAX);
+            if (order->replicas == 0)
+                tool_usage ("--replicas must be between 1 and %d", REPLICAS_MAX);
+            break;
+        case KEY_IF_VERSION:
+            order->if_version = tool_number ("--if-version", value, UINT64_MAX);
+            if (order->if_version == 0)
+                tool_usage ("--if-version must be at least 1; to write only a new "
+                            "file, use 'put --no-clobber'");
+            break;
+        case KEY_CHUNK_SIZE:
+            order->chunk_size = tool_size ("--chunk-size", value);
+            if (order->chunk_size < 64 * KIB || order->chunk_size > 64 * MIB)
+                tool_usage ("--chunk-size must be between 64KiB and 64MiB");
+            break;
+        default:
+            break;
+        }
+}
+
+/* A write with fewer copies than the policy wants is acknowledged only while workers
+ * are dead; the user should know. */
+static void warn_copies (const put_batch_t *batch)
+{
+    if (batch->short_files == 0 || tool_common.quiet)
+        return;
+    tool_error (NULL,
+                "warning: %s stored with only %u of %u replicas, because too few "
+                "workers are available",
+                batch->short_files == batch->files ? "the data was" : "some files were",
+                batch->copies, batch->wanted);
+}
+
+static void say_sum (const put_batch_t *batch)
+{
+    char size[32], sent[64];
+    snprintf (sent, sizeof sent, ", %s sent",
+              units_format_size (size, sizeof size, batch->sent));
+    progress_sum (batch->files, batch->bytes, sent);
+}
+
+/* The tree SOURCE, NAME in the place of the target. */
+static void put_directory (put_batch_t *batch, const char *source, const char *name,
+                           const target_t *target, const char *dest)
+{
+    if (*name && target->into)
+        again_warn ("put", &(again_place_t){NULL, source},
+                    &(again_place_t){batch->dfs, target->path});
+    else if (*name && !target->exists)
+        batch->first_copy = source;
+    put_tree (batch, source, dest, !target->into || !*name);
+}
+
+/* One source; what is wrong with it is said. */
+static void put_one (put_batch_t *batch, const order_t *order, const char *source,
+                     const target_t *target)
+{
+    struct stat st;
+    if (strcmp (source, "-") == 0) {
+        if (target->into) {
+            tool_error (
+                target->path,
+                "is a directory; to upload standard input, give a file name as DEST");
+            tool_worst (&batch->status, dfs_error_status (DFS_EISDIR));
+        } else
+            put_batch_add (batch, NULL, STDIN_FILENO, target->path, order->if_version);
+        return;
+    }
+    if ((order->recursive ? lstat : stat) (source, &st) < 0) {
+        dfs_error_t err = {.code = error_from_errno (errno)};
+        snprintf (err.text, sizeof err.text, "%s", strerror (errno));
+        tool_worst (&batch->status, tool_fail (source, &err));
+        return;
+    }
+    if (S_ISDIR (st.st_mode) && !order->recursive) {
+        tool_error (source, "is a directory; use -r to upload directories");
+        tool_worst (&batch->status, dfs_error_status (DFS_EISDIR));
+        return;
+    }
+    char *name = path_local_name (source);
+    char *dest = target_for (target, name);
+    char identity[64];
+    snprintf (identity, sizeof identity, "%ju:%ju", (uintmax_t)st.st_dev,
+              (uintmax_t)st.st_ino);
+    if (!claims_operand (&batch->claims, source, identity, dest))
+        ;
+    else if (S_ISDIR (st.st_mode))
+        put_directory (batch, source, name, target, dest);
+    else if (order->recursive && !S_ISREG (st.st_mode))
+        put_tree (batch, source, dest, !target->into || !*name);
+    else if (strcmp (dest, "/") == 0) {
+        tool_error (source,
+                    "cannot derive a file name from this source; give one as DEST");
+        tool_worst (&batch->status, TOOL_EXIT_USAGE);
+    } else
+        put_batch_add (batch, source, -1, dest, order->if_version);
+    free (dest);
+    free (name);
+}
+
+/* Bytes and files to come, when there is a bar to show them. */
+static void measure (put_batch_t *batch, const order_t *order, char **sources, int n)
+{
+    if (tool_common.quiet || !isatty (STDERR_FILENO))
+        return;
+    for (int i = 0; i < n; i++) {
+        struct stat st;
+        if (strcmp (sources[i], "-") == 0) {
+            batch->bytes_total = batch->files_total = 0;
+            return;
+        }
+        if (order->recursive)
+            put_tree_measure (sources[i], &batch->bytes_total, &batch->files_total);
+        else if (stat (sources[i], &st) == 0 && S_ISREG (st.st_mode)) {
+            batch->files_total++;
+            batch->bytes_total += (uint64_t)st.st_size;
+        }
+    }
+}
+
+/* Where DEST is, with the directories that -p asks for. Returns an exit status. */
+static int find_target (dfs_t *dfs, int flags, const char *dest, bool many,
+                        target_t *target)
+{
+    dfs_error_t err = {0};
+    int rc = target_remote (dfs, dest, many, target, &err);
+    if (!(flags & DFS_PUT_PARENTS) || target->exists || (rc < 0 && rc != DFS_ENOENT))
+        return rc < 0 ? tool_fail (dest, &err) : 0;
+    target->into = rc == DFS_ENOENT;
+    char *dir = target->into ? path_join (target->path, "") : path_above (target->path);
+    rc = strcmp (dir, "/") == 0 ? 0 : path_make (dfs, dir, 0777 & ~io_umask (), &err);
+    if (rc == DFS_EEXIST)
+        rc = fail (&err, DFS_ENOTDIR, "not a directory");
+    int status = rc < 0 ? obstacle_fail (dfs, NULL, dir, &err) : 0;
+    free (dir);
+    return status;
+}
+
+/* `put *.txt` with two such files: the second is DEST, though it looks like a source.
+ */
+static void warn_dest (const char *source, const char *dest, const target_t *target)
+{
+    struct stat from, there;
+    if (tool_common.quiet || target->into || *dest == '/' || stat (dest, &there) < 0 ||
+        !S_ISREG (there.st_mode) || stat (source, &from) < 0 ||
+        (from.st_dev == there.st_dev && from.st_ino == there.st_ino))
+        return;
+    tool_error (source,
+                "warning: the last operand is the destination, so this file is "
+                "uploaded to %s; the local file %s is not uploaded",
+                target->path, dest);
+}
+
+static int run (order_t *order, char **sources, int n, const char *dest)
+{
+    put_batch_t batch;
+    target_t target = {0};
+    dfs_t *dfs = tool_open ();
+    put_batch_init (&batch, dfs, order->flags, order->chunk_size);
+    batch.replicas.count = batch.options.replicas = order->replicas;
+    progress_begin (order->flags & DFS_PUT_APPEND ? "append" : "put",
+                    tool_common.quiet);
+    batch.status = find_target (dfs, order->flags, dest, n > 1, &target);
+    if (batch.status == 0) {
+        batch.claims.many = n > 1;
+        if ((order->flags & (DFS_PUT_CREATE | DFS_PUT_APPEND)) == DFS_PUT_CREATE)
+            warn_dest (sources[0], dest, &target);
+        measure (&batch, order, sources, n);
+        for (int i = 0; i < n && !batch.canceled; i++)
+            put_one (&batch, order, sources[i], &target);
+        put_batch_flush (&batch);
+    }
+    progress_end ();
+    if (batch.first_copy && (batch.canceled || progress_interrupted ()))
+        again_stopped ("put", batch.first_copy, dest);
+    if (tool_common.json)
+        out_array_end (&batch.json);
+    warn_copies (&batch);
+    say_sum (&batch);
+    int status = batch.status;
+    if (status == 0)
+        quota_warn (dfs, target.path);
+    target_clear (&target);
+    put_batch_clear (&batch);
+    dfs_close (&dfs);
+    progress_finish_signal ();
+    return status;
+}
+
+int verb_put (int argc, char **argv)
+{
+    order_t order = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE};
+    read_options (&order, argc, argv);
+    tool_operands (argc, 1, INT32_MAX);
+    int n = argc - optind;
+    char **operands = argv + optind;
+    if (n == 1 && strcmp (operands[0], "-") == 0)
+        tool_usage ("uploading standard input ('-') requires a DEST");
+    const char *dest = n == 1 ? "/" : operands[--n];
+    if (order.if_version && (n > 1 || order.recursive))
+        tool_usage ("--if-version requires a single file, without -r");
+    for (int i = 0; i < n; i++)
+        if (n > 1 && strcmp (operands[i], "-") == 0)
+            tool_usage ("standard input ('-') must be the only SRC");
+    return run (&order, operands, n, dest);
+}
+
+int verb_update (int argc, char **argv)
+{
+    order_t order = {.flags = DFS_PUT_REPLACE};
+    read_options (&order, argc, argv);
+    tool_operands (argc, 2, 2);
+    return run (&order, argv + optind, 1, argv[optind + 1]);
+}
+
+int verb_append (int argc, char **argv)
+{
+    order_t order = {.flags = DFS_PUT_CREATE | DFS_PUT_APPEND};
+    read_options (&order, argc, argv);
+    tool_operands (argc, 2, 2);
+    return run (&order, argv + optind, 1, argv[optind + 1]);
+}

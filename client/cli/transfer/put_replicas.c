@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/transfer/put_replicas.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/history/retention.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+
+/* Returns the policy of PATH, or of the nearest directory above it that exists. */
+static uint32_t current_policy (dfs_t *dfs, const char *path)
+{
+    char *at = path_join (path, "");
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+
+    while (dfs_stat (dfs, at, false, &st, &err) < 0) {
+        char *slash = strrchr (at, '/');
+        if (dfs_error_status (err.code) == dfs_error_status (DFS_EUNAVAIL))
+            exit (tool_fail (at, &err));
+        if (!slash || !at[1])
+            break; /* the put reports the error */
+        slash[slash == at] = 0;
+    }
+    const uint32_t policy = st.policy ? st.policy : 1;
+    dfs_stat_clear (&st);
+    free (at);
+    return policy;
+}
+
+/* Finds the policy ID, or else the one called NAME. Returns 1, 0 or a negative code. */
+static int find_policy (dfs_t *dfs, uint32_t id, const char *name, dfs_policy_t *out,
+                        dfs_error_t *err)
+{
+    dfs_policy_t *all = NULL;
+    size_t n = 0;
+    int rc = dfs_policies (dfs, &all, &n, err);
+
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        *out = all[i];
+        rc = id ? all[i].id == id : strcmp (all[i].name, name) == 0;
+    }
+    free (all);
+    return rc;
+}
+
+/* Below format level 3 the file gets the independent policy "copies-N". */
+static int use_independent (put_replicas_t *self, dfs_t *dfs, dfs_error_t *err)
+{
+    dfs_policy_past_t past = {0};
+    dfs_policy_t policy;
+    char name[32];
+    int rc = dfs_policy_past (dfs, self->base, &past, err);
+
+    if (rc == 0 &&
+        (past.lock_ns || past.hourly || past.daily || past.weekly || past.monthly))
+        return fail (
+            err, DFS_EVERSION,
+            "below format level 3, --replicas would remove the file from its snapshots "
+            "and history lock; run 'dfs-client admin upgrade' first");
+    snprintf (name, sizeof name, "copies-%u", self->count);
+    if (rc == 0)
+        rc = find_policy (dfs, 0, name, &policy, err);
+    if ((rc == 0 || (rc > 0 && policy.replicas != self->count)) &&
+        (rc = find_policy (dfs, 1, NULL, &policy, err)) > 0) {
+        policy.id = 0;
+        snprintf (policy.name, sizeof policy.name, "%s", name);
+        policy.replicas = self->count;
+        policy.min_replicas = self->count < 2 ? self->count : 2;
+        rc = dfs_policy_set (dfs, &policy, err);
+        rc = rc < 0 ? rc : find_policy (dfs, 0, name, &policy, err);
+    }
+    self->variant = rc > 0 ? policy.id : 0;
+    return rc != 0 ? rc : fail (err, DFS_ENOENT, "policy %s does not exist", name);
+}
+
+uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path)
+{
+    const uint32_t base = current_policy (dfs, path);
+    const bool first = self->base == 0;
+    dfs_error_t err = {0};
+    dfs_policy_t policy;
+
+    if (base == self->base || base == self->variant)
+        return self->variant;
+    self->base = base;
+    int rc = dfs_policy_variant (dfs, base, self->count, &self->variant, &err);
+    if (rc == DFS_EVERSION)
+        rc = use_independent (self, dfs, &err);
+    if (rc < 0)
+        exit (tool_fail (path, &err));
+    if (first && find_policy (dfs, self->variant, NULL, &policy, &err) > 0)
+        admin_warn_few (dfs, &policy);
+    return self->variant;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* put --replicas: chooses the policy of each file, so that only its replica count
+ * changes. Main thread. */
+#ifndef CLIENT_CLI_TRANSFER_PUT_REPLICAS_H
+#define CLIENT_CLI_TRANSFER_PUT_REPLICAS_H
+
+#include "client/lib/dfs.h"
+
+typedef struct put_replicas {
+    uint32_t count;         /* 0: the option is not given */
+    uint32_t base, variant; /* the last result */
+} put_replicas_t;
+
+/* Returns the policy for a file at PATH. Ends the program with a message if there is
+ * none. */
+uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path);
+
+#endif

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/util/error_path.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/tool/tool.h"
+
+bool obstacle_is_target (int code)
+{
+    return code == DFS_EEXIST || code == DFS_ENOTEMPTY || code == DFS_EISDIR;
+}
+
+static bool is_there (dfs_t *dfs, const char *path)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, NULL);
+    dfs_stat_clear (&st);
+    return rc == 0;
+}
+
+/* Local when DFS is NULL. */
+static bool is_directory (dfs_t *dfs, const char *path, bool *there)
+{
+    struct stat local;
+    dfs_stat_t st = {0};
+    *there =
+        dfs ? dfs_stat (dfs, path, true, &st, NULL) == 0 : stat (path, &local) == 0;
+    bool directory =
+        *there && (dfs ? st.type == DFS_DIRECTORY : S_ISDIR (local.st_mode));
+    dfs_stat_clear (&st);
+    return directory;
+}
+
+/* Cuts PATH behind the first directory above its last part that is none, and says why
+ * in ERR; false: they are all there. */
+static bool find_break (dfs_t *dfs, char *path, dfs_error_t *err)
+{
+    for (char *end = path; (end = strchr (end + 1, '/'));) {
+        bool there;
+        *end = 0;
+        if (!is_directory (dfs, path, &there)) {
+            fail (err, there ? DFS_ENOTDIR : DFS_ENOENT, "%s",
+                  there ? "not a directory" : "no such directory");
+            return true;
+        }
+        *end = '/';
+    }
+    return false;
+}
+
+int obstacle_fail (dfs_t *dfs, const char *from, const char *to, const dfs_error_t *err)
+{
+    dfs_error_t why = {.code = err->code};
+    if (obstacle_is_target (err->code))
+        return tool_fail (to, &why);
+    if (err->code == DFS_EQUOTA)
+        return tool_fail (to, err);
+    if ((err->code != DFS_ENOENT && err->code != DFS_ENOTDIR) ||
+        (from && !is_there (dfs, from)))
+        return tool_fail (from ? from : to, err);
+    char *path = strdup (to);
+    assert (path);
+    if (find_break (dfs, path, &why) || (from && err->code == DFS_ENOTDIR))
+        tool_fail (path, &why);
+    else
+        tool_fail (from ? from : to, err);
+    free (path);
+    return dfs_error_status (err->code);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Recursive commands name the directories that they may not read. Main thread. */
+#ifndef CLIENT_CLI_UTIL_OMITTED_H
+#define CLIENT_CLI_UTIL_OMITTED_H
+
+#include "client/lib/list.h"
+
+/* Reports that the content of the directory REL below TOP is omitted, and notes that in
+ * *STATUS. */
+void omitted_report (const char *top, const char *rel, int *status);
+/* As list_hashed, but it also reports each unreadable directory below PATH,
+ * recursively. */
+int omitted_list (dfs_t *dfs, const char *path, list_hashed_f *each, void *arg,
+                  int *status, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/cli/util/stat_batch.h"
+
+#include <stdlib.h>
+
+#include "client/tool/paths.h"
+#include "common/memory.h"
+
+#define MANY 1024
+
+void lookups_clear (lookups_t *self)
+{
+    for (size_t i = self->first; i < self->end; i++)
+        dfs_stat_clear (&self->st[i - self->first]);
+    free (self->st);
+    free (self->codes);
+    self->st = NULL;
+    self->codes = NULL;
+    self->first = self->end = 0;
+}
+
+/* Those from I on. */
+static void ask (lookups_t *self, size_t i)
+{
+    size_t n = self->n - i < MANY ? self->n - i : MANY;
+    lookups_clear (self);
+    self->st = memory_zalloc (n * sizeof *self->st);
+    self->codes = memory_zalloc (n * sizeof *self->codes);
+    self->first = i;
+    self->end = i + n;
+    dfs_stat_many (self->dfs, (const char *const *)self->paths + i, n, self->follow,
+                   self->st, self->codes, NULL);
+}
+
+int lookups_get (lookups_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err)
+{
+    bool directory = path_means_directory (self->operands[i]);
+    if (i >= self->end && self->n - i > 1)
+        ask (self, i);
+    if (!directory && i < self->end && self->codes[i - self->first] == 0) {
+        *st = self->st[i - self->first];
+        self->st[i - self->first].target = NULL;
+        return 0;
+    }
+    /* Alone: it is another question, or the reason is wanted. */
+    int rc = path_check (self->dfs, self->operands[i], self->paths[i], true, err);
+    return rc < 0 ? rc
+                  : dfs_stat (self->dfs, self->paths[i], self->follow || directory, st,
+                              err);
+}
