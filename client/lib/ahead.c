@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "client/lib/async.h"
-#include "client/lib/cond.h"
 #include "client/lib/file.h"
 #include "client/lib/get.h"
 #include "common/clock.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define BUDGET      (64 * MIB)

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "client/lib/client.h"
-#include "client/lib/cond.h"
 #include "common/clock.h"
 #include "common/rng.h"
+#include "common/thread/thread.h"
 
 #define LINES 1024 /* that nobody has taken; then the oldest go */
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/cond.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define CANCEL_WAIT (100 * MS) /* how often a waiting reader looks at *CANCEL */

@@ -8,8 +8,8 @@
 
 #include "client/lib/at.h"
 #include "client/lib/attr.h"
-#include "client/lib/cond.h"
 #include "client/lib/looks.h"
+#include "common/thread/thread.h"
 
 static uint64_t least (uint64_t a, uint64_t b)
 {

@@ -9,10 +9,10 @@
 
 #include "client/lib/at.h"
 #include "client/lib/attr.h"
-#include "client/lib/cond.h"
 #include "client/lib/file.h"
 #include "client/lib/late.h"
 #include "client/lib/put.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define RANGES_MAX 512 /* in one entry; so many extents as well */

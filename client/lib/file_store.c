@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "client/lib/async.h"
-#include "client/lib/cond.h"
 #include "client/lib/file.h"
 #include "client/lib/put.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */

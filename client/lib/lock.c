@@ -8,10 +8,10 @@
 
 #include "client/lib/async.h"
 #include "client/lib/at.h"
-#include "client/lib/cond.h"
 #include "client/lib/file.h"
 #include "client/lib/late.h"
 #include "common/clock.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 #include "msgs/envelope.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "client/lib/window.h"
 
-#include "client/lib/cond.h"
 #include "common/clock.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define TARGET      (500 * MS) /* that a read takes: far above a round trip */

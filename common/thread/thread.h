@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Conditions that are waited for during some time. Any thread. */
-#ifndef CLIENT_LIB_COND_H
-#define CLIENT_LIB_COND_H
+#ifndef COMMON_THREAD_THREAD_H
+#define COMMON_THREAD_THREAD_H
 
 #include <pthread.h>
 #include <stdbool.h>

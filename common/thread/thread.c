@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/lib/cond.h"
+#include "common/thread/thread.h"
 
 #include <errno.h>
 #include <time.h>
