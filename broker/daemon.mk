@@ -41,12 +41,12 @@ broker_libbroker_a_SOURCES = \
 	broker/state/lookup_job.c \
 	broker/state/mail.c broker/state/mail.h \
 	broker/state/lookup_mail.c \
-	broker/state/past_room.c broker/state/past_room.h \
+	broker/state/history_space.c broker/state/history_space.h \
 	broker/state/backups.c \
 	broker/state/selfcheck.c \
 	broker/state/storage.c broker/state/storage.h broker/state/storage_private.h \
-	broker/state/steps.c broker/state/storage_reader.c \
-	broker/state/storage_room.c broker/state/storage_state.c
+	broker/state/core_steps.c broker/state/storage_reader.c \
+	broker/state/storage_space.c broker/state/storage_state.c
 broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS)
 
 dist_man_MANS += doc/man/dfs-broker.8

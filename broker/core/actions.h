@@ -4,7 +4,7 @@
 #ifndef BROKER_CORE_ACTIONS_H
 #define BROKER_CORE_ACTIONS_H
 
-#include "broker/core/data.h"
+#include "broker/core/types.h"
 
 enum action_type {
     /* to workers */

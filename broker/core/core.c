@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "broker/core/chunks/balance.h"
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/changes.h"
 #include "broker/core/chunks/drops.h"
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/reclaim.h"
 #include "broker/core/reads/route.h"

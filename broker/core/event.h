@@ -4,7 +4,7 @@
 #ifndef BROKER_CORE_EVENT_H
 #define BROKER_CORE_EVENT_H
 
-#include "broker/core/data.h"
+#include "broker/core/types.h"
 
 enum event_type {
     EVENT_TICK = 1, /* nothing but the time: core_wake () has come */

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MPL-2.0
 noinst_LIBRARIES += broker/libcore.a
 core_sources = \
-	broker/core/actions.c broker/core/actions.h broker/core/data.h broker/core/core.c broker/core/core.h \
-	broker/core/entries.c broker/core/entries.h broker/core/event.h \
-	broker/core/facts.h broker/core/news.h broker/core/planted.h \
+	broker/core/actions.c broker/core/actions.h broker/core/types.h broker/core/core.c broker/core/core.h \
+	broker/core/proposals.c broker/core/proposals.h broker/core/event.h \
+	broker/core/facts.h broker/core/internal_event.h broker/core/planted.h \
 	broker/core/state.h broker/core/status.c \
 	broker/core/cluster/changes.c broker/core/cluster/changes.h broker/core/cluster/credit.c \
 	broker/core/cluster/credit.h broker/core/cluster/directory.c broker/core/cluster/domains.c \
@@ -12,14 +12,14 @@ core_sources = \
 	broker/core/cluster/members_private.h broker/core/cluster/placement.c \
 	broker/core/cluster/placement.h broker/core/cluster/policies.c \
 	broker/core/cluster/policies.h broker/core/cluster/sessions.c \
-	broker/core/cluster/sessions.h broker/core/cluster/takers.c \
+	broker/core/cluster/sessions.h broker/core/cluster/eligible.c \
 	broker/core/chunks/balance.c broker/core/chunks/balance.h \
 	broker/core/chunks/balance_choose.c broker/core/chunks/balance_private.h \
-	broker/core/chunks/care.c broker/core/chunks/care.h broker/core/chunks/care_orders.c \
-	broker/core/chunks/care_pick.c broker/core/chunks/care_private.h \
-	broker/core/chunks/care_status.c broker/core/chunks/care_trim.c broker/core/chunks/chunks.c \
+	broker/core/chunks/repair.c broker/core/chunks/repair.h broker/core/chunks/repair_orders.c \
+	broker/core/chunks/repair_source.c broker/core/chunks/repair_private.h \
+	broker/core/chunks/repair_status.c broker/core/chunks/repair_trim.c broker/core/chunks/chunks.c \
 	broker/core/chunks/chunks.h broker/core/chunks/drops.c broker/core/chunks/drops.h \
-	broker/core/chunks/judge.c broker/core/chunks/judge.h broker/core/chunks/reclaim.c \
+	broker/core/chunks/health.c broker/core/chunks/health.h broker/core/chunks/reclaim.c \
 	broker/core/chunks/reclaim.h broker/core/chunks/sweep.c broker/core/chunks/sweep.h \
 	broker/core/chunks/reclaim_unknown.c broker/core/chunks/verify.c \
 	broker/core/chunks/verify.h broker/core/chunks/walk.c broker/core/chunks/walk.h \

@@ -69,7 +69,7 @@ struct core {
     uint32_t incarnation;
     uint64_t term;
 
-    /* What modules tell those above them (news.h). */
+    /* What modules tell those above them (internal_event.h). */
     struct news *notes;
     size_t n_notes, cap_notes;
     bool any_lost;         /* any chunk may have lost copies */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/balance.h"
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 #include "broker/core/chunks/drops.h"
 #include "broker/core/cluster/members.h"
 #include "broker/core/cluster/policies.h"

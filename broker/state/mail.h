@@ -14,7 +14,7 @@
 #include "broker/journal/journal.h"
 #include "broker/namespace/locations.h"
 #include "broker/namespace/namespace.h"
-#include "broker/state/past_room.h"
+#include "broker/state/history_space.h"
 #include "common/arena.h"
 #include "common/list.h"
 #include "msgs/envelope.h"

@@ -56,7 +56,7 @@ struct storage {
     uint64_t mark_at;          /* when it could not be marked last; 0: it could */
     uint64_t idle_at;          /* when the core had its last EVENT_IDLE */
     uint64_t idles;
-    /* the core (steps.c) */
+    /* the core (core_steps.c) */
     event_t clock;      /* times of the last event from the reactor */
     event_role_t epoch; /* that the core was told */
     actions_t *actions; /* that the reactor has not got yet */
@@ -79,7 +79,7 @@ struct selfcheck *selfcheck_new (namespace_t *ns, mailbox_t *out);
 /* Ends a look that is under way. */
 void selfcheck_destroy (struct selfcheck **self_p);
 
-/* steps.c. An event from the reactor; MAIL is taken. */
+/* core_steps.c. An event from the reactor; MAIL is taken. */
 void steps_take (storage_t *self, mail_event_t *mail);
 /* The core hears of what an entry did before anything else is asked of it. */
 void steps_effects (storage_t *self);
@@ -97,7 +97,7 @@ void storage_stop_reader (storage_t *self);
 bool storage_reader_knows (const storage_t *self, const job_t *job);
 void storage_push_directory (storage_t *self, uint64_t asked);
 void storage_mark_level (storage_t *self);
-/* storage_room.c. */
+/* storage_space.c. */
 /* Once the tables are open, and then now and then. */
 void storage_look_for_room (storage_t *self);
 /* The namespace could not be written, as ERR says. For lack of room: waits for it, and

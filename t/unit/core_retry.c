@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 
 #define ALL   0xfffffffeULL
 #define RACKS "r1/a", "r1/b", "r1/c", "r1/d", "r1/e", "r1/f", "r2/g"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 
 #define ALL  0xfffffffeULL
 #define MANY 1000 /* jobs: more than one step looks at */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "broker/core/chunks/balance_private.h"
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 
 const core_part_t balance_part = {.size = sizeof (balance_t)};
 

@@ -4,7 +4,7 @@
 #ifndef BROKER_CORE_CHUNKS_CHUNKS_H
 #define BROKER_CORE_CHUNKS_CHUNKS_H
 
-#include "broker/core/chunks/judge.h"
+#include "broker/core/chunks/health.h"
 
 typedef struct chunk {
     copykey_t key;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "broker/core/chunks/walk.h"
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 
 #define ANSWER_WAIT (10 * SEC) /* for an order, and for the change that confirms it */
 #define ANSWER_SLOW SEC        /* then the others do not wait for that worker */

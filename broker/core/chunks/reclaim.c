@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 #include "broker/core/chunks/drops.h"
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
 
 #define ROUND_MAX     (60 * SEC)

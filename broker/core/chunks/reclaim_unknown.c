@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
 
 #define COLLECT    512       /* of one worker in one pass */

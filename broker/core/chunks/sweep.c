@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/walk.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/core/cluster/members.h"
-#include "broker/core/news.h"
+#include "broker/core/internal_event.h"
 
 #define GAP_PATIENCE (2 * SEC) /* then the connection starts anew */
 #define PAGES_MOST   4         /* of one listing on their way or at storage */

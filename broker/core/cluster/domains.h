@@ -4,7 +4,7 @@
 #ifndef BROKER_CORE_CLUSTER_DOMAINS_H
 #define BROKER_CORE_CLUSTER_DOMAINS_H
 
-#include "broker/core/data.h"
+#include "broker/core/types.h"
 #include "common/map.h"
 
 #define DOMAIN_DEPTH CORE_DOMAIN_LEVELS /* a longer path is cut */

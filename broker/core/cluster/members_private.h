@@ -5,7 +5,7 @@
 #define BROKER_CORE_CLUSTER_MEMBERS_PRIVATE_H
 
 #include "broker/core/cluster/members.h"
-#include "broker/core/news.h"
+#include "broker/core/internal_event.h"
 
 typedef struct members {
     map_t *by_id;
@@ -13,7 +13,7 @@ typedef struct members {
     size_t n_all;
     size_t cap_all;
     worker_t *removed;    /* in this step: others let go of them before it ends */
-    worker_t **placeable; /* in order of where they stand (takers.c) */
+    worker_t **placeable; /* in order of where they stand (eligible.c) */
     size_t n_placeable;
     size_t cap_placeable;
     size_t in_state[WORKER_REMOVED + 1];
@@ -44,7 +44,7 @@ void members_set_timer (core_t *core, worker_t *worker);
 void members_send_probe (core_t *core, worker_t *worker);
 /* True when it has begun or ceased to take new chunks. */
 bool members_update_placeable (core_t *core, worker_t *worker);
-/* takers.c: WORKER takes new chunks from now on, or no more. Its path is what it was.
+/* eligible.c: WORKER takes new chunks from now on, or no more. Its path is what it was.
  */
 void takers_add (core_t *core, worker_t *worker);
 void takers_remove (core_t *core, worker_t *worker);

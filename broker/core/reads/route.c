@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/core/chunks/judge.h"
+#include "broker/core/chunks/health.h"
 
 /* --- picking --- */
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 
 #define GRANT_WAIT   (5 * SEC) /* the least, and more by... */
 #define GRANT_RATE   MIB       /* ...bytes a second of the slowest sender */

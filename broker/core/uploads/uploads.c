@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "broker/core/news.h"
+#include "broker/core/internal_event.h"
 #include "broker/core/chunks/reclaim.h"
 #include "broker/core/chunks/sweep.h"
 

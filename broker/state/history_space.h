@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What a policy keeps beyond its promise goes when the workers' disks fill up. */
-#ifndef BROKER_STATE_PAST_ROOM_H
-#define BROKER_STATE_PAST_ROOM_H
+#ifndef BROKER_STATE_HISTORY_SPACE_H
+#define BROKER_STATE_HISTORY_SPACE_H
 
 #include "broker/core/core.h"
 #include "broker/namespace/locations.h"

@@ -3,9 +3,9 @@
  * hashed on order and found whole, an entry says that one of them counts as gone. In
  * batches; whatever happens to a chunk meanwhile takes it out of the batch. */
 
-#include "broker/core/chunks/care_private.h"
+#include "broker/core/chunks/repair_private.h"
 #include "broker/core/chunks/verify.h"
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 
 #define EXCESS_MAX  65536 /* jobs: more are found by the next pass over all chunks */
 #define BATCH_BYTES (256 * MIB) /* hashed by each worker at most */

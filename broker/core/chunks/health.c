@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker/core/chunks/judge.h"
+#include "broker/core/chunks/health.h"
 
 /* A good copy counts for everything on a worker that is up, has listed what it has and
  * is to keep it. On others: */

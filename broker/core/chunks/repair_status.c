@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Figures of all jobs, for those who leave them time, and for people; jobs that wait
  * for workers. */
-#include "broker/core/chunks/care_private.h"
+#include "broker/core/chunks/repair_private.h"
 
 #define ETA_AFTER (1 * SEC) /* of repair, before that its rate says little */
 

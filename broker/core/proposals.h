@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Entries of the log that the core itself wants. Rows are collected; of each kind, one
  * entry is under way at a time. Whoever wants them hears what became of each entry. */
-#ifndef BROKER_CORE_ENTRIES_H
-#define BROKER_CORE_ENTRIES_H
+#ifndef BROKER_CORE_PROPOSALS_H
+#define BROKER_CORE_PROPOSALS_H
 
 #include "broker/core/state.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* From where a copy is made, and whether clients and the bandwidth allow it. */
-#include "broker/core/chunks/care_private.h"
+#include "broker/core/chunks/repair_private.h"
 
 #define BUSY_BYTES   (16 * MIB) /* of a target's window beside clients */
 #define OPEN_DOUBLES 4          /* times, a second each, when they have gone */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker/core/entries.h"
+#include "broker/core/proposals.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,12 +2,12 @@
 /* Which copies of a chunk count for what, and what the chunk needs next, from all that
  * is known of it. Pure: no memory of earlier looks, nothing is asked and nothing done.
  */
-#ifndef BROKER_CORE_CHUNKS_JUDGE_H
-#define BROKER_CORE_CHUNKS_JUDGE_H
+#ifndef BROKER_CORE_CHUNKS_HEALTH_H
+#define BROKER_CORE_CHUNKS_HEALTH_H
 
 #include "broker/core/cluster/members.h"
 
-/* What a copy is counted for; judge.c has the table. */
+/* What a copy is counted for; health.c has the table. */
 enum purpose {
     FOR_READ,   /* it may be read */
     FOR_HAVE,   /* a client need not send it */

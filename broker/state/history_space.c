@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker/state/past_room.h"
+#include "broker/state/history_space.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 /* What events, facts and actions of the core are made of: plain structs without
  * protobuf, sockets or clocks. Times are nanoseconds; worker ids are member ids of the
  * log (> 0). */
-#ifndef BROKER_CORE_DATA_H
-#define BROKER_CORE_DATA_H
+#ifndef BROKER_CORE_TYPES_H
+#define BROKER_CORE_TYPES_H
 
 #include <stdbool.h>
 #include <stddef.h>

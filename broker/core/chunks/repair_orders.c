@@ -2,7 +2,7 @@
 /* Replicate orders that are in the air: given, ended, failed, late. */
 #include <stdlib.h>
 
-#include "broker/core/chunks/care_private.h"
+#include "broker/core/chunks/repair_private.h"
 #include "broker/core/cluster/credit.h"
 
 #define RATE_PAUSE (10 * SEC)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of care, shared by care.c (jobs and their queues), care_pick.c (from where to
- * where), care_orders.c (copies that are in the air), care_trim.c (copies that are one
- * too many) and care_status.c. */
-#ifndef BROKER_CORE_CHUNKS_CARE_PRIVATE_H
-#define BROKER_CORE_CHUNKS_CARE_PRIVATE_H
+/* Inside of care, shared by repair.c (jobs and their queues), repair_source.c (from where to
+ * where), repair_orders.c (copies that are in the air), repair_trim.c (copies that are one
+ * too many) and repair_status.c. */
+#ifndef BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
+#define BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/placement.h"
 
 #define FAILED_OFTEN 8 /* then it waits as long as a stuck one */
@@ -137,7 +137,7 @@ void care_send_order (core_t *core, care_job_t *job, worker_t *source, worker_t 
                       uint64_t credit);
 void care_end_order (core_t *core, copy_order_t *order);
 
-/* care_pick.c. The live holder with the least to do, and near TARGET (NULL: not known
+/* repair_source.c. The live holder with the least to do, and near TARGET (NULL: not known
  * yet); *BUSY when all have as much as they may. */
 worker_t *care_pick_source (core_t *core, const care_job_t *job,
                             const core_chunk_t *found, const worker_t *target,

@@ -3,11 +3,11 @@
  * again after each thing that happens to it. Copies go from worker to worker: fewest
  * live copies first, then oldest; many at once over the whole cluster, bounded per
  * worker; tried elsewhere when it fails. A copy goes after the others were hashed. */
-#ifndef BROKER_CORE_CHUNKS_CARE_H
-#define BROKER_CORE_CHUNKS_CARE_H
+#ifndef BROKER_CORE_CHUNKS_REPAIR_H
+#define BROKER_CORE_CHUNKS_REPAIR_H
 
 #include "broker/core/chunks/chunks.h"
-#include "broker/core/news.h"
+#include "broker/core/internal_event.h"
 
 typedef struct care care_t;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What happened in a step. Calls go down, news goes up: a module leaves a note for
  * those above it, and core.c hands the notes out when the event has been dealt with. */
-#ifndef BROKER_CORE_NEWS_H
-#define BROKER_CORE_NEWS_H
+#ifndef BROKER_CORE_INTERNAL_EVENT_H
+#define BROKER_CORE_INTERNAL_EVENT_H
 
 #include "broker/core/state.h"
 

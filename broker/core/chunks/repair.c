@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker/core/chunks/care.h"
+#include "broker/core/chunks/repair.h"
 
 #include <stdlib.h>
 
-#include "broker/core/chunks/care_private.h"
+#include "broker/core/chunks/repair_private.h"
 
 #define ORDER_CREDIT (4 * MIB)
 #define PUMP_MOST    256 /* jobs looked at in one step */
