@@ -137,7 +137,7 @@ static bool wait_for (dfs_file_t *file, piece_t *piece, uint64_t since)
     }
     if (client_interrupted (file->dfs))
         return false;
-    cond_wait (&file->calm, &file->lock, LOOK_AGAIN);
+    thread_cond_wait (&file->calm, &file->lock, LOOK_AGAIN);
     return true;
 }
 

@@ -102,7 +102,7 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     call->dfs = dfs;
     call->thread = pthread_self ();
     call->number = rng_secret_u64 ();
-    cond_init (&call->wake);
+    thread_cond_init (&call->wake);
     if (dfs->trace_done) {
         call->hops = trace_new ();
         trace_begin (call->hops);

@@ -33,7 +33,7 @@ feed_t *feed_new (uint8_t *first, size_t n)
     self->to = n;
     pthread_mutex_init (&self->lock, NULL);
     pthread_cond_init (&self->room, NULL);
-    cond_init (&self->bytes);
+    thread_cond_init (&self->bytes);
     return self;
 }
 
@@ -152,7 +152,7 @@ ssize_t feed_read (feed_t *self, uint8_t **buf, size_t len, const atomic_bool *c
     pthread_mutex_lock (&self->lock);
     self->wanted = len;
     while (self->to - self->from < len && !self->ended && !given_up) {
-        cond_wait (&self->bytes, &self->lock, CANCEL_WAIT);
+        thread_cond_wait (&self->bytes, &self->lock, CANCEL_WAIT);
         given_up = cancel && atomic_load (cancel);
     }
     given_up = given_up || (self->ended && !self->whole);

@@ -96,7 +96,7 @@ dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at)
     self->before = UINT64_MAX;
     ahead_init (&self->ahead);
     pthread_mutex_init (&self->lock, NULL);
-    cond_init (&self->calm);
+    thread_cond_init (&self->calm);
     return self;
 }
 

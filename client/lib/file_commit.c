@@ -302,7 +302,7 @@ static int wait_calm (dfs_file_t *self, bool forever, dfs_error_t *err)
     while (self->committing) {
         if (!forever && client_interrupted (self->dfs))
             return fail (err, DFS_ECANCELED, "canceled");
-        cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
+        thread_cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
     }
     return 0;
 }

@@ -146,7 +146,7 @@ static int wait_for_others (dfs_file_t *self, dfs_error_t *err)
         while (self->sending.runs[i].leaving) {
             if (client_interrupted (self->dfs))
                 return fail (err, DFS_ECANCELED, "canceled");
-            cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
+            thread_cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
         }
     return 0;
 }

@@ -191,7 +191,7 @@ static void take_lock (void *arg, const Dfs__OpResult *result)
 static bool rest (call_t *call, uint64_t ns)
 {
     pthread_mutex_lock (&call->dfs->lock);
-    while (!call->interrupted && cond_wait (&call->wake, &call->dfs->lock, ns))
+    while (!call->interrupted && thread_cond_wait (&call->wake, &call->dfs->lock, ns))
         ;
     bool go_on = !call->interrupted;
     pthread_mutex_unlock (&call->dfs->lock);

@@ -15,7 +15,7 @@ void window_init (window_t *self)
 {
     *self = (window_t){.size = SIZE_FIRST};
     pthread_mutex_init (&self->lock, NULL);
-    cond_init (&self->room);
+    thread_cond_init (&self->room);
 }
 
 void window_destroy (window_t *self)
@@ -30,7 +30,7 @@ void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
     pthread_mutex_lock (&self->lock);
     while (self->reads >= READS_MIN && self->asked + bytes > self->size &&
            !(cancel && atomic_load (cancel)))
-        cond_wait (&self->room, &self->lock, CANCEL_WAIT);
+        thread_cond_wait (&self->room, &self->lock, CANCEL_WAIT);
     self->reads++;
     self->asked += bytes;
     *read = (window_read_t){bytes, clock_mono (), self->asked};

@@ -7,7 +7,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-void cond_init (pthread_cond_t *cond)
+void thread_cond_init (pthread_cond_t *cond)
 {
     pthread_condattr_t clock;
 
@@ -17,7 +17,7 @@ void cond_init (pthread_cond_t *cond)
     pthread_condattr_destroy (&clock);
 }
 
-bool cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns)
+bool thread_cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns)
 {
     uint64_t end = clock_mono () + ns;
     struct timespec until = {.tv_sec = (time_t)(end / SEC),

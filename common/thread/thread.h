@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* For cond_wait; pthread_cond_destroy ends it. */
-void cond_init (pthread_cond_t *cond);
+/* For thread_cond_wait; pthread_cond_destroy ends it. */
+void thread_cond_init (pthread_cond_t *cond);
 /* As pthread_cond_wait, for at most NS; false when that is over. */
-bool cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns);
+bool thread_cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns);
 
 #endif
