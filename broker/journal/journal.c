@@ -8,7 +8,7 @@
 
 #include "msgs/sock.h"
 
-#include "broker/journal/journal_private.h"
+#include "broker/journal/engine/journal_private.h"
 
 #define TRAILING     16384
 #define ELECTION_MS  300

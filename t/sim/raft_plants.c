@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Bugs planted to see that they are found. The linker puts these functions between the
  * callers and what they wrap; in all other runs they only pass on. */
-#include "broker/journal/raft_private.h"
+#include "broker/journal/raft/raft_private.h"
 
 #include "t/sim/raft_world_private.h"
 

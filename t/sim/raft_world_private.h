@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-#include "broker/journal/raft_driver.h"
+#include "broker/journal/raft/raft_driver.h"
 #include "common/rng.h"
 
 #include "t/sim/raft_world.h"

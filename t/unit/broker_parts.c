@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <zmq.h>
 
-#include "broker/journal/journal_private.h"
+#include "broker/journal/engine/journal_private.h"
 #include "broker/links/act.h"
 #include "broker/links/changes/pending.h"
 #include "broker/links/clients/reads.h"

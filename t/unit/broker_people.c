@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "broker/journal/wal.h"
+#include "broker/journal/log/wal.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/units.h"

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "broker/journal/datagrams.h"
+#include "broker/journal/transport/datagrams.h"
 #include "common/bytes.h"
 #include "common/units.h"
 #include "msgs/aead.h"

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "broker/journal/vote.h"
+#include "broker/journal/log/vote.h"
 
 #include "t/unit/journal_dir.h"
 #include "t/unit/journal_trio.h"

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "broker/journal/journal_private.h"
+#include "broker/journal/engine/journal_private.h"
 #include "common/bytes.h"
 #include "common/units.h"
 

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "broker/journal/point.h"
+#include "broker/journal/log/point.h"
 
 #include "t/unit/journal_dir.h"
 #include "t/unit/journal_trio.h"

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "broker/journal/raft_driver.h"
+#include "broker/journal/raft/raft_driver.h"
 #include "t/unit/raft_hand.h"
 
 #include <cmocka.h> /* last: it has a macro fail */

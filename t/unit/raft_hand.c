@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/journal/raft_driver.h"
+#include "broker/journal/raft/raft_driver.h"
 #include "t/unit/raft_hand.h"
 
 #include <cmocka.h> /* last: it has a macro fail */

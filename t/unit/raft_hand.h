@@ -4,8 +4,8 @@
 #ifndef T_UNIT_RAFT_HAND_H
 #define T_UNIT_RAFT_HAND_H
 
-#include "broker/journal/raft_guards.h"
-#include "broker/journal/raft_private.h"
+#include "broker/journal/raft/raft_guards.h"
+#include "broker/journal/raft/raft_private.h"
 
 typedef struct hand {
     struct raft r;

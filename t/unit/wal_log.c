@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "broker/journal/segment.h"
-#include "broker/journal/wal.h"
+#include "broker/journal/log/segment.h"
+#include "broker/journal/log/wal.h"
 #include "common/io.h"
 #include "common/rng.h"
 #include "common/units.h"

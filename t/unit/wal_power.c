@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "broker/journal/vote.h"
-#include "broker/journal/wal.h"
+#include "broker/journal/log/vote.h"
+#include "broker/journal/log/wal.h"
 #include "common/rng.h"
 
 #include "t/unit/journal_dir.h"

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The brokers as others see them: who is there, how far each one is, what ails it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/units.h"
+
+#include "broker/journal/engine/journal_private.h"
+
+#define CLOCK_MS 5000 /* so long a clock is known after it was told */
+
+enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t cap)
+{
+    bool waits =
+        self->waiting_at && (self->founding || !raft_driver_voters (self->driver));
+    if (waits)
+        snprintf (why, cap, "waiting to initialize the metadata log: %s",
+                  self->waits_for);
+    if (self->refused[0])
+        snprintf (why, cap, "%s", self->refused);
+    if (self->hangs)
+        snprintf (why, cap, "the metadata disk is not responding");
+    else if (self->stuck)
+        snprintf (why, cap, "the journal disk %s",
+                  writer_stuck (self->writer) ? "is full" : "is not completing writes");
+    else if (self->no_room && !self->refused[0])
+        snprintf (why, cap, "the metadata disk is full: only deletions are accepted");
+    return self->hangs        ? JOURNAL_HANGS
+           : self->stuck      ? JOURNAL_STUCK
+           : self->refused[0] ? JOURNAL_REFUSES
+           : self->no_room    ? JOURNAL_FULL
+                              : JOURNAL_WELL;
+}
+
+static void fill (journal_t *self, uint64_t now, journal_member_t *out)
+{
+    const known_t *known = brokers_known (self, out->name);
+    out->self = out->id == self->id;
+    out->heard_ns = UINT64_MAX;
+    if (out->self)
+        out->heard_ns = 0;
+    else if (known && known->id == out->id && known->heard)
+        out->heard_ns = (now - known->heard) * MS;
+    uint64_t most = self->election_ms > 2 * HELLO_MS ? self->election_ms : 2 * HELLO_MS;
+    if (out->self)
+        out->trouble = brokers_trouble (self, NULL, 0);
+    else if (known && known->id == out->id)
+        out->trouble = known->trouble;
+    if (out->self) {
+        out->level = self->level;
+        memcpy (out->version, self->version, sizeof out->version);
+    } else if (known && known->id == out->id) {
+        out->level = known->level;
+        memcpy (out->version, known->version, sizeof out->version);
+    }
+    out->connected = out->heard_ns <= (most + HELLO_MS) * MS;
+    if (known && known->id == out->id && known->hello && !out->self) {
+        out->word = known->word;
+        out->clock_known = now <= known->hello + CLOCK_MS;
+        out->clock_off_ns = known->clock_off;
+    }
+    if (self->lane && !out->self)
+        lane_given (self->lane, out->name, &out->sent, &out->to_send);
+}
+
+void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
+{
+    raft_server_info_t s[JOURNAL_MEMBERS];
+    size_t n = brokers_servers (self, s), k = 0;
+    memset (out, 0, sizeof *out);
+    out->part = JOURNAL_JOINER;
+    out->trouble = brokers_trouble (self, out->why, sizeof out->why);
+    for (size_t i = 0; i < n && k < JOURNAL_MEMBERS; i++) {
+        journal_member_t *m = &out->members[k++];
+        m->id = s[i].id;
+        m->part = s[i].role == MEMBER_VOTER ? JOURNAL_VOTER : JOURNAL_STANDBY;
+        m->match = s[i].match;
+        snprintf (m->name, sizeof m->name, "%.63s", s[i].address);
+        fill (self, now, m);
+        if (m->self)
+            out->part = m->part;
+    }
+    for (size_t i = 0; i < self->n_known && k < JOURNAL_MEMBERS; i++) {
+        const known_t *known = &self->known[i];
+        bool there = !known->id;
+        for (size_t j = 0; j < n; j++)
+            there |= s[j].id == known->id;
+        if (there)
+            continue;
+        journal_member_t *m = &out->members[k++];
+        m->id = known->id;
+        m->part = JOURNAL_JOINER;
+        memcpy (m->name, known->name, sizeof m->name);
+        fill (self, now, m);
+    }
+    out->n_members = k;
+}
+
+uint64_t journal_other_well (const journal_stats_t *stats)
+{
+    for (size_t i = 0; i < stats->n_members; i++) {
+        const journal_member_t *m = &stats->members[i];
+        if (!m->self && m->part == JOURNAL_VOTER && m->connected &&
+            m->trouble == JOURNAL_WELL && !m->word.unfit)
+            return m->id;
+    }
+    return 0;
+}

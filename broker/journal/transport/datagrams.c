@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/bytes.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/memory.h"
+#include "common/rng.h"
+#include "common/units.h"
+#include "msgs/aead.h"
+
+#include "broker/journal/transport/datagrams.h"
+
+#define NAMES_MAX 32
+#define READS_MAX 64 /* of strangers, before one that counts is looked for later */
+#define HEARS_NS  (1200 * MS) /* for so long one that was heard counts as heard */
+#define HEAD      4           /* kind, flags, two zeros; behind them the bytes */
+#define HEARS_YOU 1           /* flag: the sender has heard the receiver */
+
+/* One other broker. */
+typedef struct station {
+    char name[JOURNAL_NAME];
+    aead_key_t key; /* of what goes there */
+    aead_t *out;
+    aead_t *in;   /* NULL: it has told none */
+    uint64_t run; /* of its process, as told with that */
+    struct sockaddr_storage to;
+    socklen_t to_len;
+    uint64_t heard;     /* when the last one was sent that was read; 0: never */
+    uint64_t confirmed; /* likewise, one that says that it hears this one */
+} station_t;
+
+struct datagrams {
+    int fd;
+    int family;
+    uint16_t port;
+    uint64_t run; /* of this process */
+    station_t *stations[NAMES_MAX];
+    size_t n;
+};
+
+static int open_socket (int family, const char *host, uint16_t port)
+{
+    char service[8];
+    struct addrinfo hints = {.ai_family = family,
+                             .ai_socktype = SOCK_DGRAM,
+                             .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE |
+                                         AI_V4MAPPED};
+    struct addrinfo *at = NULL;
+    snprintf (service, sizeof service, "%u", port);
+    if (getaddrinfo (host, service, &hints, &at) != 0)
+        return -1;
+    int no = 0, yes = 1;
+    int fd = socket (family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && family == AF_INET6)
+        setsockopt (fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);
+    if (fd >= 0 && (setsockopt (fd, SOL_SOCKET, SO_TIMESTAMPNS, &yes, sizeof yes) < 0 ||
+                    bind (fd, at->ai_addr, at->ai_addrlen) < 0)) {
+        close (fd);
+        fd = -1;
+    }
+    freeaddrinfo (at);
+    return fd;
+}
+
+static uint16_t port_of (int fd)
+{
+    struct sockaddr_storage addr;
+    socklen_t len = sizeof addr;
+    if (getsockname (fd, (struct sockaddr *)&addr, &len) < 0)
+        return 0;
+    return ntohs (addr.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&addr)->sin6_port
+                                             : ((struct sockaddr_in *)&addr)->sin_port);
+}
+
+datagrams_t *datagrams_new (const char *host, uint16_t port)
+{
+    const int families[] = {AF_INET6, AF_INET};
+    const uint16_t ports[] = {port, 0};
+    int fd = -1, family = 0;
+    if (aead_best () == AEAD_NONE)
+        return NULL;
+    if (host && strcmp (host, "*") == 0)
+        host = NULL;
+    for (int i = 0; i < 4 && fd < 0; i++) {
+        family = families[i % 2];
+        fd = open_socket (family, host, ports[i / 2]);
+    }
+    if (fd < 0) {
+        log_warn ("no_datagrams", "errno=%d", errno);
+        return NULL;
+    }
+    datagrams_t *self = memory_zalloc (sizeof *self);
+    self->fd = fd;
+    self->family = family;
+    self->port = port_of (fd);
+    self->run = rng_secret_u64 ();
+    return self;
+}
+
+void datagrams_destroy (datagrams_t **self_p)
+{
+    datagrams_t *self = *self_p;
+    if (!self)
+        return;
+    for (size_t i = 0; i < self->n; i++) {
+        aead_destroy (&self->stations[i]->out);
+        aead_destroy (&self->stations[i]->in);
+        free (self->stations[i]);
+    }
+    close (self->fd);
+    free (self);
+    *self_p = NULL;
+}
+
+/* --- keys --- */
+
+static station_t *find (datagrams_t *self, const char *name)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (strcmp (self->stations[i]->name, name) == 0)
+            return self->stations[i];
+    return NULL;
+}
+
+static void renew (station_t *station)
+{
+    aead_destroy (&station->out);
+    aead_new_key (aead_best (), &station->key);
+    station->out = aead_new (&station->key);
+    station->confirmed = 0;
+}
+
+/* NULL: there are too many. Only names of proved brokers come here. */
+static station_t *find_or_add (datagrams_t *self, const char *name)
+{
+    station_t *station = find (self, name);
+    if (station || self->n == NAMES_MAX)
+        return station;
+    station = memory_zalloc (sizeof *station);
+    snprintf (station->name, sizeof station->name, "%s", name);
+    renew (station);
+    self->stations[self->n++] = station;
+    return station;
+}
+
+void datagrams_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY])
+{
+    const station_t *station = find_or_add (self, name);
+    memset (out, 0, DATAGRAM_KEY);
+    if (!station)
+        return;
+    aead_key_pack (&station->key, out);
+    put_le16 (out + AEAD_KEY_MESSAGE, self->port);
+    put_le64 (out + AEAD_KEY_MESSAGE + 2, self->run);
+}
+
+void datagrams_learn (datagrams_t *self, const char *name, const char *address,
+                      const void *key, size_t len)
+{
+    struct addrinfo hints = {.ai_family = self->family,
+                             .ai_socktype = SOCK_DGRAM,
+                             .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_V4MAPPED};
+    struct addrinfo *at = NULL;
+    aead_key_t told;
+    char service[8];
+    station_t *station = find_or_add (self, name);
+    if (!station || len != DATAGRAM_KEY ||
+        aead_key_unpack (key, AEAD_KEY_MESSAGE, &told, NULL) < 0)
+        return;
+    aead_t *in = aead_new (&told);
+    if (station->in && aead_stream (in) == aead_stream (station->in)) {
+        aead_destroy (&in); /* with another counter old ones could come again */
+    } else {
+        aead_destroy (&station->in);
+        station->in = in;
+    }
+    const uint8_t *port = (const uint8_t *)key + AEAD_KEY_MESSAGE;
+    if (station->run != get_le64 (port + 2))
+        renew (station); /* another process does not know what the last one has read */
+    station->run = get_le64 (port + 2);
+    snprintf (service, sizeof service, "%u", get_le16 (port));
+    if (getaddrinfo (address, service, &hints, &at) != 0)
+        return;
+    memcpy (&station->to, at->ai_addr, at->ai_addrlen);
+    station->to_len = at->ai_addrlen;
+    freeaddrinfo (at);
+}
+
+/* --- messages --- */
+
+bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
+                     const void *bytes, size_t len, uint64_t within)
+{
+    station_t *station = find (self, name);
+    uint8_t packet[HEAD + DATAGRAM_MAX + AEAD_TRAILER] = {0};
+    uint64_t now = clock_mono ();
+    if (!station || !station->to_len || len > DATAGRAM_MAX)
+        return false;
+    packet[0] = (uint8_t)kind;
+    packet[1] = station->heard && now - station->heard < HEARS_NS ? HEARS_YOU : 0;
+    memcpy (packet + HEAD, bytes, len);
+    aead_seal (station->out, packet, HEAD + len, NULL, NULL, 0);
+    ssize_t rc = sendto (self->fd, packet, HEAD + len + AEAD_TRAILER, MSG_NOSIGNAL,
+                         (const struct sockaddr *)&station->to, station->to_len);
+    return rc >= 0 && station->confirmed && now - station->confirmed < within;
+}
+
+static uint64_t age_of (struct msghdr *msg)
+{
+    struct timespec at;
+    for (struct cmsghdr *c = CMSG_FIRSTHDR (msg); c; c = CMSG_NXTHDR (msg, c))
+        if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_TIMESTAMPNS) {
+            memcpy (&at, CMSG_DATA (c), sizeof at);
+            uint64_t came = (uint64_t)at.tv_sec * SEC + (uint64_t)at.tv_nsec;
+            uint64_t now = clock_wall ();
+            return now > came ? now - came : 0;
+        }
+    return 0;
+}
+
+static bool take (datagrams_t *self, const uint8_t *packet, size_t len, datagram_t *out)
+{
+    aead_body_t body;
+    station_t *from = NULL;
+    uint64_t stream = aead_stream_of (packet, len), now = clock_mono ();
+    for (size_t i = 0; i < self->n && !from; i++)
+        if (self->stations[i]->in && aead_stream (self->stations[i]->in) == stream)
+            from = self->stations[i];
+    if (!from || len < HEAD + AEAD_TRAILER ||
+        aead_open (from->in, packet, len, &body, NULL) < 0 ||
+        (packet[0] != PEERS_PACKET && packet[0] != PEERS_HELLO))
+        return false;
+    out->kind = (enum peers_kind)packet[0];
+    out->len = len - HEAD - AEAD_TRAILER;
+    memcpy (out->name, from->name, sizeof out->name);
+    memcpy (out->bytes, packet + HEAD, out->len);
+    from->heard = now > out->age ? now - out->age : now;
+    if (packet[1] & HEARS_YOU)
+        from->confirmed = from->heard;
+    return true;
+}
+
+bool datagrams_read (datagrams_t *self, datagram_t *out)
+{
+    uint8_t packet[HEAD + DATAGRAM_MAX + AEAD_TRAILER];
+    for (int i = 0; i < READS_MAX; i++) {
+        uint8_t control[CMSG_SPACE (sizeof (struct timespec))];
+        struct iovec iov = {packet, sizeof packet};
+        struct msghdr msg = {.msg_iov = &iov,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof control};
+        ssize_t n = recvmsg (self->fd, &msg, 0);
+        if (n < 0)
+            return false;
+        out->age = age_of (&msg);
+        if (!(msg.msg_flags & MSG_TRUNC) && take (self, packet, (size_t)n, out))
+            return true;
+    }
+    return false;
+}
