@@ -4,38 +4,38 @@ broker_libbroker_a_SOURCES = \
 	broker/links/act.c broker/links/act.h \
 	broker/links/act_clients.c broker/links/act_propose.c broker/links/links.c \
 	broker/links/links.h broker/links/reactor.c \
-	broker/links/shared.c broker/links/shared.h \
-	broker/links/changes/pending.c broker/links/changes/pending.h \
-	broker/links/changes/pending_chunks.c broker/links/changes/pending_journal.c \
-	broker/links/changes/pending_private.h broker/links/changes/results.c \
-	broker/links/clients/answer.c broker/links/clients/answer.h broker/links/clients/feed.c \
-	broker/links/clients/feed.h broker/links/clients/front.c broker/links/clients/front.h \
-	broker/links/clients/front_admin.c broker/links/clients/front_brokers.c \
-	broker/links/clients/front_policy.c broker/links/clients/front_read.c \
-	broker/links/clients/front_reclaim.c broker/links/clients/front_scrub.c \
-	broker/links/clients/front_status.c \
-	broker/links/clients/front_write.c broker/links/clients/login.c \
+	broker/links/context.c broker/links/context.h \
+	broker/links/proposals/pending.c broker/links/proposals/pending.h \
+	broker/links/proposals/pending_chunks.c broker/links/proposals/pending_journal.c \
+	broker/links/proposals/pending_private.h broker/links/proposals/results.c \
+	broker/links/transport/reply.c broker/links/transport/reply.h broker/links/clients/feed.c \
+	broker/links/clients/feed.h broker/links/clients/frontend.c broker/links/clients/frontend.h \
+	broker/links/clients/frontend_admin.c broker/links/clients/frontend_brokers.c \
+	broker/links/clients/frontend_policy.c broker/links/clients/frontend_read.c \
+	broker/links/clients/frontend_reclaim.c broker/links/clients/frontend_scrub.c \
+	broker/links/clients/frontend_status.c \
+	broker/links/clients/frontend_write.c broker/links/clients/login.c \
 	broker/links/clients/login.h broker/links/clients/reads.c \
 	broker/links/clients/reads.h \
-	broker/links/fitness/hash_votes.c broker/links/fitness/hash_votes.h \
-	broker/links/fitness/stall.c broker/links/fitness/stall.h \
-	broker/links/fitness/state_check.c broker/links/fitness/state_check.h \
-	broker/links/fitness/timekeeper.c broker/links/fitness/timekeeper.h \
-	broker/links/roster/keyring.c broker/links/roster/keyring.h \
-	broker/links/roster/upkeep_rescue.c \
-	broker/links/roster/roster.c broker/links/roster/roster.h \
-	broker/links/roster/seed.c broker/links/roster/seed.h broker/links/roster/upgrade.c \
-	broker/links/roster/upgrade.h broker/links/roster/upkeep.c broker/links/roster/upkeep.h \
-	broker/links/status/brokers.c broker/links/status/lost.c \
-	broker/links/status/lost.h broker/links/status/status.c broker/links/status/status.h \
+	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
+	broker/links/health/stall.c broker/links/health/stall.h \
+	broker/links/health/state_check.c broker/links/health/state_check.h \
+	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \
+	broker/links/membership/keyring.c broker/links/membership/keyring.h \
+	broker/links/membership/maintenance_rescue.c \
+	broker/links/membership/registry.c broker/links/membership/registry.h \
+	broker/links/membership/seed.c broker/links/membership/seed.h broker/links/membership/upgrade.c \
+	broker/links/membership/upgrade.h broker/links/membership/maintenance.c broker/links/membership/maintenance.h \
+	broker/links/status/status_brokers.c broker/links/status/lost_files.c \
+	broker/links/status/lost_files.h broker/links/status/status.c broker/links/status/status.h \
 	broker/links/status/status_notes.c \
-	broker/links/wire/hello.c broker/links/wire/hello.h broker/links/wire/near.c \
-	broker/links/wire/near.h broker/links/wire/outbox.c broker/links/wire/outbox.h \
-	broker/links/wire/probe.c broker/links/wire/probe.h broker/links/wire/session.c \
-	broker/links/wire/session.h \
-	broker/links/workers/back.c broker/links/workers/back.h \
-	broker/links/workers/back_names.c broker/links/workers/back_relay.c \
-	broker/links/workers/pulse.c \
+	broker/links/transport/hello.c broker/links/transport/hello.h broker/links/transport/locality.c \
+	broker/links/transport/locality.h broker/links/transport/outbox.c broker/links/transport/outbox.h \
+	broker/links/transport/probe.c broker/links/transport/probe.h broker/links/transport/session.c \
+	broker/links/transport/session.h \
+	broker/links/workers/backend.c broker/links/workers/backend.h \
+	broker/links/workers/backend_backup.c broker/links/workers/backend_reports.c \
+	broker/links/workers/backend_heartbeat.c \
 	broker/state/lookup_core.c \
 	broker/state/lookup_reclaim.c \
 	broker/state/lookup_job.c \

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "broker/links/act.h"
-#include "broker/links/clients/front.h"
-#include "broker/links/roster/keyring.h"
-#include "broker/links/roster/roster.h"
-#include "broker/links/wire/hello.h"
-#include "broker/links/wire/probe.h"
-#include "broker/links/workers/back.h"
+#include "broker/links/clients/frontend.h"
+#include "broker/links/membership/keyring.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/transport/hello.h"
+#include "broker/links/transport/probe.h"
+#include "broker/links/workers/backend.h"
 
 #define LOST_MAX 256 /* workers named in an announcement */
 

@@ -3,7 +3,7 @@
 #ifndef BROKER_LINKS_ACT_H
 #define BROKER_LINKS_ACT_H
 
-#include "broker/links/shared.h"
+#include "broker/links/context.h"
 
 void act_run (links_t *self, const mail_actions_t *mail);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What the core wants clients to hear: grants, durable chunks, who sends what. */
 #include "broker/links/act.h"
-#include "broker/links/clients/answer.h"
+#include "broker/links/transport/reply.h"
 
 /* What became of ITEM, if that is nothing good. */
 #define put_code(self, item, failure)                                                  \

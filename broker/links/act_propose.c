@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Entries that the core wants: each is answered by an EVENT_PROPOSED. */
 #include "broker/links/act.h"
-#include "broker/links/changes/pending.h"
+#include "broker/links/proposals/pending.h"
 
 static ProtobufCBinaryData packed (links_t *self, const copykey_t *key)
 {

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/links/clients/front.h"
+#include "broker/links/clients/frontend.h"
 #include "t/unit/any_message.h"
 #include "t/unit/broker_rig.h"
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "broker/links/wire/near.h"
+#include "broker/links/transport/locality.h"
 #include "common/rng.h"
 
 static void common_places (void **state)

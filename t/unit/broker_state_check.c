@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "broker/links/fitness/timekeeper.h"
-#include "broker/links/fitness/hash_votes.h"
+#include "broker/links/health/timekeeper.h"
+#include "broker/links/health/hash_votes.h"
 #include "common/units.h"
 
 #include <cmocka.h>

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/links/wire/outbox.h"
+#include "broker/links/transport/outbox.h"
 
 #define FEED_EVERY (10 * MS)
 #define FEED_ROWS  4096 /* told at once; with more anything may have changed */

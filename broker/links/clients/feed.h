@@ -5,7 +5,7 @@
 #ifndef BROKER_LINKS_CLIENTS_FEED_H
 #define BROKER_LINKS_CLIENTS_FEED_H
 
-#include "broker/links/shared.h"
+#include "broker/links/context.h"
 
 typedef struct feed {
     bool watched; /* somebody may want it */

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "broker/links/clients/answer.h"
-#include "broker/links/roster/roster.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/transport/reply.h"
 #include "common/units.h"
 #include "msgs/check.h"
 #include "msgs/token.h"

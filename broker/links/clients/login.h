@@ -5,7 +5,7 @@
 #ifndef BROKER_LINKS_CLIENTS_LOGIN_H
 #define BROKER_LINKS_CLIENTS_LOGIN_H
 
-#include "broker/links/shared.h"
+#include "broker/links/context.h"
 
 /* Users.login: gives the link, or takes one and gives the token. */
 link_handler_f front_login;

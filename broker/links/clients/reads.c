@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "broker/links/clients/answer.h"
+#include "broker/links/transport/reply.h"
 #include "common/memory.h"
 
 #define PATIENCE        (3 * SEC)

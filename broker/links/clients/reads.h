@@ -6,7 +6,7 @@
 #ifndef BROKER_LINKS_CLIENTS_READS_H
 #define BROKER_LINKS_CLIENTS_READS_H
 
-#include "broker/links/shared.h"
+#include "broker/links/context.h"
 
 typedef struct reads reads_t;
 

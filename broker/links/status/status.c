@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/links/clients/answer.h"
-#include "broker/links/roster/roster.h"
-#include "broker/links/roster/upgrade.h"
-#include "broker/links/status/lost.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/upgrade.h"
+#include "broker/links/status/lost_files.h"
+#include "broker/links/transport/reply.h"
 #include "broker/namespace/reword.h"
 #include "common/memory.h"
 

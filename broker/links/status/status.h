@@ -4,7 +4,7 @@
 #ifndef BROKER_LINKS_STATUS_STATUS_H
 #define BROKER_LINKS_STATUS_STATUS_H
 
-#include "broker/links/shared.h"
+#include "broker/links/context.h"
 
 /* Answers JOB, whose reference is taken. MAIL says how things are; it may be of a while
  * ago. */
@@ -18,7 +18,7 @@ void status_text (links_t *self, Dfs__ClusterStatusReply *out, char *text);
 void status_notes (links_t *self, const mail_totals_t *mail,
                    Dfs__ClusterStatusReply *out);
 
-/* brokers.c: how each broker does, as this one sees it. MEMORY: resident bytes of this
+/* status_brokers.c: how each broker does, as this one sees it. MEMORY: resident bytes of this
  * one. */
 void brokers_put (links_t *self, const mail_totals_t *totals, uint64_t memory,
                   Dfs__ClusterStatusReply *out);

@@ -3,12 +3,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "broker/links/fitness/stall.h"
-#include "broker/links/fitness/state_check.h"
-#include "broker/links/roster/roster.h"
-#include "broker/links/roster/upgrade.h"
+#include "broker/links/health/stall.h"
+#include "broker/links/health/state_check.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/upgrade.h"
 #include "broker/links/status/status.h"
-#include "broker/links/workers/back.h"
+#include "broker/links/workers/backend.h"
 
 #define STATUS_NOTES 64
 #define EVEN_SHOWN   600 /* s that the end of a rebalance is news */

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The clients' ROUTER: takes messages, finds who sent them, calls handlers, answers. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/clients/login.h"
+#include "broker/links/membership/keyring.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/upgrade.h"
+#include "broker/links/transport/hello.h"
+#include "broker/links/transport/locality.h"
+#include "broker/links/transport/reply.h"
+#include "broker/links/workers/backend.h"
+#include "common/clock.h"
+#include "msgs/token.h"
+
+/* A client's connection is gone; its session waits a while for it to come back. */
+static void lose (links_t *self, conn_t *conn)
+{
+    if (conn->session) {
+        conn->session->conn = NULL;
+        conn->session->gone_at = self->now;
+    }
+    link_drop (&self->front, &conn);
+}
+
+void front_closed (links_t *self)
+{
+    conn_t *conn;
+
+    while ((conn = link_ended (&self->front, self->now)))
+        lose (self, conn);
+}
+
+/* A question of SESSION came: its answer tells how long it took, if that is wanted. */
+static void note_question (links_t *self, session_t *session, const Dfs__Envelope *env)
+{
+    size_t i = session->n_asked++ % SESSION_ASKED;
+
+    session->traced = env->traced;
+    session->asked[i].seq = env->seq;
+    session->asked[i].came = self->now;
+    session->asked[i].trace = session->trace;
+    session->asked[i].kind = envelope_kind (env);
+}
+
+/* What clients may ask, who answers it, and who may ask. */
+static const link_row_t front_rows[] = {
+    [DFS__ENVELOPE__BODY_HELLO] = {front_hello, LINK_ANYBODY, false},
+    [DFS__ENVELOPE__BODY_PING] = {front_ping, LINK_ANYBODY, false},
+    [DFS__ENVELOPE__BODY_CHANGE] = {front_change, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_STAT] = {front_ask, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_MOMENT] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_SNAPSHOTS] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_USERS] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_RIGHTS] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_AUDIT] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_HISTORY] = {front_ask, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_LIST] = {front_list, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_WATCH] = {front_watch, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_OPEN] = {front_ask, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_EXTENTS] = {front_look_up, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_LOCATE] = {front_look_up, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_VERIFY] = {front_look_up, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_FETCH] = {front_fetch, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_CANCEL] = {front_cancel, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_PLACE] = {front_place, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_CLUSTER_STATUS] = {front_status, LINK_PEERS, true},
+    [DFS__ENVELOPE__BODY_BACKUP] = {front_look_up, LINK_ADMINS, true},
+    [DFS__ENVELOPE__BODY_ADMIN] = {front_admin, LINK_ADMINS, false},
+    [DFS__ENVELOPE__BODY_SCRUB] = {front_scrub, LINK_ADMINS, false},
+};
+
+const link_row_t *front_row (Dfs__Envelope__BodyCase body)
+{
+    bool known = body < sizeof front_rows / sizeof front_rows[0];
+
+    return known && front_rows[body].handler ? &front_rows[body] : NULL;
+}
+
+/* This broker answers SESSION: it leads, or what it knows will do. */
+static bool may_answer (const links_t *self, const session_t *session,
+                        Dfs__Envelope__BodyCase body)
+{
+    bool believed = !self->unfit && !self->hangs;
+
+    return links_serves (self) ||
+           (session->stale && front_rows[body].stale &&
+            (believed || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
+}
+
+static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row)
+{
+    Dfs__Envelope__BodyCase body = job->env->body_case;
+    session_t *session = conn ? conn->session : NULL;
+
+    if (session)
+        session->heard = self->now;
+    if (row->right == LINK_ANYBODY)
+        return DFS_OK;
+    if (!session && !links_several (self))
+        return fail (&job->err, DFS_ESTALE,
+                     "the connection has no session: send Hello first");
+    /* It ended with the leadership: the client says hello to whoever leads. */
+    if (!session || !may_answer (self, session, body))
+        return front_not_leader (self, job);
+    if (session->invited && body != DFS__ENVELOPE__BODY_CHANGE)
+        return fail (&job->err, DFS_EPERM, ONLY_JOIN);
+    if (job->env->has_time_left_ms)
+        job->expires = clock_mono () + job->env->time_left_ms * MS;
+    job->stale = session->stale;
+    job->session = session->id;
+    job->user = session->speaks ? session->speaks : session->user;
+    session->trace = job->env->trace;
+    note_question (self, session, job->env);
+    if (session->trace)
+        log_debug ("request", "req=%016" PRIx64 " kind=%s session=%016" PRIx64,
+                   session->trace, envelope_kind (job->env), job->session);
+    if (upgrade_ask (self, job->env, &job->err) < 0)
+        return job->err.code;
+    if (row->right == LINK_ADMINS && !roster_admin (self->roster, job->user))
+        return fail (&job->err, DFS_EPERM, "only administrators can do this");
+    return DFS_OK;
+}
+
+void front_drain (links_t *self)
+{
+    answer_link (self, &self->front, front_row, check);
+}
+
+/* --- hello --- */
+
+static bool same_peer (const session_t *session, const conn_t *conn, uint32_t user,
+                       uint32_t speaks)
+{
+    return session->user == user && session->speaks == speaks &&
+           session->has_key == conn->has_key &&
+           memcmp (session->key, conn->key, sizeof conn->key) == 0;
+}
+
+/* The session that the client goes on with, or a new one. One that is not known here
+ * any more (this broker was restarted) is taken up under its old number: what it sent
+ * before stands in the log under that. */
+static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *hello,
+                                uint32_t user, uint32_t speaks)
+{
+    uint64_t resume = hello->resume;
+    session_t *session = resume ? clients_get (self->clients, resume) : conn->session;
+
+    if (session && !same_peer (session, conn, user, speaks))
+        return NULL;
+    if (!session)
+        session = clients_add (self->clients, resume);
+    if (!session)
+        return NULL;
+    session->user = user;
+    session->speaks = speaks;
+    session->stale = hello->stale;
+    session->has_key = conn->has_key;
+    memcpy (session->key, conn->key, sizeof session->key);
+    session_t *left = conn->session != session ? conn->session : NULL;
+    if (session->conn && session->conn != conn)
+        session->conn->session = NULL;
+    session->conn = conn;
+    session->heard = self->now;
+    conn->session = session;
+    if (left) { /* by its own will: it does not come back */
+        left->conn = NULL;
+        front_forget (self, left);
+    }
+    return session;
+}
+
+static void welcome (links_t *self, session_t *session, job_t *job)
+{
+    uint64_t most = self->config.cluster->inline_max;
+    Dfs__Welcome *w = hello_welcome (self);
+    Dfs__Policy *policy = self->roster->directory->policy;
+
+    w->session = session->id;
+    w->policy = policy;
+    if (most > self->bounds.inline_max) /* what the log says counts */
+        most = self->bounds.inline_max;
+    /* A voter is a copy: nothing is inlined where they are fewer than replicas. */
+    message_set (w, inline_max, policy && self->voters >= policy->replicas ? most : 0);
+    message_set (w, user, session->speaks ? session->speaks : session->user);
+    w->has_speaks = w->speaks = session->speaks != 0;
+    message_set (w, max_place, CORE_PLACE_ITEMS);
+    w->has_policies = w->policies = (self->roster->directory->n_policies > 1);
+    w->has_quotas = w->quotas = self->bounds.quotas;
+    w->has_leads = w->leads = self->bounds.leads;
+    message_set (&job->answer, session, session->id);
+    envelope_put (&job->answer, &w->base);
+    /* It has gone since, and its monitor's event came before its hello. */
+    if (front_reply (self, job) == DFS_EUNAVAIL)
+        lose (self, session->conn);
+}
+
+/* What the workers at the address of the client at FD have in common, if there are any.
+ */
+static void find_place (links_t *self, int fd, char place[CORE_LOCATION_MAX])
+{
+    uint8_t client[16];
+    const conn_t *conn;
+    size_t pos = 0;
+    bool found = false;
+
+    if (!near_address (fd, client))
+        return;
+    while ((conn = near_find (self->workers, client, &pos))) {
+        const Dfs__Member *m = roster_worker_id (self->roster, conn->worker);
+
+        if (!m || !m->location)
+            continue;
+        if (found)
+            near_common (place, m->location);
+        else
+            snprintf (place, CORE_LOCATION_MAX, "%s", m->location);
+        found = true;
+    }
+}
+
+int front_hello (links_t *self, conn_t *conn, job_t *job)
+{
+    const Dfs__Hello *hello = job->env->hello;
+
+    int rc = hello_check (self, job, DFS__ROLE__ROLE_CLIENT, "front", &job->err);
+    if (rc < 0 && rc != DFS_EPROTO)
+        links_drop (self, "front", &job->from, job->err.text);
+    if (rc < 0)
+        return rc;
+    const Dfs__User *user = roster_user (self->roster, hello->name);
+    bool stale = hello->stale && self->roster->directory->seeded;
+    if (!links_serves (self) && !stale)
+        return front_not_leader (self, job);
+    if (!user)
+        return fail (&job->err, DFS_EAUTH, "no such user");
+    enum keyring_use use = keyring_use (self, user, job->from.key);
+    if (use == KEYRING_OFF)
+        return fail (&job->err, DFS_EAUTH, "an administrator has disabled user %s",
+                     user->name);
+    if (use == KEYRING_NO)
+        return fail (&job->err, DFS_EAUTH, "this key is no longer valid for user %s",
+                     user->name);
+    const Dfs__User *who =
+        hello->as ? login_who (self, user, hello->as, &job->err) : NULL;
+    if (hello->as && !who)
+        return job->err.code;
+    /* The monitor has told by now if this descriptor had another connection before. */
+    front_closed (self);
+    conn = link_hello (&self->front, &job->from);
+    uint32_t speaks = who ? who->id : 0;
+    session_t *session =
+        conn ? find_session (self, conn, hello, user->id, speaks) : NULL;
+    if (!session) {
+        links_drop (self, "front", &job->from, "cannot open a session for this Hello");
+        return !conn || clients_full (self->clients)
+                   ? fail (&job->err, DFS_EAGAIN,
+                           "the broker has too many client sessions")
+                   : fail (&job->err, DFS_EAUTH,
+                           "cannot open or resume the requested session");
+    }
+    session->invited = use == KEYRING_INVITED;
+    if (who && !who->owner)
+        token_read (hello->as, &session->login_id, &session->login_expires);
+    event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
+    find_place (self, conn->fd, event.u.session.location);
+    memcpy (event.u.session.client_key, session->key, sizeof session->key);
+    links_step (self, &event);
+    welcome (self, session, job);
+    return DFS_OK;
+}
+
+int front_ping (links_t *self, conn_t *conn, job_t *job)
+{
+    static Dfs__Ping ping = DFS__PING__INIT;
+
+    return links_several (self) && (!conn || !conn->session)
+               ? front_not_leader (self, job)
+               : front_answer (self, job, &ping.base);
+}

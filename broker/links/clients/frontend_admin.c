@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What an operator asks for: workers emptied, taken back, removed; the end of a hold.
+ * All but the last are entries of the log. Policies: frontend_policy.c. */
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/clients/reads.h"
+#include "broker/links/membership/maintenance.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/upgrade.h"
+#include "broker/links/proposals/pending.h"
+#include "broker/links/transport/reply.h"
+#include "msgs/check.h"
+#include "msgs/level.h"
+
+#define NAME_MAX_LEN 63
+
+/* --- workers --- */
+
+static const char *why_not (int state)
+{
+    switch (state) {
+    case WORKER_DEAD:
+        return "data still depends on this worker: wait for the repair to finish, or "
+               "use --force to give up the chunks that have no other replica";
+    case WORKER_DRAINING:
+        return "data still depends on this worker: wait for the drain to finish";
+    default:
+        return "the worker is in use: drain it first with 'dfs-client admin drain'";
+    }
+}
+
+static int propose_worker (links_t *self, job_t *job, Dfs__Member *member)
+{
+    Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+
+    set.member = member;
+    log_info ("admin_worker", "name=%s draining=%d removed=%d", member->name,
+              member->draining, member->removed);
+    return pending_own (self, &set.base, job, true);
+}
+
+int front_worker_checked (links_t *self, job_t *job, const mail_totals_t *mail)
+{
+    const Dfs__Admin *ask = job->env->admin;
+    const Dfs__Member *found = roster_worker (self->roster, ask->worker);
+    Dfs__Member member;
+    int state = WORKER_REMOVED;
+
+    for (size_t i = 0; i < mail->n_workers; i++)
+        if (mail->workers[i].member.id == mail->worker)
+            state = mail->workers[i].state;
+    if (!self->leads)
+        return front_not_leader (self, job);
+    if (!found || found->id != mail->worker)
+        return fail (&job->err, DFS_EAGAIN,
+                     "the set of workers changed during the request: try again");
+    if (mail->code != DFS_OK && !(state == WORKER_DEAD && ask->force))
+        return fail (&job->err, DFS_EINUSE, "%s", why_not (state));
+    member = *found;
+    member.has_removed = member.removed = true;
+    return propose_worker (self, job, &member);
+}
+
+static int set_worker (links_t *self, job_t *job)
+{
+    const Dfs__Admin *ask = job->env->admin;
+    bool remove = ask->action == DFS__ADMIN_ACTION__ADMIN_REMOVE;
+    const Dfs__Member *found;
+    Dfs__Member member;
+
+    if (check_text (ask->worker, NAME_MAX_LEN, "the worker name", &job->err) < 0)
+        return job->err.code;
+    found = roster_worker (self->roster, ask->worker);
+    /* The answer may have been lost: it is asked again. */
+    if (!found && remove && roster_was_worker (self->roster, ask->worker))
+        return front_admin_done (self, job);
+    if (!found)
+        return fail (&job->err, DFS_ENOENT, "no such worker");
+    if (remove) {
+        /* Whether data depends on it is known where the core is. */
+        job->refs++;
+        reads_totals (self, job, found->id);
+        return DFS_OK;
+    }
+    member = *found;
+    message_set (&member, draining, ask->action == DFS__ADMIN_ACTION__ADMIN_DRAIN);
+    return member.draining == found->draining ? front_admin_done (self, job)
+                                              : propose_worker (self, job, &member);
+}
+
+/* The cluster is to be at another level. */
+static int set_level (links_t *self, job_t *job)
+{
+    const Dfs__Admin *ask = job->env->admin;
+    uint32_t level = ask->has_level ? ask->level : LEVEL_MAX;
+    Dfs__OpLevel what = DFS__OP_LEVEL__INIT;
+
+    if (level <= self->level) /* its answer may have been lost */
+        return front_admin_done (self, job);
+    if (upgrade_may (self, level, &job->err) < 0)
+        return job->err.code;
+    what.level = level;
+    what.needs = (char *)(uintptr_t)level_version (level);
+    log_info ("admin_upgrade", "level=%u", level);
+    upkeep_users (self);
+    return pending_own (self, &what.base, job, true);
+}
+
+static int resume_repair (links_t *self, job_t *job)
+{
+    event_t event = {.type = EVENT_REPAIR_RESUME};
+
+    links_step (self, &event);
+    return front_admin_done (self, job);
+}
+
+static front_admin_f *const actions[] = {
+    [DFS__ADMIN_ACTION__ADMIN_DRAIN] = set_worker,
+    [DFS__ADMIN_ACTION__ADMIN_UNDRAIN] = set_worker,
+    [DFS__ADMIN_ACTION__ADMIN_REMOVE] = set_worker,
+    [DFS__ADMIN_ACTION__ADMIN_REPAIR_RESUME] = resume_repair,
+    [DFS__ADMIN_ACTION__ADMIN_POLICIES] = front_policies,
+    [DFS__ADMIN_ACTION__ADMIN_POLICY_SET] = front_policy_set,
+    [DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE] = front_policy_remove,
+    [DFS__ADMIN_ACTION__ADMIN_REBALANCE] = front_rebalance,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_RESUME] = front_reclaim_resume,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_UNDO] = front_reclaim_undo,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_EXPLAIN] = front_reclaim_explain,
+    [DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER] = front_brokers,
+    [DFS__ADMIN_ACTION__ADMIN_BROKERS_REPLACE] = front_brokers,
+    [DFS__ADMIN_ACTION__ADMIN_UPGRADE] = set_level,
+};
+
+int front_admin (links_t *self, conn_t *conn, job_t *job)
+{
+    size_t action = (size_t)job->env->admin->action;
+
+    (void)conn;
+    return action < sizeof actions / sizeof actions[0] && actions[action]
+               ? actions[action](self, job)
+               : fail (&job->err, DFS_EPROTO, "invalid Admin request: unknown action");
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What an operator does with policies. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/clients/reads.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/proposals/pending.h"
+#include "broker/links/transport/reply.h"
+#include "msgs/check.h"
+
+#define NAME_MAX_LEN   63
+#define DEFAULT_POLICY 1
+
+int front_policies (links_t *self, job_t *job)
+{
+    Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
+
+    reply.policies = self->roster->directory->policies;
+    reply.n_policies = self->roster->directory->n_policies;
+    return front_answer (self, job, &reply.base);
+}
+
+int front_policy_set (links_t *self, job_t *job)
+{
+    const Dfs__Admin *ask = job->env->admin;
+    Dfs__OpPolicySet set = DFS__OP_POLICY_SET__INIT;
+    const mail_directory_t *log = self->roster->directory;
+    Dfs__Policy policy;
+    const Dfs__Policy *old = NULL;
+
+    if (!ask->policy || !ask->policy->name ||
+        check_text (ask->policy->name, NAME_MAX_LEN, "the policy name", &job->err) < 0)
+        return fail (
+            &job->err, DFS_EPROTO,
+            "invalid Admin request: the policy is missing or has an invalid name");
+    policy = *ask->policy;
+    for (size_t i = 0; i < log->n_policies && policy.id > 0; i++) {
+        const Dfs__Policy *other = log->policies[i];
+
+        if (other->id == policy.id)
+            old = other;
+        else if (other->name && strcmp (other->name, policy.name) == 0)
+            return fail (&job->err, DFS_EEXIST, "another policy already has this name");
+    }
+    if (policy.id > 0 && !old)
+        return fail (&job->err, DFS_ENOENT, "no such policy");
+    /* One that is new gets its number where all agree on it: at apply. */
+    set.policy = &policy;
+    log_info ("admin_policy", "id=%u name=%s replicas=%u", policy.id, policy.name,
+              policy.replicas);
+    return pending_own (self, &set.base, job, true);
+}
+
+/* --- one is removed --- */
+
+int front_policy_remove (links_t *self, job_t *job)
+{
+    const Dfs__Policy *asked = job->env->admin->policy;
+
+    if (!asked)
+        return fail (
+            &job->err, DFS_EPROTO,
+            "invalid Admin request: the policy is missing or has an invalid name");
+    if (!roster_policy_id (self->roster, asked->id))
+        return fail (&job->err, DFS_ENOENT, "no such policy");
+    if (asked->id == DEFAULT_POLICY)
+        return fail (&job->err, DFS_EINVAL, "the default policy cannot be removed");
+    job->refs++;
+    reads_round (self, job);
+    return DFS_OK;
+}
+
+/* JOB hears what became of the last step, and goes on after the first; for a cancel it
+ * only tells who asked. */
+static int propose (links_t *self, job_t *job, const policy_use_t *use,
+                    Dfs__PolicyRemoveStep step)
+{
+    Dfs__OpPolicyRemove remove = DFS__OP_POLICY_REMOVE__INIT;
+
+    remove.id = use->policy;
+    remove.step = step;
+    message_tell (&remove, begun, use->removing);
+    log_info ("admin_policy", "id=%" PRIu32 " remove=%d", use->policy, (int)step);
+    if (step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END)
+        job->round = 0;
+    return pending_own (self, &remove.base, job,
+                        step != DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
+}
+
+static size_t count (char *text, size_t len, size_t cap, uint64_t n, const char *one,
+                     const char *many)
+{
+    if (n > 0 && len < cap)
+        len += (size_t)snprintf (text + len, cap - len, "%s%" PRIu64 " %s",
+                                 len > 0 ? ", " : "", n, n == 1 ? one : many);
+    return len;
+}
+
+/* Says what is under it; false: nothing is. */
+static bool used (const policy_use_t *use, char *text, size_t cap)
+{
+    size_t len = 0;
+
+    text[0] = 0;
+    len = count (text, len, cap, use->directories, "directory", "directories");
+    len = count (text, len, cap, use->files, "file", "files");
+    len = count (text, len, cap, use->past, "old file version", "old file versions");
+    len = count (text, len, cap, use->uploads, "upload", "uploads");
+    len = count (text, len, cap, use->chunks, "chunk", "chunks");
+    return len > 0;
+}
+
+int front_policy_looked (links_t *self, job_t *job, const mail_totals_t *mail)
+{
+    const policy_use_t *use = &mail->use;
+    char what[200];
+
+    if (!self->leads)
+        return front_not_leader (self, job);
+    if (mail->code < 0)
+        return fail (&job->err, mail->code,
+                     "cannot determine whether the policy is in use");
+    if (used (use, what, sizeof what)) {
+        if (use->removing > 0)
+            propose (self, job, use, DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
+        return fail (&job->err, DFS_EINUSE, "the policy is in use by %s", what);
+    }
+    if (job->round > 1 && use->removing == 0)
+        return fail (&job->err, DFS_ECONFLICT,
+                     "the policy was changed during its removal: try again");
+    return propose (self, job, use,
+                    job->round > 1 ? DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END
+                                   : DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN);
+}

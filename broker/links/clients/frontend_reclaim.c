@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What an operator asks of reclaim and rebalance. */
+#include <string.h>
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/clients/reads.h"
+#include "broker/links/proposals/pending.h"
+#include "broker/links/transport/reply.h"
+
+#define KEYS_MAX     256
+#define UNDO_RECORDS 1500 /* of one entry, three for each chunk */
+#define UNDO_ROUNDS  2    /* entries for one request */
+
+/* JOB is answered when it is done, unless that is one of its rounds. */
+static int hold (links_t *self, job_t *job, bool held, char *why)
+{
+    Dfs__OpReclaimHold set = DFS__OP_RECLAIM_HOLD__INIT;
+
+    set.held = held;
+    set.why = why;
+    log_info ("admin_reclaim", "held=%d", held);
+    return pending_own (self, &set.base, job, job->round == 0);
+}
+
+/* First nothing more goes, then the marks are lifted: one entry after the other, each
+ * when the one before is applied. What one request does not come to the client asks
+ * for again. */
+int front_reclaim_totals (links_t *self, job_t *job, const mail_totals_t *mail)
+{
+    static char why[] = "undone by an operator"; /* stored: see namespace/reword.h */
+    uint64_t left = mail->totals.condemned;
+    Dfs__OpUncondemn undo = DFS__OP_UNCONDEMN__INIT;
+    Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
+
+    if (!self->leads)
+        return front_not_leader (self, job);
+    if (job->round > 1 && (left == 0 || job->round > UNDO_ROUNDS)) {
+        message_tell (&reply, left, left);
+        return front_answer (self, job, &reply.base);
+    }
+    if (job->round == 1 && !(mail->hold.held && strcmp (mail->hold.why, why) == 0))
+        hold (self, job, true, why);
+    undo.max_records = UNDO_RECORDS;
+    return pending_own (self, &undo.base, job, true);
+}
+
+int front_rebalance (links_t *self, job_t *job)
+{
+    event_t event = {.type = EVENT_REBALANCE};
+
+    log_info ("admin_rebalance", "begin=1");
+    links_step (self, &event);
+    return front_admin_done (self, job);
+}
+
+int front_reclaim_resume (links_t *self, job_t *job)
+{
+    return hold (self, job, false, NULL);
+}
+
+int front_reclaim_undo (links_t *self, job_t *job)
+{
+    job->refs++;
+    reads_round (self, job);
+    return DFS_OK;
+}
+
+int front_reclaim_explain (links_t *self, job_t *job)
+{
+    if (job->env->admin->n_keys > KEYS_MAX)
+        return fail (&job->err, DFS_ETOOBIG, "too many chunks in one request");
+    job->grace_ns = self->config.cluster->reclaim_grace_ns;
+    reads_ask (self, job);
+    return DFS_OK;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Scrub: an administrator has workers hash their copies again. */
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/transport/reply.h"
+#include "broker/links/workers/backend.h"
+
+static void order_scrub (links_t *self, conn_t *conn, Dfs__ScrubReply *reply)
+{
+    Dfs__ScrubOrder order = DFS__SCRUB_ORDER__INIT;
+
+    links_add (self, reply, workers, links_text (self, conn->name));
+    back_order (self, conn->worker, &order.base, NULL);
+}
+
+/* The order is given to who is there; one that is away hears nothing of it. */
+int front_scrub (links_t *self, conn_t *conn, job_t *job)
+{
+    const char *name = job->env->scrub->worker;
+    const Dfs__Member *member = name ? roster_worker (self->roster, name) : NULL;
+    Dfs__ScrubReply reply = DFS__SCRUB_REPLY__INIT;
+    size_t pos = 0;
+
+    if (name && !member)
+        return fail (&job->err, DFS_ENOENT, "no such worker");
+    while ((conn = map_next (self->workers, &pos)))
+        if (conn->welcomed && (!member || conn->worker == member->id))
+            order_scrub (self, conn, &reply);
+    if (reply.n_workers == 0)
+        return fail (&job->err, DFS_EUNAVAIL, "no worker to scrub is connected");
+    return front_answer (self, job, &reply.base);
+}

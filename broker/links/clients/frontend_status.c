@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Totals of the tables: for a status, or to decide what an administrator asks for. */
+#include "broker/links/clients/frontend.h"
+#include "broker/links/clients/reads.h"
+#include "broker/links/health/stall.h"
+#include "broker/links/status/status.h"
+#include "broker/links/transport/reply.h"
+
+int front_status (links_t *self, conn_t *conn, job_t *job)
+{
+    (void)conn;
+    job->refs++;
+    if (self->hangs)
+        status_answer (self, job, &self->stall->last);
+    else
+        reads_totals (self, job, 0);
+    return DFS_OK;
+}
+
+void front_totals (links_t *self, mail_totals_t *mail)
+{
+    job_t *job = mail->job;
+
+    if (!job) {
+        stall_remember (self, mail);
+        return;
+    }
+    self->n_asked--;
+    mail->job = NULL;
+    if (job->env->body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS) {
+        status_answer (self, job, mail);
+        stall_remember (self, mail);
+        return;
+    }
+    Dfs__AdminAction asked = job->env->admin->action;
+    int rc = asked == DFS__ADMIN_ACTION__ADMIN_REMOVE
+                 ? front_worker_checked (self, job, mail)
+             : asked == DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE
+                 ? front_policy_looked (self, job, mail)
+                 : front_reclaim_totals (self, job, mail);
+    if (rc < 0)
+        front_refuse (self, job, rc, job->err.text);
+    job_release (job);
+}

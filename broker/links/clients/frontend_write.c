@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Clients' writing: changes of names, and placing of chunks. */
+#include <string.h>
+
+#include "broker/links/clients/frontend.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/proposals/pending.h"
+#include "broker/links/transport/reply.h"
+#include "msgs/check.h"
+
+#define REQUESTS_MAX 256
+#define CHUNK_MAX    (64 * MIB)
+
+/* What the tables cannot tell; who may do what is decided at apply. */
+static int check_session (links_t *self, const session_t *session, const Dfs__Op *op,
+                          dfs_error_t *err)
+{
+    bool joins = op->op_case == DFS__OP__OP_JOIN;
+
+    if (session->invited && !joins)
+        return fail (err, DFS_EPERM, ONLY_JOIN);
+    if (joins && (!session->invited || op->join->invitation.len != 32 ||
+                  memcmp (op->join->invitation.data, session->key, 32) != 0))
+        return fail (err, DFS_EPERM, "joining requires a valid invitation token");
+    bool keys = op->op_case == DFS__OP__OP_USER_EDIT ||
+                (op->op_case == DFS__OP__OP_KEY_EDIT && op->key_edit->has_key);
+    if (keys && !self->config.cluster->secure)
+        return fail (err, DFS_EINVAL,
+                     "cannot manage users or keys: the cluster has 'security = none', "
+                     "so it does not authenticate clients");
+    return DFS_OK;
+}
+
+int front_change (links_t *self, conn_t *conn, job_t *job)
+{
+    const Dfs__Change *ask = job->env->change;
+    uint64_t done_below = ask->done_below;
+
+    if (ask->n_requests == 0 || ask->n_requests > REQUESTS_MAX)
+        return fail (&job->err, DFS_EPROTO,
+                     "invalid Change message: the number of requests is out of range");
+    for (size_t i = 0; i < ask->n_requests; i++)
+        if (ask->requests[i]->request == 0)
+            return fail (&job->err, DFS_EPROTO,
+                         "invalid Change message: a request has the number 0");
+    for (size_t i = 0; i < ask->n_requests; i++) {
+        const Dfs__Request *request = ask->requests[i];
+        dfs_error_t err;
+
+        int rc = check_op (request->op, false, &err);
+        if (rc < 0)
+            links_drop (self, "front", &job->from, err.text);
+        else
+            rc = check_session (self, conn->session, request->op, &err);
+        if (rc == DFS_OK)
+            pending_request (self, conn->session, job, request, done_below);
+        else
+            pending_refuse (self, conn->session, job, request->request, &err);
+    }
+    return DFS_OK;
+}
+
+static int take_item (const Dfs__PlaceItem *in, event_place_item_t *out,
+                      dfs_error_t *err)
+{
+    int rc = check_copykey (in->key, &out->key, err);
+
+    if (rc < 0)
+        return rc;
+    if (in->length == 0 || in->length > CHUNK_MAX)
+        return fail (err, DFS_EPROTO,
+                     "invalid Place request: the length of a chunk is out of range");
+    out->length = in->length;
+    for (size_t i = 0; i < in->n_avoid && i < CORE_AVOID; i++)
+        out->avoid[out->n_avoid++] = in->avoid[i];
+    return DFS_OK;
+}
+
+int front_place (links_t *self, conn_t *conn, job_t *job)
+{
+    const Dfs__Place *ask = job->env->place;
+    event_place_item_t *items;
+    uint32_t user = conn->session->user;
+
+    if (ask->n_items == 0 || ask->n_items > CORE_PLACE_ITEMS)
+        return fail (&job->err, DFS_EPROTO,
+                     "invalid Place request: the number of items is out of range");
+    items = links_need (self, ask->n_items * sizeof *items);
+    for (size_t i = 0; i < ask->n_items; i++)
+        if (take_item (ask->items[i], &items[i], &job->err) < 0)
+            return job->err.code;
+    event_t event = {.type = EVENT_PLACE,
+                     .u.place = {.session = job->session,
+                                 .seq = job->env->seq,
+                                 .upload = ask->upload,
+                                 .prove = roster_sends_all (self->roster, user),
+                                 .look = ask->look,
+                                 .policy = ask->policy,
+                                 .items = items,
+                                 .n = ask->n_items}};
+    links_step (self, &event);
+    return DFS_OK;
+}

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/context.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "msgs/check.h"
+#include "msgs/grant.h"
+
+#define DROP_BURST  20        /* lines about bad peers at once, and then a second */
+#define STOOD_STILL (5 * SEC) /* from one wake to the next; there are some each second */
+
+/* --- time --- */
+
+void links_wake (links_t *self, uint64_t now)
+{
+    if (now - self->now >= STOOD_STILL)
+        self->awake = now;
+    self->now = now;
+}
+
+uint64_t links_silence (const links_t *self, uint64_t since)
+{
+    return self->now - (since > self->awake ? since : self->awake);
+}
+
+void links_saw_time (links_t *self, uint64_t time)
+{
+    if (time <= self->log_time)
+        return;
+    self->log_time = time;
+    self->log_time_at = clock_boot ();
+}
+
+/* A clock that no majority has confirmed may be far ahead, and what was told once is
+ * not taken back: until then time goes on from where the log was. */
+uint64_t links_log_time (links_t *self)
+{
+    uint64_t wall = clock_wall (), boot = clock_boot ();
+
+    if (timekeeper_certain (&self->time))
+        links_saw_time (self,
+                        timekeeper_log (timekeeper_now (&self->time, wall, boot),
+                                        self->log_time, boot - self->log_time_at));
+    else if (self->log_time)
+        links_saw_time (self, self->log_time + (boot - self->log_time_at));
+    else if (self->role == JOURNAL_LEADER)
+        return wall;
+    return self->log_time;
+}
+
+bool links_holds (const links_t *self)
+{
+    return timekeeper_doubted (&self->time) || self->altered;
+}
+
+/* --- the core, and this broker's part --- */
+
+/* While the core's thread hangs what workers say would pile up: they say it again. */
+static bool is_repeated (const links_t *self, const event_t *event)
+{
+    return self->hangs && event->type >= EVENT_WORKER_HEARD &&
+           event->type <= EVENT_YIELDED;
+}
+
+void links_step (links_t *self, event_t *event)
+{
+    if (is_repeated (self, event))
+        return;
+    event->now = self->now;
+    event->log_time = links_log_time (self);
+    event->clock_off = links_holds (self);
+    storage_push (self->storage, &mail_event_new (event)->head);
+}
+
+bool links_serves (const links_t *self)
+{
+    return self->leads && !self->stopping && !self->hangs;
+}
+
+bool links_several (const links_t *self)
+{
+    /* The log's voters count, whatever an edited cluster.cfg says. */
+    return self->several || self->voters > 1 || self->config.cluster->n_brokers > 1;
+}
+
+bool links_other_well (const links_t *self)
+{
+    journal_stats_t journal;
+
+    journal_stats (self->journal, &journal);
+    return journal_other_well (&journal) != 0;
+}
+
+const char *links_leader (const links_t *self)
+{
+    if (self->role == JOURNAL_LEADER)
+        return self->config.broker->name;
+    return self->leader[0] ? self->leader : NULL;
+}
+
+void links_give_up (links_t *self, const char *text)
+{
+    uint64_t one = 1;
+    char quoted[600];
+
+    log_error ("fatal", "err=%s", log_quote (quoted, sizeof quoted, text));
+    ssize_t rc = write (self->config.fatal_fd, &one, sizeof one);
+    (void)rc;
+}
+
+/* --- messages --- */
+
+void links_drop (links_t *self, const char *link, const envelope_from_t *from,
+                 const char *why)
+{
+    char quoted[600];
+
+    if (self->now - self->log_filled >= SEC) {
+        if (self->log_muted)
+            log_warn ("dropped_more", "messages=%llu",
+                      (unsigned long long)self->log_muted);
+        self->log_muted = 0;
+        self->log_filled = self->now;
+        self->log_tokens = DROP_BURST;
+    }
+    if (self->log_tokens == 0) {
+        self->log_muted++;
+        return;
+    }
+    self->log_tokens--;
+    log_warn ("dropped", "link=%s fd=%d err=%s", link, from ? from->fd : -1,
+              log_quote (quoted, sizeof quoted, why));
+}
+
+void *links_need (links_t *self, size_t size)
+{
+    return arena_need (self->scratch, size);
+}
+
+char *links_text (links_t *self, const char *text)
+{
+    char *copy = arena_dup (self->scratch, text, strlen (text));
+
+    assert (copy);
+    return copy;
+}
+
+char *links_print (const links_t *self, const char *fmt, ...)
+{
+    va_list args;
+
+    va_start (args, fmt);
+    size_t len = (size_t)vsnprintf (NULL, 0, fmt, args) + 1;
+    va_end (args);
+    char *text = arena_need (self->scratch, len);
+    va_start (args, fmt);
+    vsnprintf (text, len, fmt, args);
+    va_end (args);
+    return text;
+}
+
+Dfs__CopyKey *links_key (links_t *self, const copykey_t *key)
+{
+    Dfs__CopyKey *wire = links_need (self, sizeof *wire);
+
+    check_put_copykey (key, wire);
+    return wire;
+}
+
+Dfs__Epoch *links_epoch (links_t *self)
+{
+    Dfs__Epoch *epoch = links_new_message (self, epoch);
+
+    epoch->incarnation = self->incarnation;
+    epoch->term = self->term;
+    return epoch;
+}
+
+ProtobufCBinaryData links_grant (links_t *self, const grant_t *grant)
+{
+    grant_t mine = *grant;
+    uint8_t *sealed = links_need (self, GRANT_LEN_MAX);
+
+    mine.key_id = GRANT_KEY_ID;
+    return (ProtobufCBinaryData){
+        .len = grant_pack (&mine, self->config.grant_key, sealed), .data = sealed};
+}
+
+Dfs__Worker *links_worker (links_t *self, const core_address_t *address)
+{
+    Dfs__Worker *w = links_new_message (self, worker);
+    const core_member_t *a = &address->member;
+
+    w->id = a->id;
+    w->name = links_text (self, a->name);
+    w->host = links_text (self, a->host);
+    w->port = a->port;
+    w->has_sealed_port = w->has_cipher = a->sealed_port > 0 && a->cipher > 0;
+    w->sealed_port = a->sealed_port;
+    w->cipher = a->cipher;
+    w->location = links_text (self, a->location);
+    w->has_key = self->config.cluster->secure;
+    w->key.data = arena_dup (self->scratch, a->key, sizeof a->key);
+    w->key.len = sizeof a->key;
+    message_set (w, state, (uint32_t)address->state);
+    return w;
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/health/state_check.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "broker/links/proposals/pending.h"
+#include "common/digest.h"
+
+#define TELL_EVERY (2 * SEC)
+
+/* --- the namespace --- */
+
+void state_check_say (links_t *links)
+{
+    state_check_t *self = links->check;
+    journal_word_t word = {.level = (uint8_t)links->level,
+                           .unfit = links->unfit,
+                           .hangs = links->hangs,
+                           .full = links->full};
+
+    if (self->votes.n_own > 0) {
+        const hash_vote_t *own = &self->votes.own[(self->votes.n_own - 1) % HASH_WORDS];
+        word.index = own->index;
+        memcpy (word.hash, own->hash, sizeof word.hash);
+    }
+    journal_say (links->journal, &word);
+}
+
+/* A broker alone has nobody who would know better: it goes on, and says so. */
+static void decide (links_t *links)
+{
+    state_check_t *self = links->check;
+    bool unfit = links->voters > 1 && (links->altered || self->odd || self->doubt);
+
+    if (unfit == links->unfit)
+        return;
+    links->unfit = unfit;
+    if (unfit)
+        log_error ("namespace_differs",
+                   "index=%" PRIu64 " why=\"%s\" err=\"this broker will not lead or "
+                                    "serve requests: replace it\"",
+                   links->log_index,
+                   links->altered ? "metadata records are corrupt on disk"
+                   : self->odd
+                       ? "the metadata differs from that of a majority of the brokers"
+                       : "the metadata does not match the hash recorded in the log");
+    else
+        log_info ("namespace_agrees", "index=%" PRIu64, links->log_index);
+    storage_doubt (links->storage, unfit);
+    state_check_say (links);
+}
+
+void state_check_applied (links_t *links, const mail_applied_t *mail)
+{
+    state_check_t *self = links->check;
+    const namespace_check_t *check = &mail->check;
+
+    self->index = mail->index;
+    memcpy (self->hash, mail->hash, sizeof self->hash);
+    if (check->index == 0)
+        return;
+    hash_votes_add (&self->votes, check->index, check->own, check->said);
+    if (memcmp (check->own, check->said, sizeof check->own) != 0) {
+        char own[33], said[33];
+        digest_hex (check->own, 16, own);
+        digest_hex (check->said, 16, said);
+        log_warn ("hash_differs", "index=%" PRIu64 " hash=%s log=%s", check->index, own,
+                  said);
+    }
+    state_check_say (links);
+    state_check_tick (links);
+}
+
+void state_check_found (links_t *links, const mail_checked_t *mail)
+{
+    state_check_t *self = links->check;
+
+    if (mail->replaced) {
+        memset (&self->votes, 0, sizeof self->votes);
+        links->altered = self->odd = self->doubt = false;
+    } else if (mail->altered) {
+        if (!links->altered)
+            log_error ("namespace_altered",
+                       "err=\"metadata records are corrupt on disk: stop the broker "
+                       "and run 'dfs-broker --fsck' for details\"");
+        links->altered = true;
+    }
+    decide (links);
+}
+
+/* A hash of what nobody has changed since the last is no news. */
+static void tell (links_t *links)
+{
+    state_check_t *self = links->check;
+    const pending_t *pending = links->pending;
+
+    if (!links_serves (links) || links->voters < 2 || pending->telling_hash ||
+        self->index <= pending->told_hash || links->now - self->told_at < TELL_EVERY)
+        return;
+    self->told_at = links->now;
+    pending_hash (links, self->index, self->hash);
+}
+
+/* --- time --- */
+
+static void compare_clocks (links_t *links, const journal_stats_t *journal)
+{
+    int64_t offsets[JOURNAL_MEMBERS];
+    size_t n = 0, voters = 0;
+
+    for (size_t i = 0; i < journal->n_members; i++) {
+        const journal_member_t *m = &journal->members[i];
+
+        voters += m->part == JOURNAL_VOTER;
+        if (m->part == JOURNAL_VOTER && !m->self && m->clock_known)
+            offsets[n++] = m->clock_off_ns;
+    }
+    /* The journal has just begun: nothing is known yet. */
+    if (voters == 0 || !timekeeper_compare (&links->time, offsets, n, voters))
+        return;
+    if (links->time.ahead)
+        log_error ("clock_differs", "seconds=%lld",
+                   (long long)(links->time.ahead / (int64_t)SEC));
+    else
+        log_info ("clock_agrees", "seconds=0");
+}
+
+void state_check_clocks (links_t *links)
+{
+    journal_stats_t journal;
+
+    journal_stats (links->journal, &journal);
+    compare_clocks (links, &journal);
+}
+
+void state_check_tick (links_t *links)
+{
+    state_check_t *self = links->check;
+    hash_vote_t others[JOURNAL_MEMBERS] = {0};
+    journal_stats_t journal;
+    size_t n = 0;
+    bool votes = false;
+
+    journal_stats (links->journal, &journal);
+    compare_clocks (links, &journal);
+    for (size_t i = 0; i < journal.n_members; i++) {
+        const journal_member_t *m = &journal.members[i];
+
+        if (m->part != JOURNAL_VOTER)
+            continue;
+        votes |= m->self;
+        if (m->self)
+            continue;
+        /* One that knows itself that it is wrong has no vote in this. */
+        others[n].index = m->word.unfit ? 0 : m->word.index;
+        memcpy (others[n].hash, m->word.hash, sizeof others[n].hash);
+        n++;
+    }
+    if (votes) {
+        enum hash_verdict verdict = hash_votes_judge (&self->votes, others, n);
+        self->odd |= verdict == HASH_ODD;
+        self->doubt = verdict == HASH_DOUBT;
+        decide (links);
+    }
+    tell (links);
+}
+
+/* --- what others see --- */
+
+char *state_check_trouble (const links_t *links, const journal_member_t *m)
+{
+    const state_check_t *self = links->check;
+    hash_vote_t word = {.index = m->word.index};
+
+    memcpy (word.hash, m->word.hash, sizeof word.hash);
+    if (m->self && links->altered && !links->unfit)
+        return links_print (
+            links,
+            "the metadata of broker %s is corrupt on disk, so pruning and expiry are "
+            "suspended (stop the broker and run 'dfs-broker --fsck' for details)",
+            links->config.broker->name);
+    if (m->self ? links->unfit : m->word.unfit)
+        return links_print (
+            links,
+            "the metadata of broker %s differs from that of the other brokers: the "
+            "broker will not lead or serve requests, and must be replaced",
+            m->name);
+    if (!m->self && hash_votes_differs (&self->votes, &word))
+        return links_print (links,
+                            "the metadata of broker %s differs from this broker's "
+                            "after log entry %" PRIu64,
+                            m->name, word.index);
+    return NULL;
+}
+
+char *state_check_clock (const links_t *links)
+{
+    int64_t ahead = links->time.ahead / (int64_t)SEC;
+
+    if (links->time.ahead == 0)
+        return NULL;
+    return links_print (links,
+                        "the clock of broker %s is %lld s %s the other brokers: "
+                        "pruning and expiry are suspended until the clocks agree",
+                        links->config.broker->name,
+                        (long long)(ahead < 0 ? -ahead : ahead),
+                        ahead < 0 ? "behind" : "ahead of");
+}

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/membership/keyring.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/seed.h"
+#include "broker/links/transport/reply.h"
+#include "broker/links/workers/backend.h"
+#include "common/memory.h"
+#include "msgs/keys.h"
+
+#define NAMES_ARENA (16 * 1024 * 1024)
+
+typedef struct ring {
+    zap_key_t *keys;
+    size_t n, cap;
+} ring_t;
+
+struct keyring {
+    ring_t workers, files; /* of the keys directory */
+    /* All that are there could be read. What cannot be may be on its way: until it is
+     * there nobody is shut out. */
+    bool whole;
+    ring_t front;   /* of the log: all that users have... */
+    ring_t senders; /* ...and those of their machines */
+    uint64_t told;  /* term in which workers heard of them; 0: not yet */
+};
+
+static void add (ring_t *self, const void *key, Dfs__Role role, const char *name)
+{
+    ARRAY_ROOM (self->keys, self->cap, self->n);
+    zap_key_t *to = &self->keys[self->n++];
+    memset (to, 0, sizeof *to);
+    memcpy (to->key, key, sizeof to->key);
+    to->role = role;
+    snprintf (to->name, sizeof to->name, "%s", name);
+}
+
+void keyring_destroy (keyring_t **self_p)
+{
+    keyring_t *self = *self_p;
+
+    if (!self)
+        return;
+    free (self->workers.keys);
+    free (self->files.keys);
+    free (self->front.keys);
+    free (self->senders.keys);
+    free (self);
+    *self_p = NULL;
+}
+
+/* --- what the log says --- */
+
+static bool log_says (const links_t *links)
+{
+    return links->roster->directory->seeded && links->level >= 2;
+}
+
+static bool is_key (const ProtobufCBinaryData *have, const uint8_t *key)
+{
+    return have->len == 32 && memcmp (have->data, key, 32) == 0;
+}
+
+enum keyring_use keyring_use (const links_t *links, const Dfs__User *user,
+                              const uint8_t *key)
+{
+    if (!links->config.cluster->secure)
+        return KEYRING_IN;
+    if (!log_says (links))
+        return zap_lookup (links->config.zap, "front", key, NULL, 0) ? KEYRING_IN
+                                                                     : KEYRING_NO;
+    bool machine = user->has_key && is_key (&user->key, key), invited = false;
+    for (size_t i = 0; !machine && i < user->n_keys; i++)
+        if (is_key (&user->keys[i]->key, key)) {
+            machine = user->keys[i]->kind == DFS__KEY_KIND__KEY_MACHINE;
+            invited = !machine;
+        }
+    if (!machine && !invited)
+        return KEYRING_NO;
+    const Dfs__User *owner =
+        user->owner ? roster_user_id (links->roster, user->owner) : NULL;
+    if (user->disabled || (owner && owner->disabled))
+        return KEYRING_OFF;
+    return invited ? KEYRING_INVITED : KEYRING_IN;
+}
+
+static void take_key (links_t *links, const Dfs__User *user,
+                      const ProtobufCBinaryData *key)
+{
+    if (key->len != 32)
+        return;
+    /* Who is disabled, or only invited, is told so at the hello. */
+    add (&links->keyring->front, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
+    if (keyring_use (links, user, key->data) == KEYRING_IN)
+        add (&links->keyring->senders, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
+}
+
+static void take_users (links_t *links)
+{
+    keyring_t *self = links->keyring;
+    ring_t before = self->senders;
+    const mail_directory_t *log = links->roster->directory;
+
+    self->front.n = 0;
+    self->senders = (ring_t){0};
+    for (size_t i = 0; i < log->n_users; i++) {
+        const Dfs__User *user = log->users[i];
+
+        if (user->has_key)
+            take_key (links, user, &user->key);
+        for (size_t k = 0; k < user->n_keys; k++)
+            take_key (links, user, &user->keys[k]->key);
+    }
+    if (before.n != self->senders.n ||
+        (before.n &&
+         memcmp (before.keys, self->senders.keys, before.n * sizeof *before.keys) != 0))
+        self->told = 0;
+    free (before.keys);
+}
+
+/* --- who gets in --- */
+
+/* DOMAIN lets in the keys of A and B (may be NULL): no others, when that is WHOLE. */
+static void let_in (const links_t *links, const char *domain, bool whole,
+                    const ring_t *a, const ring_t *b)
+{
+    const ring_t *rings[] = {a, b};
+    zap_t *zap = links->config.zap;
+    ring_t all = {0};
+
+    for (int r = 0; r < 2; r++)
+        for (size_t i = 0; rings[r] && i < rings[r]->n; i++)
+            add (&all, rings[r]->keys[i].key, (Dfs__Role)rings[r]->keys[i].role,
+                 rings[r]->keys[i].name);
+    if (whole)
+        zap_replace (zap, domain, all.keys, all.n);
+    for (size_t i = 0; !whole && i < all.n; i++)
+        zap_allow (zap, domain, all.keys[i].key, all.keys[i].role, all.keys[i].name);
+    free (all.keys);
+}
+
+static void shut_out_users (links_t *links)
+{
+    size_t n;
+    void **all = map_all (links->clients->by_id, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        session_t *session = all[i];
+        const Dfs__User *user = roster_user_id (links->roster, session->user);
+        enum keyring_use use =
+            user ? keyring_use (links, user, session->key) : KEYRING_NO;
+        const Dfs__User *who = roster_user_id (links->roster, session->speaks);
+
+        if (use == (session->invited ? KEYRING_INVITED : KEYRING_IN) &&
+            (!session->speaks ||
+             (who && roster_speaks (links->roster, user, who) &&
+              !roster_logged_out (who, session->login_id, session->login_expires))))
+            continue;
+        log_info ("user_shut_out", "user=%u session=%016" PRIx64, session->user,
+                  session->id);
+        if (session->conn) { /* it hears why when it says hello again */
+            endless_end (links->front.endless, session->conn->fd);
+            session->conn->session = NULL;
+        }
+        front_forget (links, session);
+    }
+    free (all);
+}
+
+static void shut_out_workers (links_t *links)
+{
+    size_t n;
+    void **all = map_all (links->back.by_number, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        conn_t *conn = all[i];
+        char name[sizeof ((zap_key_t *)0)->name];
+
+        if (zap_lookup (links->config.zap, "back", conn->key, name, sizeof name) &&
+            strcmp (name, conn->name) == 0)
+            continue;
+        log_info ("worker_shut_out", "name=%s", conn->name);
+        back_forget (links, conn);
+    }
+    free (all);
+}
+
+void keyring_follow (links_t *links)
+{
+    keyring_t *self = links->keyring;
+
+    if (!links->config.cluster->secure)
+        return;
+    if (log_says (links)) {
+        take_users (links);
+        let_in (links, "front", true, &self->front, NULL);
+        let_in (links, "announce", self->whole, &self->workers, &self->senders);
+    } else {
+        let_in (links, "front", self->whole, &self->files, NULL);
+        let_in (links, "announce", self->whole, &self->workers, &self->files);
+    }
+    shut_out_users (links);
+}
+
+void keyring_welcome (links_t *links, uint32_t worker)
+{
+    const ring_t *senders = &links->keyring->senders;
+    Dfs__Access access = DFS__ACCESS__INIT;
+
+    if (!log_says (links) || !links->leads || !senders->keys)
+        return;
+    access.keys.len = senders->n * sizeof senders->keys->key;
+    access.keys.data = links_need (links, access.keys.len);
+    for (size_t i = 0; i < senders->n; i++)
+        memcpy (access.keys.data + i * sizeof senders->keys->key, senders->keys[i].key,
+                sizeof senders->keys->key);
+    if (worker)
+        back_order (links, worker, &access.base, NULL);
+    else
+        back_order_all (links, &access.base);
+}
+
+void keyring_tell (links_t *links)
+{
+    if (!log_says (links) || !links->leads || links->keyring->told == links->term)
+        return;
+    links->keyring->told = links->term;
+    keyring_welcome (links, 0);
+}
+
+/* --- the keys directory --- */
+
+static void read_key (keyring_t *self, const cluster_t *cluster, const char *role,
+                      const char *name, Dfs__Role as)
+{
+    keypair_t pair;
+    dfs_error_t err;
+
+    int rc = keys_load_public (cluster->keys_dir, role, name, &pair, &err);
+    if (rc < 0) {
+        log_warn ("key_missing", "role=%s name=%s err=\"%s\"", role, name, err.text);
+        self->whole &= rc == DFS_ENOENT;
+        return;
+    }
+    add (as == DFS__ROLE__ROLE_WORKER ? &self->workers : &self->files, pair.public_key,
+         as, name);
+}
+
+void keyring_read (links_t *links)
+{
+    const cluster_t *cluster = links->config.cluster;
+    keyring_t *self = links->keyring;
+    arena_t *arena;
+    char **users;
+    dfs_error_t err;
+
+    if (!self)
+        self = links->keyring = memory_zalloc (sizeof *self);
+    if (!cluster->secure)
+        return;
+    arena = arena_new (NAMES_ARENA);
+    int n_users = seed_users (cluster, arena, &users, &err);
+    if (n_users < 0)
+        log_warn ("users_unreadable", "err=\"%s\"", err.text);
+    self->whole = n_users >= 0;
+    self->workers.n = self->files.n = 0;
+    for (size_t i = 0; i < cluster->n_workers; i++)
+        read_key (self, cluster, "worker", cluster->workers[i].name,
+                  DFS__ROLE__ROLE_WORKER);
+    for (int i = 0; i < n_users; i++)
+        read_key (self, cluster, "user", users[i], DFS__ROLE__ROLE_CLIENT);
+    let_in (links, "back", self->whole, &self->workers, NULL);
+    let_in (links, "pulse", self->whole, &self->workers, NULL);
+    keyring_follow (links);
+    shut_out_workers (links);
+    arena_destroy (&arena);
+}

@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/membership/maintenance.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/links/health/state_check.h"
+#include "broker/links/membership/keyring.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/seed.h"
+#include "broker/links/membership/upgrade.h"
+#include "broker/links/proposals/pending.h"
+#include "common/clock.h"
+
+#define STEP_RECORDS    4096       /* of one step of a job, or of pruning */
+#define PRUNE_REST      (10 * SEC) /* between looks at what is kept longer than the rest */
+#define SESSION_LIFE    (600 * SEC) /* without a change */
+#define SEED_ARENA      (16 * 1024 * 1024)
+#define SNAPSHOTS_EVERY (10 * SEC)   /* looks for those whose time is over */
+#define SILENCE         (3600 * SEC) /* of a log whose cluster was off */
+#define DAY             (24 * 3600 * SEC)
+
+/* At level 1 history is counted by the clock: what was there when the cluster stopped
+ * stays for a day after it is back. Each broker looks at what it finds when it starts:
+ * a later leader sees a log that goes on. */
+static void rest_from_pruning (links_t *links)
+{
+    uint64_t last = links->roster->directory->time_ns;
+
+    if (links->level < 2 && last && clock_wall () > last + SILENCE)
+        links->roster->prune_at = links->now + DAY;
+}
+
+static void tell_role (links_t *links, bool leads)
+{
+    roster_t *self = links->roster;
+
+    /* Who follows hears of the incarnation later, with the first entry. */
+    if (self->term == links->term && self->leads == leads &&
+        self->incarnation == links->incarnation)
+        return;
+    self->term = links->term;
+    self->incarnation = links->incarnation;
+    self->leads = leads;
+    links->leads = leads && self->directory->seeded;
+    self->led_at = links->now;
+    event_t event = {.type = EVENT_ROLE,
+                     .u.role = {.leader = leads,
+                                .incarnation = links->incarnation,
+                                .term = links->term}};
+    links_step (links, &event);
+}
+
+void upkeep_role (links_t *links)
+{
+    if (links->role != JOURNAL_LEADER || links->roster->leads)
+        tell_role (links, false);
+    roster_refresh (links);
+    links->roster->role_at = links->roster->asked;
+}
+
+/* --- the log is brought up to the config --- */
+
+/* A worker that was removed stays away; another one, by its key, may have its name. */
+static bool was_removed (const roster_t *self, const Dfs__Member *member)
+{
+    for (size_t i = 0; i < self->directory->n_members; i++) {
+        const Dfs__Member *m = self->directory->members[i];
+        if (m->role == member->role && m->removed &&
+            strcmp (m->name, member->name) == 0 && m->key.len == member->key.len &&
+            memcmp (m->key.data, member->key.data, m->key.len) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void propose_seed (links_t *links)
+{
+    arena_t *arena = arena_new (SEED_ARENA);
+    dfs_error_t err;
+
+    Dfs__OpSeed *seed =
+        seed_op (links->config.cluster, upgrade_begin (links), arena, &err);
+    if (seed) {
+        log_info ("seed", "cluster=%s", links->config.cluster->name);
+        pending_own (links, &seed->base, NULL, false);
+    } else
+        log_error ("seed_failed", "err=\"%s\"", err.text);
+    arena_destroy (&arena);
+}
+
+static uint32_t next_member_id (const roster_t *self)
+{
+    uint32_t id = 0;
+
+    for (size_t i = 0; i < self->directory->n_members; i++) {
+        if (self->directory->members[i]->id > id)
+            id = self->directory->members[i]->id;
+    }
+    return id + 1;
+}
+
+static void propose_members (links_t *links, arena_t *arena)
+{
+    const cluster_t *cluster = links->config.cluster;
+    uint32_t id = next_member_id (links->roster);
+
+    for (size_t i = 0; i < cluster->n_workers; i++) {
+        const cluster_node_t *node = &cluster->workers[i];
+        Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+        dfs_error_t err;
+
+        if (roster_worker (links->roster, node->name))
+            continue;
+        set.member = seed_member (cluster, node, DFS__MEMBER_ROLE__MEMBER_WORKER, id,
+                                  arena, &err);
+        if (!set.member) {
+            log_warn ("member_not_added", "name=%s err=\"%s\"", node->name, err.text);
+            continue;
+        }
+        if (was_removed (links->roster, set.member))
+            continue;
+        id++;
+        log_info ("member_added", "name=%s id=%u", node->name, set.member->id);
+        pending_own (links, &set.base, NULL, false);
+    }
+}
+
+static void propose_user (links_t *links, Dfs__User *user)
+{
+    Dfs__OpUserSet set = DFS__OP_USER_SET__INIT;
+
+    set.user = user;
+    log_info ("user_entered", "name=%s id=%u key=%d", user->name, user->id,
+              user->has_key);
+    pending_own (links, &set.base, NULL, false);
+}
+
+/* Users of the keys directory that the log lacks. AGAIN: also those whose key is
+ * another one there, or none. */
+static void propose_users (links_t *links, arena_t *arena, bool again)
+{
+    const cluster_t *cluster = links->config.cluster;
+    const mail_directory_t *log = links->roster->directory;
+    uint32_t id = 0;
+    char **names;
+    dfs_error_t err;
+
+    int n = seed_users (cluster, arena, &names, &err);
+    for (size_t i = 0; i < log->n_users; i++) {
+        Dfs__User user = *log->users[i];
+        bool there = false;
+        for (int k = 0; k < n; k++)
+            there |= strcmp (names[k], user.name) == 0;
+        if (user.id > id)
+            id = user.id;
+        if (again && n >= 0 && !there && user.has_key) {
+            user.has_key = 0;
+            propose_user (links, &user);
+        }
+    }
+    for (int i = 0; i < n; i++) {
+        const Dfs__User *old = roster_user (links->roster, names[i]);
+        if (old && !again)
+            continue;
+        Dfs__User *user =
+            seed_user (cluster, names[i], old ? old->id : id + 1, arena, &err);
+        if (!user ||
+            (old && old->has_key == user->has_key && old->key.len == user->key.len &&
+             memcmp (old->key.data, user->key.data, old->key.len) == 0))
+            continue;
+        id += !old;
+        propose_user (links, user);
+    }
+}
+
+void upkeep_users (links_t *links)
+{
+    arena_t *arena = arena_new (SEED_ARENA);
+
+    if (links->level < 2)
+        propose_users (links, arena, true);
+    arena_destroy (&arena);
+}
+
+/* --- the core hears who is there --- */
+
+static void tell_member (links_t *links, const Dfs__Member *m)
+{
+    event_t event = {.type = EVENT_MEMBER};
+    core_member_t *out = &event.u.member;
+
+    out->id = m->id;
+    snprintf (out->name, sizeof out->name, "%s", m->name);
+    snprintf (out->host, sizeof out->host, "%s", m->host);
+    snprintf (out->location, sizeof out->location, "%s",
+              m->location ? m->location : "");
+    out->port = m->port;
+    if (m->has_key && m->key.len == sizeof out->key)
+        memcpy (out->key, m->key.data, sizeof out->key);
+    out->removed = m->removed;
+    out->draining = m->draining;
+    links_step (links, &event);
+}
+
+static void tell_core (links_t *links)
+{
+    const mail_directory_t *d = links->roster->directory;
+
+    for (size_t i = 0; i < d->n_policies; i++) {
+        const Dfs__Policy *p = d->policies[i];
+        event_t event = {.type = EVENT_POLICY,
+                         .u.policy = {.id = p->id,
+                                      .replicas = p->replicas,
+                                      .min_replicas = p->min_replicas}};
+        links_step (links, &event);
+    }
+    for (size_t i = 0; i < d->n_members; i++) {
+        if (d->members[i]->role == DFS__MEMBER_ROLE__MEMBER_WORKER)
+            tell_member (links, d->members[i]);
+    }
+}
+
+void upkeep_directory (links_t *links, mail_directory_t *mail)
+{
+    roster_t *self = links->roster;
+
+    bool first = !self->told;
+    self->told = true;
+    roster_take (self, mail);
+    links->leads = self->leads && mail->seeded;
+    if (mail->asked)
+        self->answered = mail->asked;
+    links->incarnation = mail->incarnation;
+    links->bounds = mail->bounds;
+    if (mail->level != links->level) {
+        log_info ("level", "level=%u", mail->level);
+        links->level = mail->level;
+        state_check_say (links);
+    }
+    keyring_follow (links);
+    if (first)
+        rest_from_pruning (links);
+    if (mail->index > links->log_index)
+        links->log_index = mail->index;
+    links_saw_time (links, mail->time_ns);
+    bool current = links->role == JOURNAL_LEADER && self->answered >= self->role_at;
+    if (!mail->seeded) {
+        if (current && links->pending->own_members == 0)
+            propose_seed (links);
+        return;
+    }
+    tell_core (links);
+    tell_role (links, current);
+    keyring_tell (links);
+    roster_answer (links, mail->index);
+    if (current && links->pending->own_members == 0) {
+        arena_t *arena = arena_new (SEED_ARENA);
+        propose_members (links, arena);
+        if (links->level < 2) /* from then on the log alone says who there is */
+            propose_users (links, arena, false);
+        arena_destroy (&arena);
+        upkeep_rescue (links);
+    }
+}
+
+/* --- housekeeping of the log --- */
+
+void upkeep_look (links_t *links)
+{
+    roster_t *self = links->roster;
+
+    if (links->pending->members_lost && !links->stopping) {
+        links->pending->members_lost = false;
+        roster_refresh (links); /* what it still lacks is proposed again */
+    }
+    if (self->chores || !links->leads || links->stopping)
+        return;
+    mail_chores_t *mail = mail_new (MAIL_CHORES, sizeof *mail);
+    mail->idle_before = links_log_time (links) - SESSION_LIFE;
+    mail->idle_from = self->idle_from;
+    mail->prune_now =
+        links->level >= 2 || links->now >= self->prune_at ? links_log_time (links) : 0;
+    mail->at = self->prune_from;
+    mail->lock_at = self->lock_from;
+    mail->room = self->past_room;
+    mail->now = links_log_time (links);
+    mail->snapshots = links->now >= self->snapshots_at;
+    if (mail->snapshots)
+        self->snapshots_at = links->now + SNAPSHOTS_EVERY;
+    self->chores = true;
+    storage_push (links->storage, &mail->head);
+}
+
+/* Locks are held by sessions that are heard, so that others need not wait for a machine
+ * that is gone. One that is not known here was silent for longer, or since before this
+ * broker led. */
+static void free_locks (links_t *links, const mail_chores_t *mail)
+{
+    roster_t *self = links->roster;
+    uint64_t silent[CHORES_SESSIONS];
+    Dfs__OpSessionExpire expire = DFS__OP_SESSION_EXPIRE__INIT;
+
+    self->lock_from = mail->lock_at;
+    for (size_t i = 0; i < mail->n_lockers; i++) {
+        const session_t *session = clients_get (links->clients, mail->lockers[i]);
+        uint64_t heard = session ? session->heard : 0;
+
+        if (links_silence (links, heard > self->led_at ? heard : self->led_at) >=
+            SESSION_GRACE_NS)
+            silent[expire.n_sessions++] = mail->lockers[i];
+    }
+    if (expire.n_sessions == 0)
+        return;
+    log_info ("locks_freed", "sessions=%zu", expire.n_sessions);
+    expire.sessions = silent;
+    expire.has_locks = expire.locks = true;
+    pending_own (links, &expire.base, NULL, false);
+}
+
+static void expire (links_t *links, const mail_chores_t *mail)
+{
+    Dfs__OpSessionExpire expired = DFS__OP_SESSION_EXPIRE__INIT;
+    uint64_t ids[CHORES_SESSIONS];
+
+    /* Clients of the leader before may have wanted nothing of this one yet. */
+    if (links->now - links->roster->led_at < SESSION_LIFE)
+        return;
+    /* One that still holds its connection is not gone, only quiet. */
+    for (size_t i = 0; i < mail->n_sessions; i++) {
+        if (!clients_get (links->clients, mail->sessions[i]))
+            ids[expired.n_sessions++] = mail->sessions[i];
+    }
+    if (expired.n_sessions == 0)
+        return;
+    expired.sessions = ids;
+    pending_own (links, &expired.base, NULL, false);
+}
+
+/* Late or not: it is that moment. */
+static void keep_boundary (links_t *links, const namespace_boundary_t *boundary)
+{
+    Dfs__OpSnapshot snapshot = DFS__OP_SNAPSHOT__INIT;
+    uint32_t policy = boundary->policy;
+
+    snapshot.name = (char *)(uintptr_t)boundary->name;
+    snapshot.n_policies = 1;
+    snapshot.policies = &policy;
+    message_set (&snapshot, at, boundary->index);
+    message_set (&snapshot, boundary_ns, boundary->time_ns);
+    pending_own (links, &snapshot.base, NULL, false);
+}
+
+void upkeep_found (links_t *links, const mail_chores_t *mail)
+{
+    roster_t *self = links->roster;
+
+    self->chores = false;
+    self->idle_from = mail->idle_from; /* connected ones hold up no others */
+    if (self->prune_from.len > 0 && mail->at.len == 0)
+        self->prune_at = links->now + PRUNE_REST;
+    self->prune_from = mail->at;
+    self->past_room = mail->room;
+    if (!links_serves (links) || links->pending->own > 0)
+        return;
+    free_locks (links, mail);
+    if (mail->job) {
+        Dfs__OpJobStep step = DFS__OP_JOB_STEP__INIT;
+
+        step.job = mail->job;
+        step.max_records = STEP_RECORDS;
+        pending_own (links, &step.base, NULL, false);
+    }
+    /* What is expired or pruned does not come back: not by a clock that is wrong. */
+    if (links_holds (links))
+        return;
+    expire (links, mail);
+    if (mail->boundary.index)
+        keep_boundary (links, &mail->boundary);
+    if (mail->snapshot[0]) {
+        Dfs__OpSnapshotRemove remove = DFS__OP_SNAPSHOT_REMOVE__INIT;
+
+        remove.name = (char *)(uintptr_t)mail->snapshot;
+        pending_own (links, &remove.base, NULL, false);
+        self->snapshots_at = links->now; /* there may be others */
+    }
+    if (mail->prune) {
+        Dfs__OpPrune prune = DFS__OP_PRUNE__INIT;
+
+        prune.up_to_time_ns = prune.now_ns = mail->prune_now;
+        prune.max_records = STEP_RECORDS;
+        prune.has_now_ns = prune.has_from = true;
+        prune.has_down_to = mail->room.down_to < UINT64_MAX;
+        prune.down_to = mail->room.down_to;
+        prune.from.len = mail->at.len;
+        prune.from.data = (uint8_t *)(uintptr_t)mail->at.key;
+        pending_own (links, &prune.base, NULL, false);
+    }
+}

@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/proposals/pending_private.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/links/clients/reads.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/transport/reply.h"
+#include "common/memory.h"
+#include "common/rng.h"
+#include "msgs/level.h"
+
+#define BYTES_MAX   (128 * 1024 * 1024) /* of entries in flight, and as much before */
+#define HELD_FACTOR 8                   /* what a packed message may be unpacked */
+
+pending_t *pending_new (void)
+{
+    pending_t *self = memory_zalloc (sizeof *self);
+
+    self->by_cookie = map_new (rng_secret_u64 ());
+    self->by_request = map_new (rng_secret_u64 ());
+    return self;
+}
+
+void change_free (pending_change_t *change)
+{
+    free (change->keys);
+    free (change->lengths);
+    free (change);
+}
+
+static void drop_change (void *entry)
+{
+    pending_change_t *change = entry;
+
+    job_release (change->job);
+    job_release (change->asker);
+    change_free (change);
+}
+
+void pending_destroy (pending_t **self_p)
+{
+    pending_t *self = *self_p;
+
+    if (!self)
+        return;
+    map_destroy (&self->by_cookie, drop_change);
+    map_destroy (&self->by_request, NULL);
+    free (self->bytes);
+    free (self->batch);
+    free (self);
+    *self_p = NULL;
+}
+
+/* Sessions are random numbers: two requests that meet in one value do not occur. */
+static uint64_t request_id (uint64_t session, uint64_t request)
+{
+    return session ^ request * 0x9e3779b97f4a7c15ULL;
+}
+
+void change_forget (pending_t *self, const pending_change_t *change)
+{
+    uint64_t id = request_id (change->session, change->request);
+
+    map_remove (self->by_cookie, change->cookie);
+    if (change->session && map_get (self->by_request, id) == change)
+        map_remove (self->by_request, id);
+}
+
+/* --- on the way in --- */
+
+/* The admin who asked for CHANGE hears what became of it. */
+static void answer_asker (links_t *links, pending_change_t *change, int code,
+                          const char *text, uint64_t index)
+{
+    job_t *job = change->asker;
+
+    change->asker = NULL;
+    if (job && code == DFS_OK && job->round > 0)
+        reads_round (links, job);
+    else if (job && code == DFS_OK)
+        roster_answer_at (links, job, index);
+    else if (job) {
+        front_refuse (links, job, code, text);
+        job_release (job);
+    }
+}
+
+static void tell_proposed (links_t *links, const pending_change_t *change, int code)
+{
+    event_t event = {.type = EVENT_PROPOSED,
+                     .u.proposed = {.token = change->token, .code = code}};
+
+    links_step (links, &event);
+}
+
+static void own_refused (links_t *links, const pending_change_t *change, int code,
+                         const char *why, uint64_t index)
+{
+    log_warn ("own_change_refused", "code=%s err=\"%s\"", dfs_error_name (code), why);
+    /* Else it is asked for again, or somebody else was first. */
+    if (!change->seed || index == 0 || code == DFS_EEXIST)
+        return;
+    links_give_up (
+        links,
+        links_print (links, "cannot initialize the cluster from cluster.cfg: %s", why));
+}
+
+/* Tells whoever wanted CHANGE that it has come to RESULT by the entry INDEX (0: by
+ * none), and forgets it. RESULT must live until results_send. */
+static void decide (links_t *links, pending_change_t *change, Dfs__OpResult *result,
+                    uint64_t index)
+{
+    pending_t *self = links->pending;
+    int code = result->has_code ? result->code : DFS_OK;
+
+    if (change->session) {
+        results_add (links, change, result);
+    } else if (change->token) {
+        tell_proposed (links, change, code);
+    } else if (change->hash_index) {
+        self->telling_hash = false;
+        self->told_hash = index > 0 ? index : self->told_hash;
+    } else {
+        self->own--;
+        self->own_members -= change->member;
+        if (code < 0)
+            own_refused (links, change, code, result->text ? result->text : "", index);
+        answer_asker (links, change, code, result->text, index);
+    }
+    change_forget (self, change);
+    self->in_flight -= change->growth;
+    change_let_go (links, change);
+    change_free (change);
+}
+
+void change_refuse_missing (links_t *links, pending_change_t *change, int code,
+                            const char *text, const uint32_t *missing, size_t n)
+{
+    Dfs__OpResult result = DFS__OP_RESULT__INIT;
+    ProtobufCBinaryData *keys = memory_zalloc ((n + 1) * sizeof *keys);
+    copykey_t *named = change->keys;
+
+    change->keys = NULL; /* they stay until it is told */
+    for (size_t i = 0; i < n; i++)
+        keys[i] = (ProtobufCBinaryData){32, named[missing[i]].digest};
+    message_set (&result, code, code);
+    result.text = (char *)(uintptr_t)text;
+    result.missing = keys;
+    result.n_missing = n;
+    decide (links, change, &result, 0);
+    results_send (links);
+    free (keys);
+    free (named);
+}
+
+void change_refuse (links_t *links, pending_change_t *change, int code,
+                    const char *text)
+{
+    change_refuse_missing (links, change, code, text, NULL, 0);
+}
+
+static uint8_t *room (pending_t *self, size_t len)
+{
+    if (self->n_bytes + len > self->cap_bytes) {
+        self->cap_bytes = 2 * (self->n_bytes + len);
+        self->bytes = realloc (self->bytes, self->cap_bytes);
+        assert (self->bytes);
+    }
+    return self->bytes + self->n_bytes;
+}
+
+void change_propose (links_t *links, pending_change_t *change)
+{
+    pending_t *self = links->pending;
+    Dfs__Entry entry;
+    dfs_error_t err;
+    union {
+        const Dfs__Op *in;
+        Dfs__Op *out;
+    } op = {.in = change->op};
+    int refusal = change->session ? change_room (links, change->op) : DFS_OK;
+
+    if (refusal < 0) {
+        change_ask (links, change, 0, refusal);
+        return;
+    }
+    dfs__entry__init (&entry);
+    entry.version = 1;
+    entry.time_ns = links_log_time (links);
+    if (change->session) {
+        message_set (&entry, session, change->session);
+        message_set (&entry, request, change->request);
+        message_tell (&entry, done_below, change->done_below);
+        message_tell (&entry, attr, change->attr);
+    }
+    entry.has_user = change->session || change->user;
+    entry.user = change->user;
+    message_tell (&entry, program, change->program);
+    if (change->hash_index) {
+        message_set (&entry, hash_index, change->hash_index);
+        entry.has_hash = true;
+        entry.hash = (ProtobufCBinaryData){sizeof change->hash, change->hash};
+    }
+    entry.op = op.out;
+    int rc = level_check_entry (links->level, &entry, &err);
+    size_t len = dfs__entry__get_packed_size (&entry);
+    if (rc == DFS_OK && len > ENVELOPE_MAX)
+        rc = fail (&err, DFS_ETOOBIG,
+                   "the change is too large for one metadata log entry");
+    if (rc < 0) {
+        change_refuse (links, change, rc, err.text);
+        return;
+    }
+    uint64_t growth = storage_growth (len);
+    if (change->session && self->in_flight &&
+        self->in_flight + growth > storage_window (links->storage)) {
+        change_refuse (links, change, DFS_EAGAIN,
+                       "too many metadata changes are in flight: try again");
+        return;
+    }
+    change->growth = growth;
+    self->in_flight += growth;
+    uint8_t *at = room (self, len);
+    dfs__entry__pack (&entry, at);
+    ARRAY_ROOM (self->batch, self->cap_batch, self->n_batch);
+    journal_proposal_t *p = &self->batch[self->n_batch++];
+    p->data = NULL;
+    p->len = len;
+    p->cookie = change->cookie;
+    self->n_bytes += len;
+    change->op = NULL;
+    change_let_go (links, change);
+}
+
+static pending_change_t *new_change (pending_t *self)
+{
+    pending_change_t *change = memory_zalloc (sizeof *change);
+
+    change->cookie = ++self->last;
+    change->copies = UINT32_MAX;
+    map_put (self->by_cookie, change->cookie, change);
+    return change;
+}
+
+void pending_request (links_t *links, session_t *session, job_t *job,
+                      const Dfs__Request *request, uint64_t done_below)
+{
+    const Dfs__Op *op = request->op;
+    uint32_t policy = 0;
+
+    /* Sent again while it is in flight: its one answer is for both. To look at it anew
+     * could refuse what is about to be done. */
+    uint64_t id = request_id (session->id, request->request);
+    if (map_get (links->pending->by_request, id))
+        return;
+    pending_change_t *change = new_change (links->pending);
+    map_put (links->pending->by_request, id, change);
+    change->session = session->id;
+    change->user = session->user;
+    change->program = session->speaks != session->user ? session->speaks : 0;
+    change->request = request->request;
+    change->seq = job->env->seq;
+    change->done_below = done_below;
+    change->attr = request->attr;
+    change->job = job;
+    change->op = op;
+    job->refs++;
+    change_look (change, op, &policy);
+    if (change->n_keys > 0)
+        change->held = HELD_FACTOR * dfs__op__get_packed_size (op);
+    links->pending->held += change->held;
+    if (map_count (links->pending->by_cookie) > CHANGES_MAX ||
+        links->pending->held > BYTES_MAX)
+        change_refuse (links, change, DFS_EAGAIN,
+                       "too many metadata changes are in flight: try again");
+    else if (change->n_keys > 0) {
+        change->replicas = roster_replicas (links->roster, policy);
+        change_ask (links, change, policy, DFS_OK);
+    } else
+        change_propose (links, change);
+}
+
+void pending_refuse (links_t *links, session_t *session, job_t *job, uint64_t request,
+                     const dfs_error_t *err)
+{
+    pending_change_t *change = new_change (links->pending);
+
+    change->session = session->id;
+    change->request = request;
+    change->seq = job->env->seq;
+    change_refuse (links, change, err->code, err->text);
+}
+
+/* What is proposed at once, and has no request. */
+static void propose_now (links_t *links, pending_change_t *change,
+                         const ProtobufCMessage *message)
+{
+    Dfs__Op op = DFS__OP__INIT;
+
+    op.op_case = (Dfs__Op__OpCase)envelope_case (op.base.descriptor, message);
+    op.commit = (void *)(uintptr_t)message; /* any of them, which are pointers */
+    change->op = &op;
+    change_propose (links, change);
+}
+
+int pending_own (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer)
+{
+    pending_change_t *change = new_change (links->pending);
+    const ProtobufCMessageDescriptor *kind = op->descriptor;
+
+    links->pending->own++;
+    change->own = true;
+    change->user = cause ? cause->user : 0;
+    change->seed = kind == &dfs__op_seed__descriptor;
+    change->member = change->seed || kind == &dfs__op_member_set__descriptor ||
+                     kind == &dfs__op_user_set__descriptor ||
+                     kind == &dfs__op_policy_set__descriptor ||
+                     kind == &dfs__op_policy_remove__descriptor;
+    links->pending->own_members += change->member;
+    if (answer) {
+        change->asker = cause;
+        cause->refs++;
+    }
+    change->directory = kind != &dfs__op_job_step__descriptor &&
+                        kind != &dfs__op_prune__descriptor &&
+                        kind != &dfs__op_session_expire__descriptor;
+    propose_now (links, change, op);
+    return DFS_OK;
+}
+
+void pending_core (links_t *links, const ProtobufCMessage *op, uint64_t token)
+{
+    pending_change_t *change = new_change (links->pending);
+
+    change->token = token;
+    propose_now (links, change, op);
+}
+
+/* An entry needs an operation: nobody's session expires. */
+void pending_hash (links_t *links, uint64_t index, const uint8_t hash[16])
+{
+    pending_change_t *change = new_change (links->pending);
+    const Dfs__OpSessionExpire nobody = DFS__OP_SESSION_EXPIRE__INIT;
+
+    links->pending->telling_hash = true;
+    change->hash_index = index;
+    memcpy (change->hash, hash, sizeof change->hash);
+    propose_now (links, change, &nobody.base);
+}
+
+/* --- on the way back --- */
+
+/* It is decided: pins of its chunks may go, and so may an upload that ended. */
+static void tell_core (links_t *links, const pending_change_t *change,
+                       const Dfs__OpResult *result)
+{
+    bool done = !result->has_code || result->code == DFS_OK;
+    event_t event = {.type = EVENT_COMMITTED,
+                     .u.committed = {.session = change->session,
+                                     .keys = change->keys,
+                                     .n = change->n_keys,
+                                     .upload = done ? change->upload : 0}};
+
+    /* Pages that were staged may stand under another policy now. */
+    event.u.committed.policy =
+        done && (change->policy ||
+                 (change->upload && (links->roster->directory->n_policies > 1)));
+    if (change->n_keys > 0 || event.u.committed.upload || event.u.committed.policy)
+        links_step (links, &event);
+}
+
+bool pending_applied (links_t *links, const mail_applied_t *mail)
+{
+    pending_t *self = links->pending;
+    static char few_text[] = "stored with fewer replicas than its policy requires";
+    bool chores = false;
+    bool directory = false;
+
+    for (size_t i = 0; i < mail->n; i++) {
+        pending_change_t *change = map_get (self->by_cookie, mail->rows[i].cookie);
+        Dfs__OpResult *result = mail->rows[i].result;
+        if (!change)
+            continue;
+        bool refused = result->has_code && result->code < 0;
+        chores |= result->job;
+        if (change->session) {
+            if (change->copies < change->replicas && !result->text)
+                result->text = few_text;
+            tell_core (links, change, result);
+        } else if (change->own) {
+            /* What was refused changed nothing: to ask for it again at once would have
+             * it refused again, for ever. */
+            chores |= !refused;
+            directory |= change->directory && (!refused || result->code == DFS_EEXIST);
+        }
+        decide (links, change, result, mail->rows[i].index);
+    }
+    results_send (links);
+    if (directory)
+        roster_refresh (links);
+    return chores;
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Changes and the journal: what it takes, what it drops, the end of the leadership,
+ * what was decided before. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "broker/links/membership/registry.h"
+#include "broker/links/proposals/pending_private.h"
+
+#define PIECE_MAX (16 * 1024 * 1024) /* of entries proposed at once */
+
+/* Removals are taken for longer than what grows: they give room back. */
+static bool removes (const Dfs__Op *op)
+{
+    switch (op->op_case) {
+    case DFS__OP__OP_UNLINK:
+    case DFS__OP__OP_RMDIR:
+    case DFS__OP__OP_UPLOAD_DROP:
+    case DFS__OP__OP_RELEASE:
+        return true;
+    case DFS__OP__OP_LOCK:
+        return op->lock->lock->type == DFS__LOCK_TYPE__LOCK_NONE;
+    default:
+        return false;
+    }
+}
+
+int change_room (const links_t *links, const Dfs__Op *op)
+{
+    enum storage_room room = storage_room (links->storage);
+
+    if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && removes (op)))
+        return DFS_OK;
+    return links_other_well (links) ? DFS_EAGAIN : DFS_ENOSPC;
+}
+
+/* The journal did not take CHANGE, or will not commit it. What the client hears must
+ * not be final when the change may be committed yet, or was already under an earlier
+ * try: nothing, when this process cannot go on; else that it asks again. */
+static void not_taken (links_t *links, pending_change_t *change, int code,
+                       const char *text)
+{
+    links->pending->members_lost |= change->member;
+    if (error_full (code) && links_other_well (links))
+        code = DFS_EAGAIN; /* it leads soon */
+    switch (code) {
+    case DFS_EAGAIN:
+    case DFS_ENOTLEADER:
+    case DFS_ENOSPC:
+    case DFS_EQUOTA:
+        change_refuse (links, change, code, text);
+        return;
+    default:
+        log_error ("journal_lost", "code=%s err=\"%s\"", dfs_error_name (code), text);
+        if (change->session == 0) {
+            change_refuse (links, change, DFS_EUNAVAIL, text);
+            return;
+        }
+        change_forget (links->pending, change);
+        links->pending->in_flight -= change->growth;
+        change_free (change);
+        return;
+    }
+}
+
+void pending_flush (links_t *links)
+{
+    pending_t *self = links->pending;
+    size_t at = 0, first = 0;
+    dfs_error_t err;
+
+    for (size_t i = 0; i < self->n_batch; i++) {
+        self->batch[i].data = self->bytes + at;
+        at += self->batch[i].len;
+    }
+    while (first < self->n_batch) {
+        size_t n = 0, len = 0;
+
+        while (first + n < self->n_batch &&
+               (n == 0 || len + self->batch[first + n].len <= PIECE_MAX))
+            len += self->batch[first + n++].len;
+        int rc = journal_propose (links->journal, self->batch + first, n, &err);
+        for (size_t i = first; rc < 0 && i < first + n; i++) {
+            pending_change_t *change = map_get (self->by_cookie, self->batch[i].cookie);
+            not_taken (links, change, rc, err.text);
+        }
+        first += n;
+    }
+    self->n_batch = 0;
+    self->n_bytes = 0;
+}
+
+void pending_dropped (links_t *links, const mail_dropped_t *mail)
+{
+    for (size_t i = 0; i < mail->n; i++) {
+        pending_change_t *change =
+            map_get (links->pending->by_cookie, mail->cookies[i]);
+        if (change)
+            not_taken (links, change, mail->code,
+                       "the change was not committed to the metadata log");
+    }
+}
+
+void pending_leave (links_t *links)
+{
+    size_t n;
+    void **all = map_all (links->pending->by_cookie, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        pending_change_t *change = all[i];
+
+        if (change->op)
+            change_refuse (links, change, DFS_ENOTLEADER,
+                           "this broker is not the leader");
+    }
+    free (all);
+}
+
+void change_let_go (links_t *links, pending_change_t *change)
+{
+    links->pending->held -= change->held;
+    change->held = 0;
+    job_release (change->job);
+    change->job = NULL;
+}
+
+void change_ask (links_t *links, const pending_change_t *change, uint32_t policy,
+                 int code)
+{
+    mail_change_t *mail = mail_change_new ();
+    core_commit_t *commit = &mail->commit;
+    size_t n = code == DFS_OK ? change->n_keys : 0;
+
+    mail->cookie = change->cookie;
+    mail->request = change->request;
+    commit->session = change->session;
+    commit->policy = policy;
+    commit->prove = roster_sends_all (links->roster, change->user);
+    commit->code = code;
+    commit->n = n;
+    commit->missing = arena_need (mail->arena, n * sizeof *commit->missing);
+    commit->keys = arena_dup (mail->arena, change->keys, n * sizeof *commit->keys);
+    commit->lengths =
+        arena_dup (mail->arena, change->lengths, n * sizeof *commit->lengths);
+    assert (commit->keys && commit->lengths);
+    storage_push (links->storage, &mail->head);
+}
+
+void pending_checked (links_t *links, const mail_change_t *mail)
+{
+    pending_change_t *change = map_get (links->pending->by_cookie, mail->cookie);
+    const core_commit_t *commit = &mail->commit;
+    const char *text = dfs_error_text (commit->code);
+
+    if (!change || !change->op)
+        return;
+    if (mail->result) {
+        results_add (links, change, mail->result);
+        results_send (links);
+        change_forget (links->pending, change);
+        change_let_go (links, change);
+        change_free (change);
+    } else if (commit->code == DFS_OK) {
+        change->copies = commit->copies;
+        change_propose (links, change);
+    } else {
+        if (error_full (commit->code))
+            text =
+                links_print (links, "broker %s: %s", links->config.broker->name, text);
+        change_refuse_missing (links, change, commit->code, text, commit->missing,
+                               commit->n_missing);
+    }
+}

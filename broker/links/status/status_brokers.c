@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/status/status.h"
+
+#include <string.h>
+
+#include "broker/links/health/state_check.h"
+
+#define DOWN_NS (2 * SEC) /* not heard of for so long */
+
+static char *endpoint (links_t *self, const char *name)
+{
+    const cluster_node_t *node = cluster_broker (self->config.cluster, name);
+    uint16_t port = 0;
+
+    if (!node)
+        return links_text (self, "?");
+    if (node == self->config.broker)
+        port = self->ports[0];
+    else
+        cluster_broker_port (self->config.cluster, node, 0, &port, NULL);
+    return links_print (self, "%s:%u", node->host, port);
+}
+
+static Dfs__BrokerStatus *one_broker (links_t *self, const char *name, const char *role)
+{
+    Dfs__BrokerStatus *b = links_new_message (self, broker_status);
+
+    b->name = links_text (self, name);
+    b->endpoint = endpoint (self, name);
+    b->role = links_text (self, role);
+    b->has_log_index = b->has_applied = b->has_voter = true;
+    return b;
+}
+
+static const char *role_of (const links_t *self, const journal_member_t *m)
+{
+    const char *leader = links_leader (self);
+
+    if (m->self)
+        return self->role == JOURNAL_LEADER ? "leader" : "follower";
+    /* Followers of a leader need not hear each other; a new leader, and who asks for
+     * votes, hears of all that are there before long. */
+    if (m->heard_ns > DOWN_NS && self->now - self->role_at > DOWN_NS &&
+        (self->role == JOURNAL_LEADER || !leader))
+        return "down";
+    return leader && strcmp (leader, m->name) == 0 ? "leader" : "follower";
+}
+
+static Dfs__BrokerStatus *one_member (links_t *self, const journal_stats_t *journal,
+                                      const journal_member_t *m,
+                                      const mail_totals_t *totals, uint64_t memory)
+{
+    Dfs__BrokerStatus *b = one_broker (
+        self, m->self ? self->config.broker->name : m->name, role_of (self, m));
+
+    b->trouble = state_check_trouble (self, m);
+    b->voter = m->part == JOURNAL_VOTER;
+    b->log_index = m->self ? journal->last_index : m->match;
+    b->applied = m->self ? totals->applied : m->match;
+    if (m->self) {
+        message_set (b, memory, memory);
+        message_set (b, term, journal->term);
+    } else if (m->heard_ns != UINT64_MAX) {
+        message_set (b, heard_ago_ns, m->heard_ns);
+    }
+    return b;
+}
+
+/* One that cluster.cfg names and the journal does not know: it was never heard of. */
+static bool is_known (const links_t *self, const journal_stats_t *journal,
+                      const char *name)
+{
+    for (size_t i = 0; i < journal->n_members; i++)
+        if (strcmp (journal->members[i].name, name) == 0)
+            return true;
+    return strcmp (self->config.broker->name, name) == 0;
+}
+
+/* The vote of a broker that has lost its data, and runs under this name anew. */
+static bool is_replaced (const journal_stats_t *journal, const journal_member_t *m)
+{
+    for (size_t i = 0; i < journal->n_members; i++) {
+        const journal_member_t *other = &journal->members[i];
+
+        if (m->part == JOURNAL_VOTER && other->part != JOURNAL_VOTER &&
+            strcmp (other->name, m->name) == 0)
+            return true;
+    }
+    return false;
+}
+
+void brokers_put (links_t *self, const mail_totals_t *totals, uint64_t memory,
+                  Dfs__ClusterStatusReply *out)
+{
+    const cluster_t *cluster = self->config.cluster;
+    journal_stats_t journal;
+
+    journal_stats (self->journal, &journal);
+    for (size_t i = 0; i < journal.n_members; i++)
+        if (!is_replaced (&journal, &journal.members[i]))
+            links_add (
+                self, out, brokers,
+                one_member (self, &journal, &journal.members[i], totals, memory));
+    for (size_t i = 0; i < cluster->n_brokers; i++)
+        if (!is_known (self, &journal, cluster->brokers[i].name))
+            links_add (self, out, brokers,
+                       one_broker (self, cluster->brokers[i].name, "down"));
+}
+
+/* What brokers say of themselves. */
+static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
+{
+    journal_stats_t journal;
+    bool well = true;
+
+    journal_stats (self->journal, &journal);
+    if (journal.why[0]) {
+        status_note (self, out, "broker %s: %s", self->config.broker->name,
+                     journal.why);
+        well = false;
+    }
+    for (size_t i = 0; i < journal.n_members; i++) {
+        const journal_member_t *m = &journal.members[i];
+
+        if (m->self || m->trouble == JOURNAL_WELL || m->heard_ns > DOWN_NS)
+            continue;
+        status_note (
+            self, out, "broker %s: %s", m->name,
+            m->trouble == JOURNAL_STUCK   ? "the journal disk is full or not responding"
+            : m->trouble == JOURNAL_HANGS ? "the metadata disk is not responding"
+            : m->trouble == JOURNAL_FULL
+                ? "the metadata disk is full"
+                : "cannot install the copy of the metadata that it needs to catch up "
+                  "(see its log file)");
+        well = false;
+    }
+    return well;
+}
+
+bool brokers_note (links_t *self, Dfs__ClusterStatusReply *out)
+{
+    size_t voters = self->voters, up = 0;
+    bool well = note_troubles (self, out);
+
+    for (size_t i = 0; i < out->n_brokers; i++) {
+        const Dfs__BrokerStatus *b = out->brokers[i];
+        bool down = strcmp (b->role, "down") == 0;
+
+        up += b->voter && !down;
+        if (down)
+            status_note (self, out, "broker %s is down", b->name);
+        else if (!b->voter)
+            status_note (self, out,
+                         "broker %s is not a voter, because it is new or has lost its "
+                         "data (add it with 'dfs-client admin brokers replace %s')",
+                         b->name, b->name);
+        else if (b->trouble)
+            status_text (self, out, b->trouble);
+        else
+            continue;
+        well = false;
+    }
+    if (!links_several (self))
+        status_note (self, out,
+                     "the metadata is not replicated: the cluster has only one broker");
+    else if (up < voters && up <= voters / 2)
+        status_note (self, out,
+                     "no quorum: only %zu of %zu voting brokers are reachable, and a "
+                     "majority is needed",
+                     up, voters);
+    else if (up < voters && up <= voters / 2 + 1)
+        status_note (self, out,
+                     "%zu of %zu voting brokers are up: if one more fails, the cluster "
+                     "loses its quorum and accepts no changes",
+                     up, voters);
+    if (self->role != JOURNAL_LEADER) {
+        const char *leader = links_leader (self);
+
+        status_note (
+            self, out, "this status comes from broker %s, which is not the leader%s%s",
+            self->config.broker->name, leader ? "; the leader is " : "",
+            leader ? leader
+                   : "; there is no leader, so the cluster accepts no changes");
+        well &= leader != NULL;
+    }
+    return well;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/links/transport/outbox.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <zmq.h>
+
+struct out_message {
+    list_t node;
+    size_t len;
+    uint8_t data[];
+};
+
+static struct out_message *first (const conn_t *conn)
+{
+    return LIST_OF (conn->kept.next, struct out_message, node);
+}
+
+static void drop_first (conn_t *conn)
+{
+    struct out_message *message = first (conn);
+
+    list_remove (&message->node);
+    conn->n_kept--;
+    conn->kept_bytes -= message->len;
+    free (message);
+}
+
+void outbox_clear (conn_t *conn)
+{
+    while (conn->n_kept > 0)
+        drop_first (conn);
+    list_remove (&conn->blocked);
+}
+
+static int keep (link_t *link, conn_t *conn, Dfs__Envelope *env)
+{
+    size_t len = dfs__envelope__get_packed_size (env);
+
+    if (len > ENVELOPE_MAX)
+        return DFS_ETOOBIG;
+    if (conn->n_kept >= OUTBOX_MESSAGES || conn->kept_bytes + len > OUTBOX_BYTES)
+        return DFS_EAGAIN;
+    struct out_message *message = malloc (sizeof *message + len);
+    assert (message);
+    message->len = len;
+    env->version = ENVELOPE_VERSION;
+    dfs__envelope__pack (env, message->data);
+    list_push (&conn->kept, &message->node);
+    if (conn->n_kept++ == 0)
+        list_push (&link->blocked, &conn->blocked);
+    conn->kept_bytes += len;
+    return DFS_OK;
+}
+
+int outbox_send (link_t *link, conn_t *conn, Dfs__Envelope *env)
+{
+    if (conn->n_kept > 0)
+        return keep (link, conn, env);
+    int rc = envelope_send (link->sock, &conn->route, 0, env);
+    return rc == DFS_EAGAIN ? keep (link, conn, env) : rc;
+}
+
+/* False when the peer's queue is still full. */
+static bool send_first (link_t *link, conn_t *conn)
+{
+    const struct out_message *message = first (conn);
+
+    if (zmq_send (link->sock, conn->route.id, conn->route.len,
+                  ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0)
+        return errno != EAGAIN; /* gone: its monitor event comes */
+    zmq_send (link->sock, message->data, message->len, ZMQ_DONTWAIT);
+    return true;
+}
+
+bool outbox_retry (link_t *link)
+{
+    LIST_EACH (conn_t, conn, &link->blocked, blocked) {
+        while (conn->n_kept > 0 && send_first (link, conn))
+            drop_first (conn);
+        if (conn->n_kept == 0)
+            list_remove (&conn->blocked);
+    }
+    return !list_empty (&link->blocked);
+}

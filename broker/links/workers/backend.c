@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The workers' ROUTER: takes messages, finds who sent them, calls handlers; hellos. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/links/membership/registry.h"
+#include "broker/links/membership/upgrade.h"
+#include "broker/links/transport/hello.h"
+#include "broker/links/transport/locality.h"
+#include "broker/links/transport/outbox.h"
+#include "broker/links/transport/reply.h"
+#include "broker/links/workers/backend.h"
+#include "common/rng.h"
+#include "msgs/check.h"
+
+#define HEARD_EVERY (250 * MS) /* how often the core is told of a sign of life */
+
+void back_forget (links_t *self, conn_t *conn)
+{
+    event_t event = {.type = EVENT_WORKER_CLOSED,
+                     .u.worker = {.id = conn->worker, .conn = conn->number}};
+
+    if (map_get (self->workers, conn->worker) == conn)
+        map_remove (self->workers, conn->worker);
+    /* The worker may have come again, under the same number. */
+    if (map_get (self->clients->senders, conn->sender) == conn)
+        map_remove (self->clients->senders, conn->sender);
+    link_drop (&self->back, &conn);
+    if (event.u.worker.id)
+        links_step (self, &event);
+}
+
+void back_forget_all (links_t *self)
+{
+    size_t n;
+    void **all = map_all (self->workers, &n);
+
+    for (size_t i = 0; i < n; i++)
+        back_forget (self, all[i]);
+    free (all);
+}
+
+void back_closed (links_t *self)
+{
+    conn_t *conn;
+
+    while ((conn = link_ended (&self->back, self->now)))
+        back_forget (self, conn);
+}
+
+int back_send (links_t *self, conn_t *conn, Dfs__Envelope *env)
+{
+    int rc = outbox_send (&self->back, conn, env);
+
+    if (rc < 0)
+        links_drop (self, "back", NULL, dfs_error_name (rc));
+    return rc;
+}
+
+void back_tell (links_t *self, conn_t *conn, const ProtobufCMessage *message)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    envelope_put (&env, message);
+    back_send (self, conn, &env);
+}
+
+static void send_order (links_t *self, conn_t *conn, const ProtobufCMessage *order,
+                        const session_t *session)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Epoch epoch = DFS__EPOCH__INIT;
+
+    epoch.incarnation = self->acts ? self->acts->incarnation : self->incarnation;
+    epoch.term = self->acts ? self->acts->term : self->term;
+    env.epoch = &epoch;
+    message_tell (&env, trace, session ? session->trace : 0);
+    message_tell (&env, traced, session && session->traced);
+    envelope_put (&env, order);
+    back_send (self, conn, &env);
+}
+
+void back_order (links_t *self, uint32_t worker, const ProtobufCMessage *order,
+                 const session_t *session)
+{
+    conn_t *conn = map_get (self->workers, worker);
+
+    if (conn)
+        send_order (self, conn, order, session);
+}
+
+void back_order_all (links_t *self, const ProtobufCMessage *order)
+{
+    conn_t *conn;
+    size_t pos = 0;
+
+    while ((conn = map_next (self->workers, &pos)))
+        if (conn->welcomed)
+            send_order (self, conn, order, NULL);
+}
+
+/* What workers may send, and who handles it. */
+static const link_row_t back_rows[] = {
+    [DFS__ENVELOPE__BODY_HELLO] = {back_hello, LINK_ANYBODY, false},
+    [DFS__ENVELOPE__BODY_PING] = {back_ping, LINK_ANYBODY, false},
+    [DFS__ENVELOPE__BODY_CHANGES] = {back_changes, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_STREAM_READY] = {back_stream_ready, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_TRACED_STEPS] = {back_traced, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_YIELDED] = {back_yielded, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {back_send_refused, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_BACKUP] = {back_backup, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_CREDIT] = {back_credit, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_REFUSED] = {back_refused, LINK_PEERS, false},
+    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {back_order_result, LINK_PEERS, false},
+};
+
+static const link_row_t *find_row (Dfs__Envelope__BodyCase body)
+{
+    bool known = body < sizeof back_rows / sizeof back_rows[0];
+
+    return known && back_rows[body].handler ? &back_rows[body] : NULL;
+}
+
+static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row)
+{
+    bool hello = job->env->body_case == DFS__ENVELOPE__BODY_HELLO;
+
+    /* A connection that was forgotten here is still one for the worker. */
+    if (!hello && (!conn || !conn->worker))
+        return fail (
+            &job->err, DFS_ESTALE,
+            "the worker is not registered on this connection: send Hello first");
+    if (row->right == LINK_ANYBODY)
+        return DFS_OK;
+    if (self->now - conn->heard >= HEARD_EVERY) {
+        event_t event = {.type = EVENT_WORKER_HEARD,
+                         .u.worker = {.id = conn->worker, .conn = conn->number}};
+        conn->heard = self->now;
+        links_step (self, &event);
+    }
+    return DFS_OK;
+}
+
+void back_drain (links_t *self)
+{
+    answer_link (self, &self->back, find_row, check);
+}
+
+/* --- hello --- */
+
+int back_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *err)
+{
+    int rc = check_bytes (&in->id, sizeof out->id, "store id", err);
+
+    if (rc < 0)
+        return rc;
+    *out = (core_store_t){.incarnation = in->incarnation,
+                          .last_seq = in->last_seq,
+                          .capacity = in->capacity,
+                          .used = in->used,
+                          .chunks = in->chunks};
+    memcpy (out->id, in->id.data, sizeof out->id);
+    return DFS_OK;
+}
+
+static int take_stores (links_t *self, const Dfs__Hello *hello, core_store_t **out,
+                        dfs_error_t *err)
+{
+    int rc = DFS_OK;
+
+    if (hello->n_stores > CORE_STORES)
+        return fail (err, DFS_EPROTO, "invalid Hello message: too many stores (%zu)",
+                     hello->n_stores);
+    *out = links_need (self, hello->n_stores * sizeof **out);
+    for (size_t i = 0; rc == DFS_OK && i < hello->n_stores; i++)
+        rc = back_store (hello->stores[i], &(*out)[i], err);
+    return rc;
+}
+
+/* The log does not name that worker yet, but this broker is about to enter it. */
+static bool is_to_come (const links_t *self, const char *name)
+{
+    return !self->roster->directory->seeded ||
+           (self->leads && cluster_worker (self->config.cluster, name) &&
+            !roster_was_worker (self->roster, name));
+}
+
+static int check_worker (links_t *self, const job_t *job, const Dfs__Member **member,
+                         dfs_error_t *err)
+{
+    const Dfs__Hello *hello = job->env->hello;
+
+    int rc = hello_check (self, job, DFS__ROLE__ROLE_WORKER, "back", err);
+    if (rc == DFS_OK && hello->host)
+        rc = check_text (hello->host, CORE_HOST_MAX - 1, "host", err);
+    if (rc == DFS_OK && hello->location)
+        rc = check_text (hello->location, CORE_LOCATION_MAX - 1, "location", err);
+    if (rc == DFS_OK && hello->has_port && hello->port > UINT16_MAX)
+        rc = fail (err, DFS_EPROTO, "invalid Hello message: port %u is out of range",
+                   hello->port);
+    if (rc == DFS_OK && hello->has_sealed_port && hello->sealed_port > UINT16_MAX)
+        rc = fail (err, DFS_EPROTO, "invalid Hello message: port %u is out of range",
+                   hello->sealed_port);
+    if (rc < 0)
+        return rc;
+    *member = roster_worker (self->roster, hello->name);
+    if (!*member && is_to_come (self, hello->name))
+        return fail (err, DFS_EUNAVAIL,
+                     "worker %s is not registered in the metadata yet", hello->name);
+    if (!*member)
+        return fail (err, DFS_EAUTH, "%s is not a worker of this cluster", hello->name);
+    if (job->from.has_key && (!(*member)->has_key || (*member)->key.len != 32 ||
+                              memcmp ((*member)->key.data, job->from.key, 32) != 0))
+        return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
+                     hello->name);
+    return upgrade_hello (self, *member, hello, err);
+}
+
+static void keep_facts (links_t *self, conn_t *conn, const job_t *job,
+                        const Dfs__Member *member)
+{
+    const Dfs__Hello *hello = job->env->hello;
+
+    conn->worker = member->id;
+    conn->hello_seq = job->env->seq;
+    conn->heard = self->now;
+    strncpy (conn->name, member->name, sizeof conn->name - 1);
+    strncpy (conn->host, hello->host ? hello->host : member->host,
+             sizeof conn->host - 1);
+    /* The same at every broker, so that credits for what it sends are told to it
+     * whoever leads. */
+    if (conn->sender == 0 && hello->has_incarnation)
+        conn->sender = hello->incarnation;
+    while (conn->sender == 0 || clients_get (self->clients, conn->sender))
+        conn->sender = rng_secret_u64 ();
+    map_put (self->clients->senders, conn->sender, conn);
+    map_put (self->workers, conn->worker, conn);
+    near_address (conn->fd, conn->address);
+}
+
+int back_hello (links_t *self, conn_t *conn, job_t *job)
+{
+    const Dfs__Hello *hello = job->env->hello;
+    const Dfs__Member *member;
+    core_store_t *stores = NULL;
+
+    int rc = check_worker (self, job, &member, &job->err);
+    if (rc == DFS_OK)
+        rc = take_stores (self, hello, &stores, &job->err);
+    if (rc == DFS_OK) {
+        /* The monitor has told by now if this descriptor had another connection before.
+         */
+        back_closed (self);
+        conn = link_hello (&self->back, &job->from);
+        if (!conn || (conn->worker && conn->worker != member->id))
+            rc = fail (
+                &job->err, DFS_EAUTH,
+                "the connection of this Hello is closed or belongs to another worker");
+    }
+    if (rc < 0) {
+        /* DFS_EUNAVAIL: it comes again when the members are known. */
+        if (rc != DFS_EUNAVAIL && rc != DFS_EPROTO)
+            links_drop (self, "back", &job->from, job->err.text);
+        return rc;
+    }
+    keep_facts (self, conn, job, member);
+    event_t event = {.type = EVENT_WORKER_HELLO,
+                     .u.hello = {.worker = member->id,
+                                 .conn = conn->number,
+                                 .incarnation = hello->incarnation,
+                                 .port = hello->port,
+                                 .sealed_port = hello->sealed_port,
+                                 .cipher = hello->cipher,
+                                 .stores = stores,
+                                 .n_stores = hello->n_stores}};
+    if (hello->host)
+        strcpy (event.u.hello.host, hello->host); /* both fit: check_worker */
+    if (hello->location)
+        strcpy (event.u.hello.location, hello->location);
+    links_step (self, &event);
+    return DFS_OK;
+}
+
+int back_ping (links_t *self, conn_t *conn, job_t *job)
+{
+    static Dfs__Ping ping = DFS__PING__INIT;
+
+    (void)conn;
+    return front_answer (self, job, &ping.base);
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Heartbeats: load and capacity of workers, and whether they are expected back. */
+#include <string.h>
+
+#include "broker/links/membership/registry.h"
+#include "broker/links/workers/backend.h"
+#include "msgs/check.h"
+
+/* Of the key that the log has for WORKER? */
+static bool believed (const links_t *self, uint32_t worker, const envelope_from_t *from)
+{
+    const Dfs__Member *member = roster_worker_id (self->roster, worker);
+
+    return member && (!from->has_key ||
+                      (member->has_key && member->key.len == sizeof from->key &&
+                       memcmp (member->key.data, from->key, sizeof from->key) == 0));
+}
+
+static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
+{
+    core_store_t stores[CORE_STORES];
+    event_t event = {.type = EVENT_HEARTBEAT};
+    event_heartbeat_t *out = &event.u.heartbeat;
+
+    out->worker = in->worker;
+    out->incarnation = in->incarnation;
+    out->condition =
+        in->condition <= CONDITION_FAILING ? (int)in->condition : CONDITION_FAILING;
+    out->capacity = in->capacity;
+    out->used = in->used;
+    out->chunks = in->chunks;
+    out->disk_permille = in->disk_permille;
+    out->stream_queued = in->stream_queued;
+    out->interval_ns = in->interval_ns;
+    out->away_ns = in->away_ns;
+    out->n_figures = figures_read (&in->base, out->figures, CORE_FIGURES);
+    if (in->trouble &&
+        check_text (in->trouble, sizeof out->trouble - 1, "trouble", NULL) == DFS_OK)
+        strcpy (out->trouble, in->trouble);
+    out->stores = stores;
+    for (size_t i = 0; i < in->n_stores && out->n_stores < CORE_STORES; i++)
+        out->n_stores +=
+            back_store (in->stores[i], &stores[out->n_stores], NULL) == DFS_OK;
+    links_step (self, &event);
+}
+
+void pulse_drain (links_t *self)
+{
+    for (int i = 0; i < DRAIN_MAX; i++) {
+        envelope_from_t from;
+        Dfs__Envelope *env;
+        dfs_error_t err;
+
+        arena_reset (self->scratch);
+        int rc = envelope_recv (self->pulse.sock, false, true, self->scratch, &from,
+                                &env, &err);
+        if (rc == 0)
+            return;
+        endless_heard (self->pulse.endless, from.fd);
+        if (rc < 0 || env->body_case != DFS__ENVELOPE__BODY_HEARTBEAT) {
+            links_drop (self, "pulse", &from,
+                        rc < 0 ? err.text : "the message is not a heartbeat");
+            continue;
+        }
+        /* A worker may be heard here before its hello was, or after its connection
+         * ended: only that it is to come back counts then. */
+        const Dfs__Heartbeat *beat = env->heartbeat;
+        bool connected = map_get (self->workers, beat->worker);
+        if (!connected && beat->away_ns == 0)
+            continue;
+        if (believed (self, beat->worker, &from))
+            heartbeat (self, beat);
+        else
+            links_drop (self, "pulse", &from,
+                        "the heartbeat names a worker other than its sender");
+    }
+}
