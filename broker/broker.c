@@ -12,8 +12,8 @@
 
 #include "broker/journal/journal.h"
 #include "broker/links/links.h"
-#include "broker/namespace/fsck.h"
-#include "broker/namespace/locations.h"
+#include "broker/namespace/fsck/fsck.h"
+#include "broker/namespace/replicas/locations.h"
 #include "broker/peerlist.h"
 #include "broker/state/storage.h"
 #include "common/clock.h"

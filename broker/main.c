@@ -8,7 +8,7 @@
 
 #include "broker/broker.h"
 #include "broker/context.h"
-#include "broker/namespace/dump.h"
+#include "broker/namespace/fsck/dump.h"
 #include "common/daemon_options.h"
 #include "common/figures.h"
 #include "common/io.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "broker/journal/journal.h"
-#include "broker/namespace/fsck.h"
+#include "broker/namespace/fsck/fsck.h"
 #include "common/arena.h"
 #include "common/bytes.h"
 #include "common/clock.h"

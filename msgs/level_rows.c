@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* From which level on a field of a message, or a value of an enum, may be used. What
  * release 1 had needs no row, everything since does (t/unit/levels compares). The rows
- * of the namespace's tables and counters are in broker/namespace/level_rows.c. */
+ * of the namespace's tables and counters are in broker/namespace/db/format_level_rows.c. */
 #include "msgs/level.h"
 
 #include "msgs/control.pb-c.h"

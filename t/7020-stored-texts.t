@@ -38,7 +38,7 @@ exit 0 unless $missing;
 print <<END;
 Brokers store these texts in the metadata, and the state hash covers them. A broker that words
 one differently from an older release is reported as corrupt during an upgrade or a restore.
-Restore the old text. To change what users see, edit broker/namespace/reword_rows.c instead.
+Restore the old text. To change what users see, edit broker/namespace/db/reword_rows.c instead.
 If the code only moved to another file, change the file name in t/data/stored-texts.
 END
 exit 1;
@@ -50,11 +50,11 @@ test_expect_success 'the source contains every stored text unchanged' '
 '
 
 test_expect_success 'a changed text is reported, even if a comment or a second occurrence still has it' '
-    mkdir -p tree/broker/namespace && grep "^broker/namespace/names.c " "$list" >names &&
-    cp "$srcdir/broker/namespace/names.c" tree/broker/namespace/ && check_texts tree names &&
-    perl -0777 -pi -e "s{\"the root cannot be removed\"}{\"cannot remove the root\" /* \$& */}" tree/broker/namespace/names.c &&
+    mkdir -p tree/broker/namespace && grep "^broker/namespace/ops/names.c " "$list" >names &&
+    cp "$srcdir/broker/namespace/ops/names.c" tree/broker/namespace/ && check_texts tree names &&
+    perl -0777 -pi -e "s{\"the root cannot be removed\"}{\"cannot remove the root\" /* \$& */}" tree/broker/namespace/ops/names.c &&
     test_expect_code 1 check_texts tree names >out && cat out && test "$(grep -c "no longer contains" out)" -eq 1 &&
-    grep "^broker/namespace/names.c no longer contains \"the root cannot be removed\"$" out && grep reword_rows.c out
+    grep "^broker/namespace/ops/names.c no longer contains \"the root cannot be removed\"$" out && grep reword_rows.c out
 '
 
 test_done

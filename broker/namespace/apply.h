@@ -3,7 +3,7 @@
 #ifndef BROKER_NAMESPACE_APPLY_H
 #define BROKER_NAMESPACE_APPLY_H
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 
 /* What the union of OP holds, or DFS_EVERSION for an operation this version lacks
  * (which breaks the namespace: others may know it). */

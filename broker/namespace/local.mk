@@ -1,90 +1,90 @@
 # SPDX-License-Identifier: MPL-2.0
 noinst_LIBRARIES += broker/libnamespace.a
 broker_libnamespace_a_SOURCES = \
-	broker/namespace/acl.c broker/namespace/acl.h \
+	broker/namespace/records/acl.c broker/namespace/records/acl.h \
 	broker/namespace/apply.c broker/namespace/apply.h \
-	broker/namespace/attr.c \
-	broker/namespace/attributes.c broker/namespace/attributes.h \
-	broker/namespace/audit.c broker/namespace/audit.h \
-	broker/namespace/catalog.c broker/namespace/catalog.h \
-	broker/namespace/clone.c broker/namespace/copy.c \
-	broker/namespace/chunk.c broker/namespace/chunk.h \
-	broker/namespace/dentry.c broker/namespace/dentry.h \
-	broker/namespace/dirstat.c broker/namespace/dirstat.h \
-	broker/namespace/dirstat_fill.c \
-	broker/namespace/dump.c broker/namespace/dump.h \
-	broker/namespace/extent.c broker/namespace/extent.h \
-	broker/namespace/file.c \
-	broker/namespace/fsck.c broker/namespace/fsck.h \
-	broker/namespace/fsck_checks.h \
-	broker/namespace/fsck_compare.c \
-	broker/namespace/fsck_dirstat.c \
-	broker/namespace/fsck_reach.c \
-	broker/namespace/fsck_tally.c \
-	broker/namespace/held.c broker/namespace/held.h \
-	broker/namespace/holes.c broker/namespace/holes.h \
-	broker/namespace/inode.c broker/namespace/inode.h \
-	broker/namespace/job.c broker/namespace/job.h \
-	broker/namespace/copied.c broker/namespace/copied.h \
-	broker/namespace/links.c broker/namespace/links.h \
-	broker/namespace/level.c broker/namespace/level.h broker/namespace/level_rows.c \
-	broker/namespace/list.c broker/namespace/list_private.h \
-	broker/namespace/list_content.c broker/namespace/list_order.c \
-	broker/namespace/list_past.c \
-	broker/namespace/make.c \
-	broker/namespace/locations.c broker/namespace/locations.h \
-	broker/namespace/locations_disks.c broker/namespace/locations_disks.h \
-	broker/namespace/locations_check.c \
-	broker/namespace/locations_open.c \
-	broker/namespace/lookup.c \
-	broker/namespace/inherit.c broker/namespace/inherit.h broker/namespace/logout.c \
-	broker/namespace/names.c broker/namespace/object.c broker/namespace/ops.h \
+	broker/namespace/ops/attr.c \
+	broker/namespace/query/attributes.c broker/namespace/query/attributes.h \
+	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \
+	broker/namespace/db/catalog.c broker/namespace/db/catalog.h \
+	broker/namespace/ops/clone.c broker/namespace/db/copy.c \
+	broker/namespace/content/chunk.c broker/namespace/content/chunk.h \
+	broker/namespace/records/dentry.c broker/namespace/records/dentry.h \
+	broker/namespace/records/dirstat.c broker/namespace/records/dirstat.h \
+	broker/namespace/records/dirstat_backfill.c \
+	broker/namespace/fsck/dump.c broker/namespace/fsck/dump.h \
+	broker/namespace/content/extent.c broker/namespace/content/extent.h \
+	broker/namespace/ops/file.c \
+	broker/namespace/fsck/fsck.c broker/namespace/fsck/fsck.h \
+	broker/namespace/fsck/fsck_checks.h \
+	broker/namespace/fsck/fsck_compare.c \
+	broker/namespace/fsck/fsck_dirstat.c \
+	broker/namespace/fsck/fsck_reach.c \
+	broker/namespace/fsck/fsck_tally.c \
+	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
+	broker/namespace/content/holes.c broker/namespace/content/holes.h \
+	broker/namespace/records/inode.c broker/namespace/records/inode.h \
+	broker/namespace/records/job.c broker/namespace/records/job.h \
+	broker/namespace/restore/restore_links.c broker/namespace/restore/restore_links.h \
+	broker/namespace/records/hardlinks.c broker/namespace/records/hardlinks.h \
+	broker/namespace/db/format_level.c broker/namespace/db/format_level.h broker/namespace/db/format_level_rows.c \
+	broker/namespace/query/list.c broker/namespace/query/list_private.h \
+	broker/namespace/query/list_content.c broker/namespace/query/list_order.c \
+	broker/namespace/query/list_history.c \
+	broker/namespace/ops/make.c \
+	broker/namespace/replicas/locations.c broker/namespace/replicas/locations.h \
+	broker/namespace/replicas/locations_disks.c broker/namespace/replicas/locations_disks.h \
+	broker/namespace/replicas/locations_check.c \
+	broker/namespace/replicas/locations_open.c \
+	broker/namespace/query/lookup.c \
+	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h broker/namespace/access/logout.c \
+	broker/namespace/ops/names.c broker/namespace/ops/object.c broker/namespace/ops/ops.h \
 	broker/namespace/namespace.c broker/namespace/namespace.h \
-	broker/namespace/page.c broker/namespace/page.h broker/namespace/page_read.c \
-	broker/namespace/moment.c broker/namespace/moment.h \
-	broker/namespace/home.c broker/namespace/home.h \
-	broker/namespace/history.c broker/namespace/history_last.c broker/namespace/history.h \
-	broker/namespace/past.c broker/namespace/past.h broker/namespace/past_names.c \
-	broker/namespace/past_read.c \
-	broker/namespace/parts.c broker/namespace/parts.h \
-	broker/namespace/people.c broker/namespace/people.h broker/namespace/guests.c \
-	broker/namespace/programs.c broker/namespace/programs.h \
-	broker/namespace/usage.c broker/namespace/usage.h \
-	broker/namespace/policy.c broker/namespace/policy.h \
-	broker/namespace/quota.c broker/namespace/quota.h \
-	broker/namespace/prune.c broker/namespace/prune.h broker/namespace/prune_log.c \
-	broker/namespace/readers.c broker/namespace/readers.h \
-	broker/namespace/changed.c broker/namespace/changed.h \
-	broker/namespace/reclaim.c broker/namespace/reclaim.h \
-	broker/namespace/reclaim_lists.c broker/namespace/reclaim_rows.h \
-	broker/namespace/erase.c broker/namespace/erase.h \
-	broker/namespace/planted.h broker/namespace/renew.c broker/namespace/rename.c \
-	broker/namespace/removed.c broker/namespace/removed.h \
-	broker/namespace/requests.c broker/namespace/requests.h \
-	broker/namespace/restore.c broker/namespace/restore.h \
-	broker/namespace/restore_apply.c broker/namespace/restore_check.c \
-	broker/namespace/restore_find.c \
-	broker/namespace/restore_gate.c broker/namespace/restore_gate.h \
-	broker/namespace/restore_judge.c broker/namespace/restore_level2.c \
-	broker/namespace/restore_private.h broker/namespace/restore_walk.c \
-	broker/namespace/reword.c broker/namespace/reword.h broker/namespace/reword_rows.c \
-	broker/namespace/settings.c broker/namespace/settings.h \
-	broker/namespace/rights.c broker/namespace/rights.h \
-	broker/namespace/rights_op.c broker/namespace/rights_all.c broker/namespace/rights_veil.c \
-	broker/namespace/rules.c broker/namespace/rules.h \
-	broker/namespace/seed.c \
-	broker/namespace/snapshot.c broker/namespace/snapshot.h \
-	broker/namespace/snapshot_keep.c broker/namespace/snapshot_rows.h \
-	broker/namespace/splice.c broker/namespace/splice.h \
-	broker/namespace/state.h \
-	broker/namespace/state_hash.c broker/namespace/state_hash.h \
-	broker/namespace/tables.c broker/namespace/tables.h \
-	broker/namespace/tally.c broker/namespace/tally.h \
-	broker/namespace/tree.c broker/namespace/tree.h \
-	broker/namespace/upload.c broker/namespace/upload.h \
-	broker/namespace/walk.c \
-	broker/namespace/write.c \
-	broker/namespace/xattrs.c broker/namespace/xattrs.h
+	broker/namespace/content/page.c broker/namespace/content/page.h broker/namespace/content/page_read.c \
+	broker/namespace/history/time_index.c broker/namespace/history/time_index.h \
+	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
+	broker/namespace/query/path_history.c broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
+	broker/namespace/history/past.c broker/namespace/history/past.h broker/namespace/records/history_names.c \
+	broker/namespace/history/history_view.c \
+	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
+	broker/namespace/access/users.c broker/namespace/access/users.h broker/namespace/access/users_remote.c \
+	broker/namespace/access/program_keys.c broker/namespace/access/program_keys.h \
+	broker/namespace/records/usage.c broker/namespace/records/usage.h \
+	broker/namespace/admin/policy.c broker/namespace/admin/policy.h \
+	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
+	broker/namespace/retention/prune.c broker/namespace/retention/prune.h broker/namespace/retention/prune_level1.c \
+	broker/namespace/db/readers.c broker/namespace/db/readers.h \
+	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
+	broker/namespace/content/reclaim.c broker/namespace/content/reclaim.h \
+	broker/namespace/content/reclaim_lists.c broker/namespace/reclaim_rows.h \
+	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
+	broker/namespace/history/planted.h broker/namespace/recovery.c broker/namespace/ops/rename.c \
+	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
+	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
+	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
+	broker/namespace/restore/restore_apply.c broker/namespace/restore/restore_check.c \
+	broker/namespace/restore/restore_find.c \
+	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
+	broker/namespace/restore/restore_decide.c broker/namespace/restore/restore_level2.c \
+	broker/namespace/restore/restore_private.h broker/namespace/restore/restore_walk.c \
+	broker/namespace/db/reword.c broker/namespace/db/reword.h broker/namespace/db/reword_rows.c \
+	broker/namespace/records/dir_settings.c broker/namespace/records/dir_settings.h \
+	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
+	broker/namespace/access/permissions_op.c broker/namespace/access/permissions_query.c broker/namespace/quota/quota_redact.c \
+	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
+	broker/namespace/admin/seed.c \
+	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
+	broker/namespace/retention/snapshot_retain.c broker/namespace/history/snapshot_table.h \
+	broker/namespace/content/page_splice.c broker/namespace/content/page_splice.h \
+	broker/namespace/db/state.h \
+	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
+	broker/namespace/db/tables.c broker/namespace/db/tables.h \
+	broker/namespace/fsck/tally.c broker/namespace/fsck/tally.h \
+	broker/namespace/content/tree.c broker/namespace/content/tree.h \
+	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
+	broker/namespace/access/walk.c \
+	broker/namespace/ops/write.c \
+	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h
 namespace_libs = broker/libnamespace.a msgs/libmsgs.la
 
 ns_fixture = t/unit/ns_fixture.c t/unit/ns_fixture.h
@@ -183,8 +183,8 @@ t_unit_ns_dirstat_LDADD = $(ns_libs)
 # With a past of its own, in which bugs can be planted.
 UNIT_TESTS += t/unit/ns_time
 t_unit_ns_time_SOURCES = t/unit/ns_time.c t/unit/ns_ops.c t/unit/ns_ops.h $(ns_fixture) \
-	broker/namespace/past_read.c broker/namespace/snapshot.c \
-	broker/namespace/snapshot_keep.c
+	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
+	broker/namespace/retention/snapshot_retain.c
 t_unit_ns_time_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_unit_ns_time_LDADD = $(ns_libs)
 
@@ -192,8 +192,8 @@ t_unit_ns_time_LDADD = $(ns_libs)
 UNIT_TESTS += t/sim/past_sim
 t_sim_past_sim_SOURCES = t/sim/past_sim.c t/sim/kept.c t/sim/kept.h t/sim/reclaim_sim.h \
 	t/sim/reclaim_cases.c t/sim/reclaim_storm.c $(sim_world) $(ns_fixture) \
-	broker/namespace/past_read.c broker/namespace/snapshot.c \
-	broker/namespace/snapshot_keep.c
+	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
+	broker/namespace/retention/snapshot_retain.c
 t_sim_past_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_past_sim_LDADD = broker/libcore.a $(ns_libs)
 

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/catalog.h"
-#include "broker/namespace/changed.h"
-#include "broker/namespace/dirstat.h"
-#include "broker/namespace/level.h"
-#include "broker/namespace/readers.h"
-#include "broker/namespace/state_hash.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/format_level.h"
+#include "broker/namespace/db/readers.h"
+#include "broker/namespace/db/state_hash.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/recent_changes.h"
 #include "common/clock.h"
 #include "msgs/level.h"
 

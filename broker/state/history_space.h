@@ -4,8 +4,8 @@
 #define BROKER_STATE_HISTORY_SPACE_H
 
 #include "broker/core/core.h"
-#include "broker/namespace/locations.h"
 #include "broker/namespace/namespace.h"
+#include "broker/namespace/replicas/locations.h"
 
 /* What was decided last; 0 at the start. */
 typedef struct past_room {

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/namespace/reword.h"
+#include "broker/namespace/db/reword.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/units.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/reword.h"
+#include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
 /* Answers and the core's questions are bounded by their makers, far below this. */

@@ -12,8 +12,8 @@
 
 #include "broker/core/core.h"
 #include "broker/journal/journal.h"
-#include "broker/namespace/locations.h"
 #include "broker/namespace/namespace.h"
+#include "broker/namespace/replicas/locations.h"
 #include "broker/state/history_space.h"
 #include "common/arena.h"
 #include "common/list.h"

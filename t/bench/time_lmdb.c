@@ -10,7 +10,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 
 enum {
     ROWS = 90000,    /* in all */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/state_hash.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/state_hash.h"
+#include "broker/namespace/db/tables.h"
 
 static void die (const char *what)
 {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "common/dfs_error.h"
 #include "t/sim/reclaim_sim.h"
 #include "t/unit/ns_fixture.h"

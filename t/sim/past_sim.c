@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#include "broker/namespace/planted.h"
+#include "broker/namespace/history/planted.h"
 #include "t/sim/kept.h"
 #include "t/sim/reclaim_sim.h"
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/dirstat.h"
-#include "broker/namespace/fsck.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/fsck/fsck.h"
+#include "broker/namespace/records/dirstat.h"
 #include "common/rng.h"
 #include "msgs/level.h"
 #include "t/unit/ns_fixture.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 #include "t/unit/ns_fixture.h"
 
 static void creates_replaces_and_keeps_the_inode (void **state)

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "broker/namespace/fsck.h"
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
+#include "broker/namespace/fsck/fsck.h"
 #include "msgs/level.h"
 #include "t/lib/remove_tree.h"
 

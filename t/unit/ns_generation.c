@@ -2,7 +2,7 @@
 /* The additions of format level 3 to a file's record: generations, merges and holes. */
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_fixture.h"
 
 static int apply_write (ns_fixture_t *fx, Dfs__OpWrite *write)

@@ -2,7 +2,7 @@
 /* People of another cluster: they have the keys that it says, and no others. */
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "msgs/control.pb-c.h"
 #include "t/unit/ns_people.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 #include "t/unit/ns_fixture.h"
 
 static int apply_raw (ns_fixture_t *fx, uint64_t index, const void *data, size_t len,

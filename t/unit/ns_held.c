@@ -2,7 +2,7 @@
 /* What sessions hold: files without a name that are still open, and locks. */
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_fixture.h"
 
 enum {

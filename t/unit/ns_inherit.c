@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The rules for created and replaced files at format levels 2 and 3, and logouts. */
-#include "broker/namespace/catalog.h"
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_people.h"
 #include "t/unit/ns_rollback.h"
 

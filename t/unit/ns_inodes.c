@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_fixture.h"
 
 #define OP(NAME, type, field)                                                          \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* In the place of broker/namespace/level_rows.c and msgs/level_rows.c: parts of release
+/* In the place of broker/namespace/db/format_level_rows.c and msgs/level_rows.c: parts of release
  * 1 stand in for those of a later one, so that tables, counters, fields and operations
  * wait for level 2 that all of the suite knows. */
-#include "broker/namespace/level.h"
+#include "broker/namespace/db/format_level.h"
 #include "msgs/level.h"
 #include "msgs/record.pb-c.h"
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/dump.h"
-#include "broker/namespace/fsck.h"
-#include "broker/namespace/level.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/format_level.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/fsck/dump.h"
+#include "broker/namespace/fsck/fsck.h"
 #include "msgs/level.h"
 #include "t/unit/ns_fixture.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/dump.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/fsck/dump.h"
 #include "t/unit/ns_fixture.h"
 
 static void requests_are_done_once (void **state)

@@ -8,8 +8,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "broker/namespace/history.h"
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
+#include "broker/namespace/records/last_name.h"
 #include "t/unit/ns_fixture.h"
 #include "t/unit/ns_people.h"
 

@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "broker/namespace/locations.h"
+#include "broker/namespace/replicas/locations.h"
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
 #include "t/lib/remove_tree.h"

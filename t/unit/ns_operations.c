@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 #include "msgs/check.h"
 #include "t/unit/any_message.h"
 #include "t/unit/ns_people.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 
 static const char *random_path (ns_fixture_t *fx, rng_t *rng)
 {

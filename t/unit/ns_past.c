@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 #include "t/unit/ns_fixture.h"
 
 static const char *content_at (ns_fixture_t *fx, uint64_t index, const char *path)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_fixture.h"
 
 #define BEGIN  DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN

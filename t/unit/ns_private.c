@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "msgs/control.pb-c.h"
 #include "t/unit/ns_people.h"
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/fsck.h"
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/fsck/fsck.h"
 #include "common/rng.h"
 #include "t/unit/ns_fixture.h"
 #include "t/unit/ns_ops.h"

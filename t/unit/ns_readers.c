@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "t/unit/ns_ops.h"
 #include "t/unit/ns_people.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/tables.h"
+#include "broker/namespace/db/tables.h"
 #include "msgs/check.h"
 #include "t/unit/ns_people.h"
 #include "t/unit/ns_rollback.h"

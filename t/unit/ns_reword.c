@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "broker/namespace/reword.h"
+#include "broker/namespace/db/reword.h"
 #include "common/dfs_error.h"
 
 enum { TEXT = 1024, SHOWN_MAX = 1200, ERROR_MAX = sizeof ((dfs_error_t *)0)->text };

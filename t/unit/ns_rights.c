@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
 #include "t/unit/ns_people.h"

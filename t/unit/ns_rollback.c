@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
 #include "common/map.h"
 #include "msgs/envelope.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/planted.h"
-#include "broker/namespace/state.h"
+#include "broker/namespace/db/state.h"
+#include "broker/namespace/history/planted.h"
 #include "t/unit/ns_fixture.h"
 #include "t/unit/ns_ops.h"
 

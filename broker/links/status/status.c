@@ -8,7 +8,7 @@
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/reply.h"
-#include "broker/namespace/reword.h"
+#include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
 static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t *w)

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpLogout: records in the user's catalog entry that a web session has ended, so that
+ * no gateway can use its token again. A record stays until the token expires. */
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "common/units.h"
+#include "msgs/envelope.h"
+
+enum { LOGOUTS_MAX = 64 };
+
+int op_logout (op_t *op, const Dfs__OpLogout *ask, dfs_error_t *err)
+{
+    const Dfs__User *old = catalog_user (&op->ns->catalog, op->user);
+
+    if (!old || old->owner)
+        return fail (err, DFS_EINVAL, "only a user has web sessions");
+    Dfs__User user = *old;
+    Dfs__OpLogout **list =
+        arena_need (op->scratch, (old->n_logouts + 1) * sizeof *list);
+    size_t n = 0, first = 0;
+    for (size_t i = 0; i < old->n_logouts; i++)
+        if (old->logouts[i]->expires >= op->time / SEC)
+            list[n++] = old->logouts[i];
+    list[n++] = (Dfs__OpLogout *)(uintptr_t)ask;
+    if (n > LOGOUTS_MAX) { /* the oldest logout now ends all sessions up to its own */
+        for (size_t i = 1; i < n; i++)
+            first = list[i]->expires < list[first]->expires ? i : first;
+        if (list[first]->expires > user.logged_out_until)
+            set_field (&user, logged_out_until, list[first]->expires);
+        list[first] = list[--n];
+    }
+    user.logouts = list;
+    user.n_logouts = n;
+    set_field (op->result, version, op->index);
+    int rc = catalog_write (op, T_USER, user.id, &user.base, err);
+    return rc < 0 ? rc : catalog_reload (op, err);
+}

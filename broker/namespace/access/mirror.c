@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/mirror.h"
+
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/inode.h"
+
+static int read_acl (op_t *op, uint64_t dir, Dfs__RecAcl **out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_read (op->view, T_ACL, key, key_id (key, dir),
+                       &dfs__rec_acl__descriptor, op->scratch, out, err);
+}
+
+/* One directory more, or less, has its home elsewhere. */
+static int count (op_t *op, int by, dfs_error_t *err)
+{
+    Dfs__RecAcl none = DFS__REC_ACL__INIT, *all;
+    uint8_t key[KEY_MAX];
+    int rc = read_acl (op, 0, &all, err);
+
+    if (rc < 0)
+        return rc;
+    if (rc == 0)
+        all = &none;
+    set_field (all, followers, all->followers + (uint64_t)by);
+    return table_write (op, T_ACL, key, key_id (key, 0), &all->base, PUT_ANY, err);
+}
+
+int home_leads (op_t *op, dfs_error_t *err)
+{
+    Dfs__RecSeed seed = *op->ns->seed;
+
+    if (seed.leads)
+        return 0;
+    set_field (&seed, leads, 1);
+    int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
+    return rc < 0 ? rc : state_load_seed (op->ns, err);
+}
+
+int home_say (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err)
+{
+    bool was = acl->home != NULL, is = *home != 0;
+
+    if (!people_admin (&op->ns->catalog, op->user))
+        return fail (err, DFS_EPERM, "only for administrators");
+    acl->home = is ? (char *)(uintptr_t)home : NULL;
+    acl->has_keeper = is;
+    acl->keeper = is ? op->user : 0;
+    int rc = was == is ? 0 : count (op, is ? 1 : -1, err);
+    return rc < 0 || !is ? rc : home_leads (op, err);
+}
+
+/* The directory that the change is in, or, of a directory, that itself. */
+static int place_of (op_t *op, const where_t *where, unsigned flags, enum use use,
+                     uint64_t *dir, dfs_error_t *err)
+{
+    dfs_error_t why = {0}; /* what is wrong with the path is told by who does it */
+    place_t at = {0};
+    Dfs__RecInode *rec;
+
+    *dir = 0;
+    if (walk (op->view, op->scratch, where, flags | WALK_PARENTS, &at, &why) < 0 ||
+        (use == USE_ENSURE && at.inode))
+        return 0;
+    *dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent;
+    if (*dir || !at.inode)
+        return 0;
+    int rc = inode_read (op->view, op->scratch, at.inode, &rec, err);
+    *dir = rc > 0 ? rec->parent : 0;
+    return rc < 0 ? rc : 0;
+}
+
+int home_check (op_t *op, const where_t *where, unsigned flags, enum use use,
+                dfs_error_t *err)
+{
+    Dfs__RecAcl *acl;
+    Dfs__RecInode *rec;
+    uint64_t dir;
+
+    if (use < USE_ENSURE || use == USE_AGAIN || use > USE_TREE || op->user == 0)
+        return 0;
+    int rc = read_acl (op, 0, &acl, err);
+    if (rc <= 0 || acl->followers == 0)
+        return rc < 0 ? rc : 0;
+    rc = place_of (op, where, flags, use, &dir, err);
+    for (unsigned depth = 0; rc == 0 && dir != 0 && depth < DEPTH_MAX; depth++) {
+        rc = read_acl (op, dir, &acl, err);
+        if (rc > 0 && acl->home && acl->keeper != op->user)
+            return fail (err, DFS_EROFS, "comes from %.200s, and is changed there",
+                         acl->home);
+        if (rc < 0 || dir == ROOT_INODE)
+            break;
+        rc = inode_read (op->view, op->scratch, dir, &rec, err);
+        dir = rc > 0 ? rec->parent : 0;
+        rc = rc < 0 ? rc : 0;
+    }
+    return rc < 0 ? rc : 0;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/multipart.h"
+
+#include <string.h>
+
+#include "broker/namespace/records/inode.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+#define WEEK (7ULL * 24 * 3600 * SEC)
+
+bool parts_is_top (const ProtobufCBinaryData *path, uint64_t base)
+{
+    return !base && path->len == sizeof PATH_PARTS - 1 &&
+           memcmp (path->data, PATH_PARTS, path->len) == 0;
+}
+
+/* 1, 0 when there is none, negative. */
+static int find_top (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
+{
+    const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
+    view_t all = *view;
+    place_t at;
+
+    all.asker = 0; /* the way there is nobody's secret */
+    int rc = walk_existing (&all, arena, &where, 0, &at, NULL);
+    view->broken |= all.broken && !view->at;
+    if (rc < 0)
+        return all.broken ? refuse (err, rc) : 0;
+    *top = at.inode;
+    return 1;
+}
+
+int parts_right (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
+                 int *right, dfs_error_t *err)
+{
+    int may = DFS__RIGHT__RIGHT_ADD;
+    uint64_t top = 0;
+
+    int rc = find_top (view, arena, &top, err);
+    if (rc <= 0)
+        return rc;
+    for (unsigned depth = 0; dir != top; depth++) {
+        Dfs__RecInode *rec;
+        if (dir == ROOT_INODE || dir == 0 || depth >= DEPTH_MAX)
+            return 0;
+        rc = inode_read (view, arena, dir, &rec, err);
+        if (rc <= 0)
+            return rc;
+        may = rec->by == program ? DFS__RIGHT__RIGHT_WRITE : 0;
+        dir = rec->parent;
+    }
+    *right = may > *right ? may : *right;
+    return 0;
+}
+
+int parts_clears (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
+                  uint64_t now, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t top = 0;
+    int rc = at->inode && at->parent ? find_top (view, arena, &top, err) : 0;
+
+    if (rc <= 0 || at->parent != top)
+        return rc < 0 ? rc : 0;
+    rc = inode_read (view, arena, at->inode, &rec, err);
+    return rc <= 0 ? rc : rec->by == user || rec->ctime_ns + WEEK < now;
+}

@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/permissions.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/access/multipart.h"
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
+#include "common/memory.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+#define YOUNG       (24ULL * 3600 * SEC)
+#define NAMES_ASKED 1000 /* of a file */
+#define WAYS_LONG   512  /* more are not kept */
+
+enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
+
+static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
+                     dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                       arena, out, err);
+}
+
+/* What ACL says of USER itself; of a program, of whose it is. What everyone may, a
+ * gateway may not. */
+static int said (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user)
+{
+    int right = 0;
+
+    if (people_gateway (catalog, user))
+        return 0;
+    user = program_owner (catalog, user);
+    for (size_t i = 0; i < acl->n_shares; i++)
+        if ((int)acl->shares[i]->right > right &&
+            people_counts (catalog, acl->shares[i]->who, user))
+            right = (int)acl->shares[i]->right;
+    return right;
+}
+
+/* Permissions are not versioned: a directory in the history has those of its successor,
+ * and inherits from its latest parent. */
+static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
+{
+    return view->at ? settings_owner (view, dir, err) : 0;
+}
+
+/* Replaces *DIR by its parent, or by 0. */
+static int go_up (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t end;
+    int rc = *dir == ROOT_INODE ? 0
+             : view->at && view->level >= 3
+                 ? inode_latest (view, arena, *dir, &rec, &end, err)
+                 : inode_read (view, arena, *dir, &rec, err);
+
+    *dir = rc > 0 ? rec->parent : 0;
+    return rc < 0 ? rc : resolve (view, dir, err);
+}
+
+/* DIR is ABOVE, or below it: 1, 0, negative. */
+static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
+                     dfs_error_t *err)
+{
+    int rc = settings_owner (view, &above, err);
+
+    if (rc == 0)
+        rc = resolve (view, &dir, err);
+    for (unsigned depth = 0; rc == 0 && dir && dir != above && depth < DEPTH_MAX;
+         depth++)
+        rc = go_up (view, arena, &dir, err);
+    return rc < 0 ? rc : dir == above;
+}
+
+static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                      int *right, dfs_error_t *err)
+{
+    *right = people_admin (view->catalog, user) ? MANAGE : 0;
+    if (*right < MANAGE && resolve (view, &dir, err) < 0)
+        return DFS_EDAMAGED;
+    for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX; depth++) {
+        Dfs__RecAcl *acl;
+        int rc = read_acl (view, arena, dir, &acl, err);
+        if (rc < 0)
+            return rc;
+        int here = rc > 0 ? said (view->catalog, acl, user) : 0;
+        *right = here > *right ? here : *right;
+        if ((rc > 0 && acl->closed) || dir == ROOT_INODE)
+            return 0;
+        if ((rc = go_up (view, arena, &dir, err)) < 0)
+            return rc;
+    }
+    return 0;
+}
+
+int rights_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
+               dfs_error_t *err)
+{
+    const Dfs__User *program = program_find (view->catalog, user);
+
+    *right = 0;
+    if (!program)
+        return person_at (view, arena, user, dir, right, err);
+    int rc = is_below (view, arena, dir, program->dir, err);
+    if (rc > 0)
+        rc = person_at (view, arena, program->owner, dir, right, err);
+    if (*right > (int)program->most)
+        *right = (int)program->most;
+    return rc < 0 || !program->access || (int)program->most < ADD || *right >= WRITE
+               ? rc
+               : parts_right (view, arena, user, dir, right, err);
+}
+
+bool rights_whole (view_t *view, arena_t *arena, uint32_t user, int right)
+{
+    const Dfs__User *program = program_find (view->catalog, user);
+    Dfs__RecAcl *acl;
+
+    if (program && (program->dir != ROOT_INODE || (int)program->most < right))
+        return false;
+    user = program ? program->owner : user;
+
+    if (people_admin (view->catalog, user))
+        return true;
+    if (read_acl (view, arena, 0, &acl, NULL) <= 0 || acl->privates > 0)
+        return false;
+    return read_acl (view, arena, ROOT_INODE, &acl, NULL) > 0 &&
+           said (view->catalog, acl, user) >= right;
+}
+
+/* --- what leads to something --- */
+
+static int by_number (const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+    return x < y ? -1 : x > y;
+}
+
+bool rights_has (const uint64_t *dirs, size_t n, uint64_t dir)
+{
+    return n > 0 && bsearch (&dir, dirs, n, sizeof *dirs, by_number);
+}
+
+/* DIR and those above it come to LIST. */
+static int add_way (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
+                    size_t *n, size_t *cap, dfs_error_t *err)
+{
+    for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
+        Dfs__RecInode *rec;
+        if (*n == *cap) {
+            size_t more = *cap ? 2 * *cap : 64;
+            uint64_t *grown = arena_alloc (arena, more * sizeof *grown);
+            if (!grown)
+                return refuse (err, DFS_ENOMEM);
+            if (*n > 0)
+                memcpy (grown, *list, *n * sizeof *grown);
+            *list = grown;
+            *cap = more;
+        }
+        (*list)[(*n)++] = dir;
+        int rc = dir == ROOT_INODE ? 0 : inode_read (view, arena, dir, &rec, err);
+        if (rc <= 0)
+            return rc;
+        dir = rec->parent;
+    }
+    return 0;
+}
+
+static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
+                      size_t *n, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t cap = 0, len = key_id (key, ROOT_INODE);
+    MDB_val k, v;
+    int rc;
+
+    *out = NULL;
+    *n = 0;
+    const Dfs__User *program = program_find (view->catalog, user);
+    if (program) {
+        int right;
+        uint64_t top = program->dir;
+        rc = settings_owner (view, &top, err);
+        if (rc == 0)
+            rc = rights_at (view, arena, user, top, &right, err);
+        if (rc == 0 && right >= READ)
+            rc = add_way (view, arena, top, out, n, &cap, err);
+        if (rc < 0)
+            return rc;
+    }
+    while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
+        uint64_t dir = get64 (k.mv_data);
+        Dfs__RecAcl *acl =
+            dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
+        if (!acl)
+            return broken (view, err, DFS_EDAMAGED,
+                           "cannot decode the permissions of a directory", dir);
+        bool theirs = said (view->catalog, acl, user) >= READ;
+        rc = theirs && program ? is_below (view, arena, dir, program->dir, err) : theirs;
+        if (rc > 0)
+            rc = add_way (view, arena, dir, out, n, &cap, err);
+        if (rc < 0)
+            return rc;
+        len = key_id (key, dir + 1);
+    }
+    if (*n > 0)
+        qsort (*out, *n, sizeof **out, by_number);
+    return rc;
+}
+
+/* What VIEW keeps for USER, or NULL: of now alone. */
+static ways_t *kept_of (const view_t *view, uint32_t user)
+{
+    return view->ways && !view->at ? &view->ways[user % WAYS_KEPT] : NULL;
+}
+
+/* Each look at a directory that nobody may read asks for them, and they take a look at
+ * all that is shared with anybody. */
+int rights_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **out, size_t *n,
+                 dfs_error_t *err)
+{
+    ways_t *kept = kept_of (view, user);
+
+    if (kept && kept->user == user && kept->epoch == view->ways_epoch) {
+        *out = kept->dirs;
+        *n = kept->n;
+        return 0;
+    }
+    int rc = find_ways (view, arena, user, out, n, err);
+    if (rc < 0 || !kept || *n > WAYS_LONG)
+        return rc;
+    free (kept->dirs);
+    *kept = (ways_t){user, view->ways_epoch, memory_zalloc (*n * sizeof **out + 1), *n,
+                     kept->least};
+    if (*n > 0)
+        memcpy (kept->dirs, *out, *n * sizeof **out);
+    return rc;
+}
+
+/* --- a path --- */
+
+/* The directory whose right counts for what the walk found: that of the name, or, of a
+ * directory where ITSELF, its own. */
+static int judged (view_t *view, arena_t *arena, const place_t *at, bool itself,
+                   uint64_t *dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+
+    *dir = directory && (itself || at->inode == ROOT_INODE) ? at->inode : at->parent;
+    if (*dir || !at->inode)
+        return 0;
+    int rc = inode_read (view, arena, at->inode, &rec, err); /* by its number */
+    *dir = rc > 0 ? rec->parent : 0;
+    return rc < 0 ? rc : 0;
+}
+
+/* USER made the inode less than a day ago. Of its owner's, a program has its own. */
+static int is_young (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
+                     uint64_t now, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_read (view, arena, id, &rec, err);
+
+    if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + YOUNG)
+        return rc < 0 ? rc : 0;
+    return program_find (view->catalog, user) ? rec->by == user
+                                              : inode_owner (rec) == user;
+}
+
+static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                       int *right, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_id (key, ROOT_INODE);
+    MDB_val k, v;
+    Dfs__RecAcl *all;
+    int rc = rights_at (view, arena, user, dir, right, err);
+
+    if (rc < 0 || people_admin (view->catalog, program_owner (view->catalog, user)))
+        return rc;
+    rc = read_acl (view, arena, 0, &all, err);
+    if (rc <= 0 || all->privates == 0)
+        return rc < 0 ? rc : 0;
+    while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
+        uint64_t at = get64 (k.mv_data);
+        Dfs__RecAcl *acl =
+            dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
+        if (!acl)
+            return broken (view, err, DFS_EDAMAGED,
+                           "cannot decode the permissions of a directory", at);
+        int here = said (view->catalog, acl, user);
+        if (acl->closed && here < *right) {
+            rc = is_below (view, arena, at, dir, err);
+            *right = rc > 0 ? here : *right;
+            if (rc < 0)
+                return rc;
+        }
+        len = key_id (key, at + 1);
+    }
+    return rc;
+}
+
+/* Gateways ask for it once a second for each key that is used. */
+int rights_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
+                  dfs_error_t *err)
+{
+    ways_t *kept = kept_of (view, user);
+
+    if (kept && kept->least.user == user && kept->least.dir == dir &&
+        kept->least.epoch == view->ways_epoch) {
+        *right = kept->least.right;
+        return 0;
+    }
+    int rc = find_least (view, arena, user, dir, right, err);
+    if (rc == 0 && kept)
+        kept->least = (least_t){user, view->ways_epoch, dir, *right};
+    return rc;
+}
+
+static int least (enum use use, const place_t *at)
+{
+    switch (use) {
+    case USE_ENSURE:
+        return at->inode ? READ : ADD;
+    case USE_ADD:
+        return ADD;
+    case USE_PUT:
+    case USE_AGAIN:
+    case USE_INSTEAD:
+        return at->inode ? WRITE : ADD;
+    case USE_CHANGE:
+    case USE_REMOVE:
+    case USE_TREE:
+        return WRITE;
+    case USE_MANAGE:
+    case USE_LIMIT:
+        return MANAGE;
+    default:
+        return READ;
+    }
+}
+
+/* File ID is asked for by its number, and judged by one of its names: *RIGHT is raised
+ * to the most that USER has at another. */
+static int right_by_names (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
+                           int *right, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_id (key, id);
+    MDB_val k, v;
+    int rc;
+
+    for (int i = 0; i < NAMES_ASKED; i++) {
+        rc = table_seek (view, T_LINK, key, len, &k, &v, err);
+        if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
+            return rc < 0 ? rc : 0;
+        uint64_t dir = get64 ((const uint8_t *)k.mv_data + 8);
+        int here;
+        rc = rights_at (view, arena, user, dir, &here, err);
+        if (rc < 0)
+            return rc;
+        *right = here > *right ? here : *right;
+        len = key_pair (key, id, dir + 1);
+    }
+    return 0;
+}
+
+/* What the walk found may be used so by USER: 1, 0, negative. */
+static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
+                   enum use use, uint64_t now, dfs_error_t *err)
+{
+    bool itself = use == USE_READ || use == USE_CHANGE || use == USE_MANAGE;
+    bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    bool tree = directory && (use == USE_TREE || use == USE_INSTEAD);
+    int need = least (use, at), right = 0;
+    uint64_t dir, *ways;
+    size_t n;
+
+    if (use == USE_LIMIT && at->inode == ROOT_INODE)
+        return 0;
+    /* What a directory said that is gone is not asked any more. */
+    if ((use == USE_PAST || use == USE_AGAIN) && at->rest_len > 0)
+        return 0;
+    int rc = judged (view, arena, at, itself, &dir, err);
+    if (rc == 0)
+        rc = rights_at (view, arena, user, dir, &right, err);
+    if (rc < 0)
+        return rc;
+    if (right < need && at->inode && !at->parent && !directory && !view->at)
+        rc = right_by_names (view, arena, user, at->inode, &right, err);
+    if (right >= need && tree)
+        rc = rights_least (view, arena, user, at->inode, &right, err);
+    if (rc < 0 || right >= need)
+        return rc < 0 ? rc : 1;
+    if (need == WRITE && right == ADD && at->inode && use != USE_TREE && !tree)
+        return is_young (view, arena, user, at->inode, now, err);
+    if (use == USE_TREE)
+        return parts_clears (view, arena, user, at, now, err);
+    if (use > USE_ENSURE || !directory)
+        return 0;
+    rc = rights_at (view, arena, user, at->inode, &right, err);
+    if (rc < 0 || right >= READ)
+        return rc < 0 ? rc : 1;
+    rc = rights_ways (view, arena, user, &ways, &n, err);
+    return rc < 0 ? rc : rights_has (ways, n, at->inode);
+}
+
+/* It tells of nothing but the user. */
+static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
+{
+    uint64_t *ways;
+    size_t n;
+    int rc = rights_ways (view, arena, user, &ways, &n, err);
+
+    if (rc < 0 || n > 0)
+        return rc < 0 ? rc : refuse (err, DFS_EPERM);
+    return fail (err, DFS_EPERM, "permission denied: nothing is shared with %s yet",
+                 people_name (view->catalog, user));
+}
+
+int rights_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                     unsigned flags, enum use use, uint64_t now, dfs_error_t *err)
+{
+    view_t asked = *view;
+    place_t at = {0};
+
+    if (use == USE_NOTHING || people_admin (view->catalog, user))
+        return 0;
+    if (use == USE_ADMIN)
+        return fail (err, DFS_EPERM, "only for administrators");
+    if (use < USE_MANAGE &&
+        rights_whole (view, arena, user, use <= USE_PAST ? READ : WRITE))
+        return 0;
+    asked.asker = user;
+    int rc = walk (&asked, arena, where, flags | WALK_PARENTS, &at, err);
+    if (rc == 0 && flags & WALK_LIFT && at.inode &&
+        at.type == DFS__FILE_TYPE__FILE_DIRECTORY) { /* its bytes are in there */
+        const where_t bytes = {at.inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)};
+        rc = walk (&asked, arena, &bytes, WALK_PARENTS, &at, err);
+    }
+    view->broken |= asked.broken && !view->at;
+    if (rc == DFS_EELSEWHERE || rc == DFS_EAGAIN) /* it is decided there, or later */
+        return rc;
+    if (rc < 0 && !at.parent && !at.inode) /* no path, or its base is gone */
+        return rc;
+    rc = allows (view, arena, user, &at, use, now, err);
+    /* What is wrong otherwise is told by who does it. */
+    return rc > 0 ? 0 : rc < 0 ? rc : deny (view, arena, user, err);
+}
+
+int rights_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                  unsigned flags, enum use use, dfs_error_t *err)
+{
+    return rights_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
+}
+
+int rights_follow (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    int right = READ;
+    int rc = view->asker ? rights_at (view, arena, view->asker, dir, &right, err) : 0;
+
+    return rc < 0 ? rc : right >= READ ? 0 : refuse (err, DFS_EPERM);
+}

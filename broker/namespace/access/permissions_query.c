@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Who may read everything, and when somebody lost a right: what a broker knows of rights
+ * without a look at the tables. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+
+bool namespace_reads_all (namespace_t *self, uint32_t user)
+{
+    arena_reset (self->leaf);
+    return state_begin (self, NULL) == 0 &&
+           rights_whole (&self->view, self->leaf, user, DFS__RIGHT__RIGHT_READ);
+}
+
+uint64_t namespace_rights_lost (namespace_t *self)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *all;
+
+    arena_reset (self->leaf);
+    return state_begin (self, NULL) == 0 &&
+                   table_read (&self->view, T_ACL, key, key_id (key, 0),
+                               &dfs__rec_acl__descriptor, self->leaf, &all, NULL) > 0
+               ? all->lost
+               : 0;
+}
+
+static int by_id (const void *id, const void *user)
+{
+    uint32_t a = *(const uint32_t *)id, b = (*(Dfs__User *const *)user)->id;
+
+    return a < b ? -1 : a > b;
+}
+
+/* The place of user ID in OUT, or NULL. */
+static bool *place_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
+{
+    Dfs__User *const *at = n ? bsearch (&id, users, n, sizeof *users, by_id) : NULL;
+
+    return at ? &out[at - users] : NULL;
+}
+
+/* Marks in OUT those for whom SHARE is; true: for everyone. */
+static bool mark (const Dfs__Share *share, Dfs__User *const *users, size_t n, bool *out)
+{
+    bool *at = place_of (share->who, users, n, out);
+    const Dfs__User *group = at ? users[at - out] : NULL;
+
+    if (at)
+        *at = true;
+    for (size_t i = 0; group && !group->removed && i < group->n_members; i++)
+        if ((at = place_of (group->members[i], users, n, out)))
+            *at = true;
+    return share->who == 0;
+}
+
+void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, bool *out)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *all, *root;
+    bool everyone = false;
+
+    memset (out, 0, n * sizeof *out);
+    arena_reset (self->leaf);
+    if (state_begin (self, NULL) < 0)
+        return;
+    bool open = table_read (&self->view, T_ACL, key, key_id (key, 0),
+                            &dfs__rec_acl__descriptor, self->leaf, &all, NULL) > 0 &&
+                all->privates == 0 &&
+                table_read (&self->view, T_ACL, key, key_id (key, ROOT_INODE),
+                            &dfs__rec_acl__descriptor, self->leaf, &root, NULL) > 0;
+    for (size_t i = 0; open && i < root->n_shares; i++)
+        if (root->shares[i]->right >= DFS__RIGHT__RIGHT_READ)
+            everyone |= mark (root->shares[i], users, n, out);
+    for (size_t i = 0; i < n; i++)
+        out[i] = people_admin (&self->catalog, users[i]->id) ||
+                 (open && !users[i]->gateway && (everyone || out[i]));
+    for (size_t i = 0; i < n; i++) { /* programs: with their owner */
+        const bool *owner =
+            users[i]->owner ? place_of (users[i]->owner, users, n, out) : NULL;
+        if (users[i]->owner)
+            out[i] = owner && *owner && users[i]->dir == ROOT_INODE &&
+                     users[i]->most >= DFS__RIGHT__RIGHT_READ;
+    }
+}

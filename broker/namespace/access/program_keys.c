@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/program_keys.h"
+
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/records/xattrs.h"
+#include "msgs/keys.h"
+#include "msgs/path.h"
+#include "msgs/token.h"
+
+enum {
+    PROGRAMS_EACH = 1024,
+    ACCESS_LEN = 20,
+    USERS_MANY = USERS_MAX / 2, /* then keys that were removed are forgotten... */
+    FORGOTTEN = 2,              /* ...so many for each that is removed */
+};
+
+const Dfs__User *program_find (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return found && found->owner ? found : NULL;
+}
+
+uint32_t program_owner (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *program = program_find (catalog, user);
+
+    return program ? program->owner : user;
+}
+
+bool program_gives (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *program = program_find (catalog, user);
+
+    return program ? program->mount : people_admin (catalog, user);
+}
+
+static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
+{
+    Dfs__User user = *program;
+
+    set_field (&user, removed, true);
+    user.n_keys = 0;
+    user.access = NULL;
+    return catalog_write (op, T_USER, user.id, &user.base, err);
+}
+
+/* Removed keys go on naming what was done with them, but each takes the place of a user.
+ * The last of all users stays: numbers are not given again. */
+static int forget_old (op_t *op, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    int rc = 0, n = 0;
+    uint8_t key[4];
+
+    for (size_t i = 0; rc == 0 && catalog->n_users > USERS_MANY && n < FORGOTTEN &&
+                       i + 1 < catalog->n_users;
+         i++)
+        if (catalog->users[i]->owner && catalog->users[i]->removed) {
+            put32 (key, catalog->users[i]->id);
+            rc = table_del (op, T_USER, key, sizeof key, err);
+            n++;
+        }
+    return rc;
+}
+
+int programs_remove (op_t *op, uint32_t owner, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < catalog->n_users; i++)
+        if (catalog->users[i]->owner == owner && !catalog->users[i]->removed)
+            rc = write_removed (op, catalog->users[i], err);
+    return rc;
+}
+
+/* --- making and removing them --- */
+
+static int check_owner (const op_t *op, const Dfs__OpKeyEdit *ask,
+                        const Dfs__User **owner, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const char *name = ask->owner;
+
+    *owner = name ? people_find (catalog, name) : catalog_user (catalog, op->user);
+    if (program_find (catalog, op->user))
+        return fail (err, DFS_EPERM, "a program makes no keys");
+    if (name && !people_admin (catalog, op->user) && (!*owner || (*owner)->id != op->user))
+        return fail (err, DFS_EPERM, "only administrators make keys for others");
+    if (ask->mount && !people_admin (catalog, op->user))
+        return fail (err, DFS_EPERM,
+                     "only administrators make keys that speak for a machine");
+    if (!*owner || (*owner)->group || (*owner)->owner || (*owner)->gateway)
+        return fail (err, DFS_ENOENT, "no user '%.63s'", name ? name : "");
+    return 0;
+}
+
+static int check_room (const catalog_t *catalog, uint32_t owner, dfs_error_t *err)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < catalog->n_users; i++)
+        n += catalog->users[i]->owner == owner && !catalog->users[i]->removed;
+    if (n >= PROGRAMS_EACH)
+        return fail (err, DFS_ETOOBIG, "%d keys for programs, and no more are kept",
+                     PROGRAMS_EACH);
+    return catalog->n_users < USERS_MAX ? 0 : fail (err, DFS_ETOOBIG, "too many users");
+}
+
+/* The way in: a public key, or the id of a key of access. */
+static int check_way (const catalog_t *catalog, const Dfs__OpKeyEdit *ask,
+                      dfs_error_t *err)
+{
+    if (ask->has_key == (ask->access != NULL))
+        return fail (err, DFS_EINVAL, "a program has one key");
+    if (ask->has_key)
+        return people_check_key (catalog, &ask->key, err);
+    if (strspn (ask->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != ACCESS_LEN ||
+        strlen (ask->access) != ACCESS_LEN)
+        return fail (err, DFS_EINVAL, "an id has %d letters and digits", ACCESS_LEN);
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->access &&
+            strcmp (catalog->users[i]->access, ask->access) == 0)
+            return fail (err, DFS_EEXIST, "there is a key with this id");
+    return 0;
+}
+
+/* The directory that it reaches; its owner may look into it. */
+static int find_dir (op_t *op, const Dfs__OpKeyEdit *ask, uint32_t owner, uint64_t *dir,
+                     dfs_error_t *err)
+{
+    int right = 0;
+    place_t at;
+
+    if (!ask->has_path || !ask->has_most || ask->most > DFS__RIGHT__RIGHT_WRITE)
+        return fail (err, DFS_EINVAL, "a program may read, add or write in a directory");
+    int rc = rights_check_at (op->view, op->scratch, owner, WHERE (ask), WALK_FOLLOW,
+                              USE_READ, op->time, err);
+    if (rc == 0)
+        rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
+    if (rc == DFS_ENOENT)
+        return fail (err, rc, "the directory that it is to reach is not there");
+    if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = fail (err, DFS_ENOTDIR, "a key reaches a directory");
+    if (rc == 0)
+        rc = rights_at (op->view, op->scratch, owner, at.inode, &right, err);
+    *dir = at.inode;
+    return rc < 0 || right >= (int)ask->most
+               ? rc
+               : fail (err, DFS_EPERM,
+                       "a key cannot do more there than its owner, who may only %s",
+                       right > DFS__RIGHT__RIGHT_READ ? "add" : "read");
+}
+
+static int add (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__User user = DFS__USER__INIT;
+    Dfs__UserKey key = DFS__USER_KEY__INIT, *keys = &key;
+    const Dfs__User *owner = NULL;
+    uint64_t dir = 0;
+    int rc = keys_check_user (ask->name, err);
+
+    if (rc == 0)
+        rc = check_owner (op, ask, &owner, err);
+    if (rc == 0 && people_find (catalog, ask->name))
+        rc = fail (err, DFS_EEXIST, "there is a user or key of this name");
+    if (rc == 0)
+        rc = check_room (catalog, owner->id, err);
+    if (rc == 0)
+        rc = check_way (catalog, ask, err);
+    if (rc == 0)
+        rc = find_dir (op, ask, owner->id, &dir, err);
+    if (rc < 0)
+        return rc;
+    user.id = catalog->users[catalog->n_users - 1]->id + 1;
+    user.name = ask->name;
+    set_field (&user, owner, owner->id);
+    set_field (&user, dir, dir);
+    set_field (&user, most, ask->most);
+    user.access = ask->access;
+    user.has_mount = user.mount = ask->mount;
+    key.key = ask->key;
+    key.kind = DFS__KEY_KIND__KEY_MACHINE;
+    set_field (&key, made_ns, op->time);
+    user.keys = &keys;
+    user.n_keys = ask->has_key;
+    rc = catalog_write (op, T_USER, user.id, &user.base, err);
+    return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
+}
+
+int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+
+    if (!ask->remove)
+        return add (op, ask, err);
+    const Dfs__User *old = people_find (catalog, ask->name);
+    if (!old || !old->owner ||
+        (old->owner != op->user && !people_admin (catalog, op->user)))
+        return fail (err, DFS_ENOENT, "no such key");
+    int rc = write_removed (op, old, err);
+    if (rc == 0)
+        rc = forget_old (op, err);
+    return rc < 0 ? rc : catalog_reload (op, err);
+}
+
+/* --- telling of them --- */
+
+static const Dfs__User *by_access (const catalog_t *catalog, const char *id)
+{
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->access && strcmp (catalog->users[i]->access, id) == 0)
+            return catalog->users[i];
+    return NULL;
+}
+
+/* ASKER may speak for whoever comes to it: a gateway, or an administrator, as whom
+ * older clusters run theirs. */
+static bool is_door (const catalog_t *catalog, uint32_t asker)
+{
+    return people_gateway (catalog, asker) || people_admin (catalog, asker);
+}
+
+/* PROGRAM (may be NULL) has a key of access that is good, and ASKER may find its
+ * secret: the owner, and gateways. */
+static bool may_find (const catalog_t *catalog, const Dfs__User *program, uint32_t asker)
+{
+    const Dfs__User *owner = program ? catalog_user (catalog, program->owner) : NULL;
+
+    return owner && program->access && !program->disabled && !owner->disabled &&
+           (owner->id == asker || is_door (catalog, asker));
+}
+
+/* WHO may come in by themselves, and so through a gateway. That they did is what the
+ * broker has seen that let the gateway speak for them. */
+static bool is_person (const catalog_t *catalog, uint32_t who)
+{
+    const Dfs__User *user = catalog_user (catalog, who);
+
+    return user && !user->owner && !user->group && !user->gateway && !user->removed &&
+           !user->disabled;
+}
+
+int program_speaks (op_t *op, uint32_t who, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+
+    if (!who)
+        return 0;
+    if (!may_find (catalog, program_find (catalog, who), op->asker) &&
+        !(is_door (catalog, op->asker) && is_person (catalog, who)))
+        return fail (err, DFS_EPERM, "who is spoken for cannot come in any more");
+    op->user = who;
+    return 0;
+}
+
+int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
+                      uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
+                      dfs_error_t *err)
+{
+    const catalog_t *catalog = &self->catalog;
+    const Dfs__User *program = by_access (catalog, id);
+    ProtobufCBinaryData path;
+    place_t at;
+    int right = 0;
+
+    dfs__users_reply__init (out);
+    if (!may_find (catalog, program, asker))
+        return fail (err, DFS_ENOENT, "no such access key");
+    uint64_t dir = program->dir;
+    int rc = state_begin (self, err);
+    if (rc == 0)
+        rc = settings_owner (&self->view, &dir, err);
+    if (rc == 0)
+        rc = history_path (self, arena, dir, &path, err);
+    arena_reset (self->scratch);
+    if (rc == 0)
+        rc = walk_existing (&self->view, self->scratch,
+                            (&(where_t){0, (const char *)path.data, path.len}), 0, &at,
+                            err);
+    if (rc == 0 && at.inode != dir)
+        rc = fail (err, DFS_ENOENT, "the directory of this key no longer exists");
+    self->view.ways = self->ways;
+    if (rc == 0)
+        rc = rights_least (&self->view, self->scratch, program->id, dir, &right, err);
+    self->view.ways = NULL;
+    if (rc < 0)
+        return rc;
+    out->paths = arena_dup (arena, &path, sizeof path);
+    out->n_paths = out->paths != NULL;
+    out->has_right = right > 0;
+    out->right = (Dfs__Right)right;
+    out->secret = arena_alloc (arena, TOKEN_SECRET);
+    if (!out->paths || !out->secret)
+        return refuse (err, DFS_ENOMEM);
+    token_secret (key, id, out->secret);
+    return 0;
+}
+
+int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
+                        uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
+                        dfs_error_t *err)
+{
+    const where_t where = {0, (const char *)path->data, path->len};
+    Dfs__Attr attr = DFS__ATTR__INIT;
+    Dfs__RecInode *rec;
+    place_t at;
+
+    dfs__users_reply__init (out);
+    if (!is_door (&self->catalog, asker))
+        return fail (err, DFS_EPERM, "only a gateway may read these settings");
+    int rc = state_begin (self, err);
+    arena_reset (self->scratch);
+    if (rc == 0)
+        rc = walk_existing (&self->view, self->scratch, &where, WALK_FOLLOW, &at, err);
+    if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
+        return 0;
+    if (rc == 0)
+        rc = inode_must (&self->view, self->scratch, at.inode, &rec, err);
+    if (rc == 0)
+        rc = xattrs_tell (arena, rec, NULL, &attr, err);
+    out->settings = attr.xattrs;
+    for (size_t i = 0; rc == 0 && i < attr.n_xattrs; i++)
+        if (path_xattr_is_setting (attr.xattrs[i]->name.data, attr.xattrs[i]->name.len))
+            out->settings[out->n_settings++] = attr.xattrs[i];
+    return rc;
+}

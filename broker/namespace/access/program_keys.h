@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Programs: users that belong to somebody. Each comes in by one key, and may at most what
+ * its owner may, below one directory. What it makes is its owner's. */
+#ifndef BROKER_NAMESPACE_ACCESS_PROGRAM_KEYS_H
+#define BROKER_NAMESPACE_ACCESS_PROGRAM_KEYS_H
+
+#include "broker/namespace/db/state.h"
+
+int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err);
+/* NULL: USER is no program. */
+const Dfs__User *program_find (const catalog_t *catalog, uint32_t user);
+/* The owner of a program; others are their own. */
+uint32_t program_owner (const catalog_t *catalog, uint32_t user);
+/* USER may say whose files are on their machine: an administrator, a broker, or the mount
+ * of a whole machine. */
+bool program_gives (const catalog_t *catalog, uint32_t user);
+/* The operation is that of WHO (0: of who asks), a program with a key of access or a
+ * person who logged in. Who asks may speak for them: else DFS_EPERM. */
+int program_speaks (op_t *op, uint32_t who, dfs_error_t *err);
+/* OWNER is removed: so are their programs. The catalog is as before until it is loaded
+ * again. */
+int programs_remove (op_t *op, uint32_t owner, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/restore_gate.h"
+
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/inode.h"
+
+int restore_gate_refuse (dfs_error_t *err)
+{
+    return fail (err, DFS_EAGAIN, "a restore is in progress");
+}
+
+/* Looks at the current state, whatever view->at is. ABOVE: the tree may lie in ID. */
+static int check (view_t *view, arena_t *arena, uint64_t id, bool above,
+                  dfs_error_t *err)
+{
+    view_t now = *view;
+    Dfs__RecInode *rec;
+
+    if (!restore_gate_closed (view))
+        return 0;
+    now.at = 0;
+    int rc = inode_read (&now, arena, above ? now.restore_root : id, &rec, err);
+    if (rc == 0)
+        rc = now.restore_index != 0;
+    else if (rc > 0 && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = above ? dirstat_is_within (&now, arena, now.restore_root, id, err)
+                   : dirstat_is_within (&now, arena, id, now.restore_root, err);
+    else if (rc > 0)
+        rc = above ? 0
+                   : links_within (&now, arena, id, rec, now.restore_root, LINKS_ANY,
+                                   err);
+    view->broken |= now.broken;
+    return rc > 0 ? restore_gate_refuse (err) : rc;
+}
+
+int restore_gate_inode (view_t *view, arena_t *arena, uint64_t id, dfs_error_t *err)
+{
+    return check (view, arena, id, false, err);
+}
+
+int restore_gate_above (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    return check (view, arena, dir, true, err);
+}
+
+int restore_gate_history (const op_t *op, dfs_error_t *err)
+{
+    return op->ns->counters[C_RESTORE_JOB] ? restore_gate_refuse (err) : 0;
+}

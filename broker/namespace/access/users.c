@@ -1,0 +1,500 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/access/users.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/records/usage.h"
+#include "common/units.h"
+#include "msgs/keys.h"
+
+enum {
+    LABEL_MAX = 63,
+    PAGE_BYTES = 900 * 1024, /* of one answer */
+    USAGE_BYTES = 80,        /* packed, at most, with what the others cost besides */
+};
+#define INVITATION_KEPT (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
+
+const Dfs__User *people_find (const catalog_t *catalog, const char *name)
+{
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (!catalog->users[i]->removed && strcmp (catalog->users[i]->name, name) == 0)
+            return catalog->users[i];
+    return NULL;
+}
+
+bool people_admin (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return !user || (found && found->admin && !found->disabled && !found->removed);
+}
+
+bool people_gateway (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return found && found->gateway;
+}
+
+bool people_everyone (const char *name)
+{
+    return strcmp (name, KEYS_EVERYONE) == 0;
+}
+
+const char *people_name (const catalog_t *catalog, uint32_t who)
+{
+    const Dfs__User *user = who ? catalog_user (catalog, who) : NULL;
+
+    return user ? user->name : who ? "?" : KEYS_EVERYONE;
+}
+
+bool people_counts (const catalog_t *catalog, uint32_t who, uint32_t user)
+{
+    const Dfs__User *group = who && who != user ? catalog_user (catalog, who) : NULL;
+
+    if (who == 0 || who == user)
+        return true;
+    for (size_t i = 0; group && i < group->n_members; i++)
+        if (group->members[i] == user)
+            return !group->removed;
+    return false;
+}
+
+static bool same_key (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+{
+    return a->len == b->len && memcmp (a->data, b->data, a->len) == 0;
+}
+
+static Dfs__UserKey *key_of (const Dfs__User *user, const ProtobufCBinaryData *key)
+{
+    for (size_t i = 0; i < user->n_keys; i++)
+        if (same_key (&user->keys[i]->key, key))
+            return user->keys[i];
+    return NULL;
+}
+
+/* A key lets in as one user. */
+int people_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
+                      dfs_error_t *err)
+{
+    if (key->len != 32)
+        return fail (err, DFS_EINVAL, "a public key has 32 bytes, not %zu", key->len);
+    for (size_t i = 0; i < catalog->n_users; i++) {
+        const Dfs__User *user = catalog->users[i];
+        if (key_of (user, key) || (user->has_key && same_key (&user->key, key)))
+            return fail (err, DFS_EEXIST, "this key is of user %s", user->name);
+    }
+    return 0;
+}
+
+static int check_label (const char *label, dfs_error_t *err)
+{
+    return !label || strlen (label) <= LABEL_MAX
+               ? 0
+               : fail (err, DFS_EINVAL, "label of a key: at most %d bytes", LABEL_MAX);
+}
+
+static bool is_over (const Dfs__UserKey *key, uint64_t now)
+{
+    uint64_t end = key->used_ns ? key->used_ns : key->ends_ns;
+
+    return key->kind == DFS__KEY_KIND__KEY_INVITATION && end + INVITATION_KEPT < now;
+}
+
+/* USER gets KEY as well; invitations that nobody asks about any more go. */
+static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
+{
+    Dfs__UserKey **keys =
+        arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
+    size_t n = 0;
+
+    if (!keys)
+        return fail (err, DFS_ENOMEM, "no room for keys");
+    for (size_t i = 0; i < user->n_keys; i++)
+        if (!is_over (user->keys[i], op->time))
+            keys[n++] = user->keys[i];
+    if (n >= PEOPLE_KEYS)
+        return fail (err, DFS_ETOOBIG,
+                     "%s has %d keys, and no more are kept: 'dfs-client admin user "
+                     "forget' takes those of a machine away",
+                     user->name, PEOPLE_KEYS);
+    keys[n++] = key;
+    user->keys = keys;
+    user->n_keys = n;
+    return 0;
+}
+
+int people_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
+{
+    int rc = catalog_check_room (&op->ns->catalog, user, err);
+
+    if (rc == 0)
+        rc = catalog_write (op, T_USER, user->id, &user->base, err);
+    return rc < 0 ? rc : catalog_reload_user (op, user->id, err);
+}
+
+/* --- what administrators do --- */
+
+static bool comes_in (const Dfs__User *user)
+{
+    for (size_t i = 0; i < user->n_keys; i++)
+        if (user->keys[i]->kind == DFS__KEY_KIND__KEY_MACHINE)
+            return true;
+    return user->has_key;
+}
+
+/* Somebody else than USER can let people in. */
+static int check_last (const catalog_t *catalog, const Dfs__User *user,
+                       dfs_error_t *err)
+{
+    for (size_t i = 0; i < catalog->n_users; i++) {
+        const Dfs__User *other = catalog->users[i];
+        if (other != user && comes_in (other) && people_admin (catalog, other->id))
+            return 0;
+    }
+    return !user->admin ? 0
+                        : fail (err, DFS_EINUSE, "%s is the last administrator",
+                                user->name);
+}
+
+/* The key that came with ASK; *KEY stays NULL without one. */
+static int asked_key (op_t *op, const Dfs__OpUserEdit *ask, Dfs__UserKey **key,
+                      dfs_error_t *err)
+{
+    int rc = check_label (ask->label, err);
+
+    if (rc < 0 || !ask->has_key)
+        return rc;
+    rc = people_check_key (&op->ns->catalog, &ask->key, err);
+    if (rc < 0)
+        return rc;
+    Dfs__UserKey *made = arena_alloc (op->scratch, sizeof *made);
+    if (!made)
+        return fail (err, DFS_ENOMEM, "no room for a key");
+    dfs__user_key__init (made);
+    made->key = ask->key;
+    made->kind = ask->for_ns ? DFS__KEY_KIND__KEY_INVITATION
+                             : DFS__KEY_KIND__KEY_MACHINE;
+    made->label = ask->label;
+    set_field (made, made_ns, op->time);
+    if (ask->for_ns)
+        set_field (made, ends_ns, op->time + ask->for_ns);
+    *key = made;
+    return 0;
+}
+
+static int add_user (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__User user = DFS__USER__INIT;
+    Dfs__UserKey *key = NULL;
+    int rc = keys_check_user (ask->name, err);
+
+    if (rc == 0 && people_find (catalog, ask->name))
+        rc = fail (err, DFS_EEXIST, "there is a user of this name");
+    if (rc == 0 && catalog->n_users >= USERS_MAX)
+        rc = fail (err, DFS_ETOOBIG, "too many users");
+    if (rc == 0 && ask->admin && ask->gateway)
+        rc = fail (err, DFS_EINVAL, "a gateway is no administrator");
+    if (rc == 0)
+        rc = asked_key (op, ask, &key, err);
+    if (rc < 0)
+        return rc;
+    user.id = catalog->n_users ? catalog->users[catalog->n_users - 1]->id + 1 : 1;
+    user.name = ask->name;
+    if (ask->admin)
+        set_field (&user, admin, true);
+    if (ask->gateway)
+        set_field (&user, gateway, true);
+    user.keys = &key;
+    user.n_keys = key != NULL;
+    return people_write (op, &user, err);
+}
+
+/* USER, a copy of OLD, without the keys of the machine LABEL. */
+static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
+                           const char *label, dfs_error_t *err)
+{
+    Dfs__UserKey **keys = arena_alloc (op->scratch, (old->n_keys + 1) * sizeof *keys);
+    size_t n = 0;
+
+    if (!keys)
+        return fail (err, DFS_ENOMEM, "no room for keys");
+    for (size_t i = 0; i < old->n_keys; i++) {
+        const char *its = old->keys[i]->label ? old->keys[i]->label : "";
+        if (old->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE || strcmp (its, label) != 0)
+            keys[n++] = old->keys[i];
+    }
+    user->keys = keys;
+    user->n_keys = n;
+    if (!*label)
+        user->has_key = 0;
+    if (n == old->n_keys && user->has_key == old->has_key)
+        return fail (err, DFS_ENOENT, "%s has no key of machine '%.63s'", old->name,
+                     label);
+    return comes_in (user) ? 0 : check_last (&op->ns->catalog, old, err);
+}
+
+int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__UserKey *key = NULL;
+    int rc = 0;
+
+    if (ask->step == DFS__USER_STEP__USER_ADD)
+        return add_user (op, ask, err);
+    if (ask->step == DFS__USER_STEP__USER_GUEST)
+        return people_guest (op, ask, err);
+    const Dfs__User *old = people_find (catalog, ask->name);
+    if (!old || old->group)
+        return fail (err, DFS_ENOENT, "no such user");
+    Dfs__User user = *old;
+    switch (ask->step) {
+    case DFS__USER_STEP__USER_INVITE:
+        rc = ask->has_key ? asked_key (op, ask, &key, err)
+                          : fail (err, DFS_EINVAL, "an invitation has a key");
+        if (rc == 0)
+            rc = add_key (op, &user, key, err);
+        break;
+    case DFS__USER_STEP__USER_DISABLE:
+        rc = check_last (catalog, old, err);
+        set_field (&user, disabled, true);
+        break;
+    case DFS__USER_STEP__USER_ENABLE:
+        user.has_disabled = user.disabled = 0;
+        break;
+    case DFS__USER_STEP__USER_REMOVE:
+        rc = check_last (catalog, old, err);
+        set_field (&user, removed, true);
+        user.has_key = 0;
+        user.n_keys = 0;
+        user.access = NULL;
+        if (rc == 0)
+            rc = programs_remove (op, user.id, err);
+        break;
+    case DFS__USER_STEP__USER_FORGET:
+        rc = forget_machine (op, old, &user, ask->label ? ask->label : "", err);
+        break;
+    default:
+        rc = fail (err, DFS_EINVAL, "what becomes of the user is not said");
+    }
+    if (rc == 0)
+        rc = people_write (op, &user, err);
+    /* Their programs went, too. */
+    return rc < 0 || ask->step != DFS__USER_STEP__USER_REMOVE
+               ? rc
+               : catalog_reload (op, err);
+}
+
+/* GROUP without or with the user MEMBER. */
+static void set_member (Dfs__User *group, uint32_t member, bool remove)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < group->n_members; i++)
+        if (group->members[i] != member)
+            group->members[n++] = group->members[i];
+    if (!remove)
+        group->members[n++] = member;
+    group->n_members = n;
+}
+
+int op_group_edit (op_t *op, const Dfs__OpGroupEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *old = people_find (catalog, ask->name);
+    Dfs__User group = DFS__USER__INIT;
+    int rc = keys_check_user (ask->name, err);
+
+    if (old && !old->group)
+        return fail (err, DFS_EEXIST, "%s is a user", ask->name);
+    if (rc < 0 || (!old && ask->remove))
+        return rc < 0 ? rc : fail (err, DFS_ENOENT, "no such group");
+    if (!old && catalog->n_users >= USERS_MAX)
+        return fail (err, DFS_ETOOBIG, "too many users");
+    if (!old && ask->n_members == 0)
+        return fail (err, DFS_EINVAL, "a group has members");
+    if (old)
+        group = *old;
+    else {
+        group.id = catalog->users[catalog->n_users - 1]->id + 1;
+        group.name = ask->name;
+        set_field (&group, group, true);
+    }
+    group.members = arena_alloc (op->scratch, (group.n_members + ask->n_members + 1) *
+                                                  sizeof *group.members);
+    if (!group.members)
+        return fail (err, DFS_ENOMEM, "no room for members");
+    for (size_t i = 0; i < group.n_members; i++)
+        group.members[i] = old->members[i];
+    for (size_t i = 0; i < ask->n_members; i++) {
+        const Dfs__User *user = people_find (catalog, ask->members[i]);
+        if (!user || user->group || user->owner || user->gateway)
+            return fail (err, DFS_ENOENT, "no user '%.63s'", ask->members[i]);
+        set_member (&group, user->id, ask->remove);
+    }
+    if (group.n_members == 0 || (ask->remove && ask->n_members == 0)) {
+        group.n_members = 0;
+        set_field (&group, removed, true);
+    }
+    rc = ask->remove ? rights_lose (op, err) : 0;
+    return rc < 0 ? rc : people_write (op, &group, err);
+}
+
+/* --- what they do who were invited --- */
+
+static const char *date (uint64_t time_ns, char text[64])
+{
+    time_t time = (time_t)(time_ns / SEC);
+    struct tm tm;
+
+    if (!gmtime_r (&time, &tm) || !strftime (text, 64, "%-d %B %Y at %H:%M UTC", &tm))
+        snprintf (text, 64, "an unknown day");
+    return text;
+}
+
+int op_join (op_t *op, const Dfs__OpJoin *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *old = catalog_user (catalog, op->user);
+    const Dfs__UserKey *invitation = old ? key_of (old, &ask->invitation) : NULL;
+    char when[64];
+
+    if (!invitation || invitation->kind != DFS__KEY_KIND__KEY_INVITATION ||
+        old->disabled)
+        return fail (err, DFS_EPERM, "this invitation was taken back");
+    if (key_of (old, &ask->key)) /* asked for twice */
+        return 0;
+    if (invitation->used_ns)
+        return fail (err, DFS_EEXIST, "this invitation was used on %s by %s",
+                     date (invitation->used_ns, when),
+                     invitation->label ? invitation->label : "another machine");
+    if (invitation->ends_ns < op->time)
+        return fail (err, DFS_EPERM,
+                     "this invitation was good until %s: an administrator makes "
+                     "another with 'dfs-client admin user invite %s'",
+                     date (invitation->ends_ns, when), old->name);
+    int rc = check_label (ask->label, err);
+    if (rc == 0)
+        rc = people_check_key (catalog, &ask->key, err);
+    if (rc < 0)
+        return rc;
+    Dfs__User user = *old;
+    Dfs__UserKey key = DFS__USER_KEY__INIT, used = *invitation;
+    key.key = ask->key;
+    key.kind = DFS__KEY_KIND__KEY_MACHINE;
+    key.label = used.label = ask->label;
+    set_field (&key, made_ns, op->time);
+    set_field (&used, used_ns, op->time);
+    rc = add_key (op, &user, &key, err);
+    for (size_t i = 0; rc == 0 && i < user.n_keys; i++)
+        if (user.keys[i] == invitation)
+            user.keys[i] = &used;
+    return rc < 0 ? rc : people_write (op, &user, err);
+}
+
+/* --- who there is --- */
+
+/* What belongs to USER, if anything does or may. */
+static int tell_usage (namespace_t *self, uint32_t user, arena_t *arena,
+                       Dfs__UsersReply *out, dfs_error_t *err)
+{
+    usage_t usage;
+    int rc = usage_read (&self->view, user, &usage, err);
+
+    if (rc < 0 || (!usage.files && !usage.quota_bytes && !usage.quota_files))
+        return rc;
+    Dfs__UserUsage *row = arena_alloc (arena, sizeof *row);
+    if (!row)
+        return fail (err, DFS_ENOMEM, "out of memory for the reply");
+    dfs__user_usage__init (row);
+    row->user = user;
+    out->usages[out->n_usages++] = row;
+    return usage_tell (&usage, arena, &row->below, err);
+}
+
+/* Of USER, a copy, only what another cluster needs to let them in: no machines, no times. */
+static int bare_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
+{
+    Dfs__UserKey **keys = arena_alloc (arena, (user->n_keys + 1) * sizeof *keys);
+    Dfs__UserKey *bare = arena_alloc (arena, (user->n_keys + 1) * sizeof *bare);
+    size_t n = 0;
+
+    if (!keys || !bare)
+        return fail (err, DFS_ENOMEM, "out of memory for the reply");
+    for (size_t i = 0; i < user->n_keys; i++) {
+        if (user->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE)
+            continue;
+        dfs__user_key__init (&bare[n]);
+        bare[n].key = user->keys[i]->key;
+        bare[n].kind = user->keys[i]->kind;
+        keys[n] = &bare[n];
+        n++;
+    }
+    user->keys = keys;
+    user->n_keys = n;
+    return 0;
+}
+
+int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
+                      arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
+{
+    const catalog_t *catalog = &self->catalog;
+    bool admin = people_admin (catalog, asker);
+    size_t room = PAGE_BYTES;
+    int rc = state_begin (self, err);
+
+    dfs__users_reply__init (out);
+    out->users = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->users);
+    out->paths = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->paths);
+    out->usages = arena_alloc (arena, (catalog->n_users + 1) * sizeof *out->usages);
+    if (rc < 0 || !out->users || !out->paths || !out->usages)
+        return rc < 0 ? rc : fail (err, DFS_ENOMEM, "out of memory for the reply");
+    for (size_t i = 0; i < catalog->n_users; i++) {
+        Dfs__User user = *catalog->users[i];
+        if (user.id <= ask->from || (!admin && user.removed))
+            continue;
+        user.n_logouts = 0;
+        if (!admin && ask->keys && !user.owner && !user.gateway)
+            rc = bare_keys (&user, arena, err);
+        else if (!admin) {
+            user.has_key = 0;
+            user.n_keys = 0;
+        }
+        if (!admin && user.owner != asker) { /* of a program its name alone */
+            user.has_dir = user.has_most = 0;
+            user.access = NULL;
+        }
+        ProtobufCBinaryData path = {0};
+        if (user.has_dir && !user.removed)
+            rc = history_path (self, arena, user.dir, &path, err);
+        if (rc < 0)
+            return rc;
+        /* The catalog may change before the answer is sent. */
+        size_t len = dfs__user__get_packed_size (&user);
+        uint8_t *packed = arena_alloc (arena, len + 1);
+        if (!packed)
+            return fail (err, DFS_ENOMEM, "out of memory for the reply");
+        dfs__user__pack (&user, packed);
+        if (len + path.len + USAGE_BYTES > room) {
+            set_field (out, more, true);
+            return 0;
+        }
+        room -= len + path.len + USAGE_BYTES;
+        if ((admin || user.id == asker) &&
+            (rc = tell_usage (self, user.id, arena, out, err)) < 0)
+            return rc;
+        if (user.has_dir)
+            out->paths[out->n_paths++] = path;
+        out->users[out->n_users] = dfs__user__unpack (arena_allocator (arena), len, packed);
+        if (!out->users[out->n_users++])
+            return fail (err, DFS_ENOMEM, "out of memory for the reply");
+    }
+    return 0;
+}

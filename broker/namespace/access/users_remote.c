@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* People of other clusters who come in here, called "anna@b". Their own cluster says who there
+ * is, and by which keys; what they may do here is said here. */
+#include <string.h>
+
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/catalog.h"
+#include "msgs/keys.h"
+
+static bool is_key (const Dfs__UserKey *key, const ProtobufCBinaryData *bytes)
+{
+    return key->key.len == bytes->len && memcmp (key->key.data, bytes->data, bytes->len) == 0;
+}
+
+static Dfs__UserKey *find (Dfs__UserKey *const *keys, size_t n,
+                           const ProtobufCBinaryData *bytes)
+{
+    for (size_t i = 0; i < n; i++)
+        if (is_key (keys[i], bytes))
+            return keys[i];
+    return NULL;
+}
+
+/* One that they have for the first time is marked with their cluster. */
+static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *bytes,
+                     Dfs__UserKey **out, dfs_error_t *err)
+{
+    Dfs__UserKey *key = arena_alloc (op->scratch, sizeof *key);
+    int rc = key ? people_check_key (&op->ns->catalog, bytes, err)
+                 : fail (err, DFS_ENOMEM, "no room for a key");
+
+    if (rc < 0)
+        return rc;
+    dfs__user_key__init (key);
+    key->key = *bytes;
+    key->kind = DFS__KEY_KIND__KEY_MACHINE;
+    key->label = strchr (name, '@') + 1;
+    set_field (key, made_ns, op->time);
+    *out = key;
+    return 0;
+}
+
+/* USER gets the keys that are asked for, and loses all others. */
+static int set_keys (op_t *op, const Dfs__OpUserEdit *ask, const Dfs__User *old,
+                     Dfs__User *user, dfs_error_t *err)
+{
+    int rc = 0;
+
+    user->keys = arena_alloc (op->scratch, (ask->n_keys + 1) * sizeof *user->keys);
+    user->n_keys = 0;
+    if (!user->keys)
+        return fail (err, DFS_ENOMEM, "no room for keys");
+    for (size_t i = 0; rc == 0 && i < ask->n_keys; i++) {
+        Dfs__UserKey *key = old ? find (old->keys, old->n_keys, &ask->keys[i]) : NULL;
+        if (find (user->keys, user->n_keys, &ask->keys[i]))
+            continue;
+        if (!key)
+            rc = make_key (op, user->name, &ask->keys[i], &key, err);
+        if (rc == 0)
+            user->keys[user->n_keys++] = key;
+    }
+    return rc;
+}
+
+int people_guest (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const Dfs__User *old = people_find (catalog, ask->name);
+    Dfs__User user = DFS__USER__INIT;
+    int rc = keys_check_guest (ask->name, err);
+
+    if (rc == 0 && old && old->origin != ask->origin)
+        rc = fail (err, DFS_EEXIST, "somebody else is called so, until they are removed");
+    if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
+        rc = fail (err, DFS_ETOOBIG, "too many users");
+    if (rc == 0 && ask->n_keys > PEOPLE_KEYS)
+        rc = fail (err, DFS_ETOOBIG, "%zu keys: nobody has more than %d", ask->n_keys,
+                   PEOPLE_KEYS);
+    if (rc < 0)
+        return rc;
+    if (old)
+        user = *old;
+    else {
+        user.id = catalog->n_users ? catalog->users[catalog->n_users - 1]->id + 1 : 1;
+        user.name = ask->name;
+        set_field (&user, origin, ask->origin);
+    }
+    rc = set_keys (op, ask, old, &user, err);
+    return rc < 0 ? rc : people_write (op, &user, err);
+}

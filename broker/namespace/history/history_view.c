@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reading at a moment: from which one on nothing is missing. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/planted.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/retention/snapshot.h"
+#include "common/units.h"
+
+int past_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
+               dfs_error_t *err)
+{
+    if (at > applied)
+        return fail (err, DFS_EINVAL,
+                     "version %" PRIu64 " is still to come: the last one is %" PRIu64,
+                     at, applied);
+    *out = *now;
+    out->at_ns = moment_time (out, at);
+    out->at = at;
+    return 0;
+}
+
+/* A row for policy 0 is of all: the raise to level 2 made it. */
+static uint64_t whole_of (view_t *view, uint32_t policy)
+{
+    uint8_t key[4];
+    const void *value;
+    size_t len;
+    put32 (key, policy);
+    int rc = table_fetch (view, T_WHOLE, key, sizeof key, &value, &len, NULL);
+    return rc > 0 && len == 8 ? get64 (value) : 0;
+}
+
+static uint64_t whole_from (view_t *view, uint32_t policy)
+{
+    uint64_t all = whole_of (view, 0),
+             own = whole_of (view, catalog_base (view->catalog, policy));
+    return own > all ? own : all;
+}
+
+int past_raise_whole (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err)
+{
+    uint8_t key[4], value[8];
+    if (whole_of (op->view, policy) >= index || PLANTED_PAST (PAST_SILENT))
+        return 0;
+    past_alter (op);
+    put32 (key, policy);
+    put64 (value, index);
+    return table_store (op, T_WHOLE, key, sizeof key, value, sizeof value, PUT_ANY,
+                        err);
+}
+
+static void print_time (uint64_t time_ns, char out[32])
+{
+    time_t second = (time_t)(time_ns / SEC);
+    struct tm tm;
+    if (!gmtime_r (&second, &tm) ||
+        strftime (out, 32, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
+        out[0] = 0;
+}
+
+int past_gone (view_t *view, uint32_t policy, dfs_error_t *err)
+{
+    char text[32], name[256];
+    uint64_t whole = whole_from (view, policy);
+    uint64_t time = moment_time (view, whole);
+    snapshot_near (view, view->at, policy, name);
+    const char *near = name[0] ? "; the nearest snapshot is " : "";
+    if (whole <= view->at)
+        return fail (err, DFS_EPRUNED, "version %" PRIu64 " is not kept any more%s%s",
+                     view->at, near, name);
+    print_time (time, text);
+    return fail (err, DFS_EPRUNED,
+                 "version %" PRIu64 " is not kept any more; the first that is whole "
+                 "there is %" PRIu64 "%s%s%s%s%s",
+                 view->at, whole, time ? " (" : "", time ? text : "", time ? ")" : "",
+                 near, name);
+}
+
+bool past_is_whole (view_t *view, arena_t *arena, uint32_t policy)
+{
+    return view->at >= whole_from (view, policy) ||
+           snapshot_covers (view, arena, view->at, policy);
+}
+
+int past_absent (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    if (view->at == 0)
+        return 0;
+    int rc = inode_must (view, arena, dir, &rec, err);
+    if (rc < 0)
+        return rc;
+    uint32_t policy = rec->policy;
+    if (!past_is_whole (view, arena, policy))
+        return past_gone (view, policy, err);
+    view_t now = *view;
+    now.at = 0;
+    rc = inode_read (&now, arena, dir, &rec, err);
+    if (rc <= 0 || rec->pruned <= view->at ||
+        snapshot_spared (&now, arena, view->at, policy, rec->pruned))
+        return rc < 0 ? rc : 0;
+    return past_gone (view, policy, err);
+}
+
+/* --- which moment is meant --- */
+
+static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *index,
+                      dfs_error_t *err)
+{
+    char text[32];
+    if (namespace_level (ns) < 2)
+        return fail (
+            err, DFS_EVERSION,
+            "selecting history by time needs format level 2: give a version number "
+            "instead, or ask an administrator to run 'dfs-client admin upgrade'");
+    print_time (time, text);
+    if (time > now)
+        return fail (err, DFS_EINVAL, "%s is in the future", text);
+    int rc = moment_find (&ns->view, time, ns->applied, index, err);
+    if (rc != 0)
+        return rc;
+    uint64_t version, first = moment_first (&ns->view, &version);
+    char known[32];
+    print_time (first, known);
+    return fail (err, DFS_EPRUNED,
+                 "there is no history for %s: the earliest known point in time is %s, "
+                 "version %" PRIu64,
+                 text, first ? known : "now", first ? version : ns->applied);
+}
+
+int namespace_moment (namespace_t *self, const Dfs__Moment *asked, uint64_t now_ns,
+                      Dfs__MomentReply *out, dfs_error_t *err)
+{
+    view_t view;
+    int rc = state_begin (self, err);
+    uint64_t time = asked->has_ago_ns
+                        ? (asked->ago_ns < now_ns ? now_ns - asked->ago_ns : 1)
+                        : asked->time_ns;
+    dfs__moment_reply__init (out);
+    out->now_ns = now_ns;
+    out->index = asked->index ? asked->index : self->applied;
+    if (rc == 0 && asked->snapshot) {
+        rc = snapshot_find (&self->view, self->leaf, asked->snapshot, &out->index, err);
+        if (rc == 0)
+            rc =
+                fail (err, DFS_ENOENT, "no snapshot is named '%.64s'", asked->snapshot);
+    }
+    if (rc >= 0 && time)
+        rc = find_time (self, time, now_ns, &out->index, err);
+    if (rc >= 0)
+        rc = past_view (&self->view, out->index, self->applied, &view, err);
+    if (rc < 0)
+        return rc;
+    out->has_time_ns = view.at_ns != 0;
+    out->time_ns = view.at_ns;
+    return 0;
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpSetattr, and attributes that come with other operations. */
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/content/page.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/ops/inherit.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/records/recent_changes.h"
+#include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/retention/retention.h"
+#include "msgs/path.h"
+
+int remake_pages (op_t *op, const Dfs__RecInode *rec, uint32_t policy, uint64_t *root,
+                  dfs_error_t *err)
+{
+    if (rec->extents > REMAKE_EXTENTS)
+        return fail (err, DFS_ETOOBIG,
+                     "file has too many extents to change its policy");
+    Dfs__RecExtent **list;
+    size_t n, n_leaves = 0;
+    uint64_t offset;
+    int rc = page_extents (op->view, op->scratch, rec->root, PAGE_BY_NUMBER, 0,
+                           REMAKE_EXTENTS, &list, &n, &offset, err);
+    branch_t leaves[REMAKE_EXTENTS / PAGE_EXTENTS], whole = {0};
+    if (rc == 0)
+        rc = page_leaves (op, policy, list, n, leaves, &n_leaves, err);
+    if (rc == 0)
+        rc = page_build (op, leaves, n_leaves, &whole, err);
+    *root = whole.page;
+    return rc;
+}
+
+static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
+                              dfs_error_t *err)
+{
+    bool gives = program_gives (&op->ns->catalog, op->user);
+    inode_part_owner (op, rec);
+    if (set->has_mode)
+        inherit_set_mode (rec, set->mode, set->setuid);
+    else if (inode_is_implicit (rec) && namespace_level (op->ns) >= 3 &&
+             (set->has_uid || set->has_gid || set->n_xattrs))
+        rec->mode &= ~(uint32_t)DIR_IMPLICIT; /* it must outlive its objects now */
+    if (set->has_uid && gives)
+        set_field (rec, uid, set->uid);
+    if (set->has_gid && gives)
+        set_field (rec, gid, set->gid);
+    if (set->has_mtime_ns)
+        rec->mtime_ns = set->mtime_ns;
+    if (set->has_atime_ns)
+        set_field (rec, atime_ns, set->atime_ns);
+    return xattrs_change (op, set->xattrs, set->n_xattrs, rec, err);
+}
+
+int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
+                      dfs_error_t *err)
+{
+    int rc = xattrs_forget_content (op, rec, err);
+    if (rc < 0 || !set)
+        return rc;
+    if (set->path_base || set->path.len || set->has_policy)
+        return fail (err, DFS_EINVAL,
+                     "attributes of an operation name a path or policy");
+    return change_attributes (op, set, rec, err);
+}
+
+int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *old,
+                      dfs_error_t *err)
+{
+    Dfs__RecInode trial = DFS__REC_INODE__INIT;
+    if (old)
+        trial = *old;
+    return set ? renew_attributes (op, set, &trial, err) : 0;
+}
+
+/* What is made by others than these has no uid: it is theirs where they are. */
+static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
+                      const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    bool same = (!set->has_uid || (rec->has_uid && rec->uid == set->uid)) &&
+                (!set->has_gid || (rec->has_gid && rec->gid == set->gid));
+    return same || program_gives (&op->ns->catalog, op->user)
+               ? 0
+               : fail (err, DFS_EPERM,
+                       "only a key made with --mount gives files to users of a machine");
+}
+
+int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
+{
+    place_t at;
+    Dfs__RecInode *rec;
+    int rc = walk_existing (op->view, op->scratch, WHERE (setattr), 0, &at, err);
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
+    if (rc == 0)
+        rc = check_ids (op, setattr, rec, err);
+    if (rc == 0)
+        rc = change_attributes (op, setattr, rec, err);
+    if (rc < 0)
+        return rc;
+    uint64_t root = rec->root;
+    bool remake = false;
+    if (setattr->has_policy) {
+        rc = catalog_assign (&op->ns->catalog, setattr->policy, err);
+        if (rc == 0)
+            rc = rules_leave (op, rec->policy, setattr->policy, err);
+        if (rc < 0)
+            return rc;
+        remake = root && setattr->policy != rec->policy;
+    }
+    rc = 0;
+    if (remake)
+        rc = remake_pages (op, rec, setattr->policy, &root, err);
+    else if (root)
+        rc = page_share (op, root, 1, err); /* the past record keeps its own */
+    if (rc < 0)
+        return rc;
+    rec->root = root;
+    if (setattr->has_policy)
+        set_field (rec, policy, setattr->policy);
+    answer (op, at.inode, rec);
+    changed_note (op, at.parent, at.name, at.name_len, at.inode);
+    return inode_replace (op, at.inode, rec, err);
+}

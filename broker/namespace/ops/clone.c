@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpClone: a file with the content of another, or of one that was. */
+#include "broker/namespace/content/page.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/ops/inherit.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/usage.h"
+#include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/retention/retention.h"
+#include "msgs/envelope.h"
+
+/* Finds what is copied, through VIEW. */
+static int find (op_t *op, view_t *view, const Dfs__OpClone *clone, place_t *from,
+                 Dfs__RecInode **rec, dfs_error_t *err)
+{
+    int rc =
+        walk_existing (view, op->scratch, WHERE_FROM (clone), WALK_FOLLOW, from, err);
+    if (rc == 0 && from->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = refuse (err, DFS_EISDIR);
+    if (rc == 0)
+        rc = inode_must (view, op->scratch, from->inode, rec, err);
+    return rc < 0 ? rc
+                  : check_version (*rec, clone->has_expected_version,
+                                   clone->expected_version, err);
+}
+
+/* TO has the content of FROM, of which a reference on the pages was taken. */
+static void take_content (Dfs__RecInode *to, const Dfs__RecInode *from)
+{
+    set_field (to, size, from->size);
+    set_field (to, extents, from->extents);
+    to->has_chunks = from->has_chunks; /* none: it was written in ranges */
+    to->chunks = from->chunks;
+    message_tell (to, hole_bytes, from->hole_bytes);
+    to->has_root = from->root != 0;
+    to->root = from->root;
+    to->has_chain = from->has_chain;
+    to->chain = from->chain;
+    to->has_tree = from->has_tree;
+    to->tree = from->tree;
+    to->mtime_ns = from->mtime_ns;
+    to->n_xattrs = from->n_xattrs;
+    to->xattrs = from->xattrs;
+}
+
+int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
+                       dfs_error_t *err)
+{
+    uint64_t root = then->root;
+    int rc = 0;
+
+    if (root)
+        rc = rec->policy == then->policy
+                 ? page_share (op, root, 1, err)
+                 : remake_pages (op, then, rec->policy, &root, err);
+    take_content (rec, then);
+    rec->root = root;
+    rec->version = op->index;
+    set_field (rec, generation, op->index);
+    return rc;
+}
+
+int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error_t *err)
+{
+    Dfs__RecInode *rec, restored = *version, *then = &restored;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+    if (rc == 0 && namespace_level (op->ns) >= 3)
+        rc = xattrs_keep_settings (op->scratch, rec, then, err);
+    if (rc == 0 &&
+        namespace_level (op->ns) < 3) { /* level 2 rolls the policy back too */
+        rc = rules_leave (op, rec->policy, then->policy, err);
+        rec->policy = then->policy;
+    }
+    if (rc == 0)
+        rc = quota_check_size (op, rec, then->size, err);
+    if (rc == 0)
+        rc = file_take_content (op, rec, then, err);
+    if (rc < 0)
+        return rc;
+    rec->mode = then->mode;
+    answer (op, id, rec);
+    return inode_replace (op, id, rec, err);
+}
+
+int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
+{
+    place_t from, to;
+    view_t view = *op->view;
+    Dfs__RecInode *rec;
+    int rc = clone->at ? past_view (op->view, clone->at, op->index - 1, &view, err) : 0;
+    if (rc == 0)
+        rc = find (op, clone->at ? &view : op->view, clone, &from, &rec, err);
+    if (rc == 0)
+        rc = clone->object
+                 ? object_walk (op, WHERE_TO (clone), &to, err)
+                 : walk (op->view, op->scratch, WHERE_TO (clone), 0, &to, err);
+    if (rc < 0)
+        return rc;
+    if (to.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return refuse (err, DFS_EISDIR);
+    if (to.inode && clone->no_replace)
+        return refuse (err, DFS_EEXIST);
+    if (to.inode == from.inode)
+        return clone->at
+                   ? file_go_back (op, to.inode, rec, err)
+                   : fail (err, DFS_EINVAL, "source and target are the same file");
+    const sums_t its = sums_of (rec);
+    Dfs__RecInode *old = NULL;
+    if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR &&
+        namespace_level (op->ns) >= 3)
+        rc = inode_must (op->view, op->scratch, to.inode, &old, err);
+    if (rc == 0)
+        rc = old ? quota_check_for (op, &to, &its, usage_owner (old), err)
+                 : quota_check_new (op, &to, &its, err);
+    if (rc == 0)
+        rc = make_parents (op, &to, err);
+    if (rc == 0 && rec->root)
+        rc = page_share (op, rec->root, 1, err);
+    if (rc < 0)
+        return rc;
+    Dfs__RecInode copy;
+    uint64_t id;
+    inode_init (op, &copy, rec->type, rec->mode, rec->policy, &id);
+    take_content (&copy, rec);
+    links_begin (op, &copy, to.parent);
+    answer (op, id, &copy);
+    if (old)
+        inherit_from_replaced (op, old, clone->object, &copy);
+    else
+        rc = inherit_from_directory (op, &to, &copy, err);
+    if (rc == 0)
+        rc = inode_add (op, id, &copy, err);
+    return rc < 0 ? rc : place_inode (op, &to, id, copy.type, err);
+}

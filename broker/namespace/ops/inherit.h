@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The rules for the mode, owner, group and links of a file that is created or replaced.
+ * Every operation, and so every interface, gets them from here. Below format level 3
+ * only OpMake inherits the group, and no rule for replacement applies.
+ *
+ * - A new inode belongs to the user who creates it. In a set-group-ID directory it gets
+ *   that directory's group, and a new directory gets the bit as well.
+ * - A replaced file keeps its owner and its group. It keeps its mode unless the request
+ *   sets one, but it loses the set-user-ID and set-group-ID bits.
+ * - A replacement changes one name. The other hard links keep the old content. */
+#ifndef BROKER_NAMESPACE_OPS_INHERIT_H
+#define BROKER_NAMESPACE_OPS_INHERIT_H
+
+#include "broker/namespace/records/dentry.h"
+
+/* Sets the mode of REC in memory. For a directory, SETUID says that the bit 04000 is
+ * the set-user-ID bit and not the marker DIR_IMPLICIT. */
+void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid);
+/* Gives the new record REC the group of DIR, if that directory has the bit. */
+void inherit_group (const Dfs__RecInode *dir, Dfs__RecInode *rec);
+/* Applies the rules to the new record REC, which gets the name AT. */
+int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec,
+                            dfs_error_t *err);
+/* Gives REC, which takes the place of the regular file OLD, that file's owner and
+ * group, and with KEEP_MODE its mode. REC may be OLD. */
+void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_mode,
+                            Dfs__RecInode *rec);
+/* Returns true if a replacement of OLD through the name AT needs a new inode. */
+bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old);
+
+#endif

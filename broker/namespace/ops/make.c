@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpMake: a name and an inode without content. */
+#include <string.h>
+
+#include "broker/namespace/access/mirror.h"
+#include "broker/namespace/content/tree.h"
+#include "broker/namespace/ops/inherit.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/hardlinks.h"
+
+static int check_kind (const Dfs__OpMake *make, dfs_error_t *err)
+{
+    bool symlink = make->type == DFS__FILE_TYPE__FILE_SYMLINK;
+    bool special = make->type == DFS__FILE_TYPE__FILE_SPECIAL;
+    bool device = make->special == DFS__SPECIAL_KIND__SPECIAL_CHARACTER ||
+                  make->special == DFS__SPECIAL_KIND__SPECIAL_BLOCK;
+    if (make->type < DFS__FILE_TYPE__FILE_REGULAR ||
+        make->type > DFS__FILE_TYPE__FILE_SPECIAL || special != make->has_special ||
+        make->special > DFS__SPECIAL_KIND__SPECIAL_BLOCK ||
+        (make->has_rdev && !(special && device)) || symlink != make->has_target)
+        return fail (err, DFS_EINVAL, "nothing of this kind can be made");
+    return symlink ? check_symlink_target (&make->target, err) : 0;
+}
+
+/* A symlink into another cluster: "NAME:/PATH". */
+static int check_elsewhere (const Dfs__OpMake *make, dfs_error_t *err)
+{
+    const uint8_t *target = make->target.data;
+    const uint8_t *colon = make->has_target && make->target.len
+                               ? memchr (target, ':', make->target.len)
+                               : NULL;
+
+    if (!make->elsewhere)
+        return 0;
+    if (!colon || colon == target || memchr (target, '/', (size_t)(colon - target)) ||
+        colon + 1 == target + make->target.len || colon[1] != '/')
+        return fail (err, DFS_EINVAL, "not a path of another cluster");
+    return 0;
+}
+
+/* What is at AT will do, or not. */
+static int find (op_t *op, const Dfs__OpMake *make, const place_t *at, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    if (make->exclusive || at->type != make->type)
+        return refuse (err,
+                       at->type == DFS__FILE_TYPE__FILE_DIRECTORY && !make->exclusive
+                           ? DFS_EISDIR
+                           : DFS_EEXIST);
+    int rc = inode_must (op->view, op->scratch, at->inode, &rec, err);
+    if (rc == 0)
+        answer (op, at->inode, rec);
+    return rc;
+}
+
+int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
+{
+    static const uint32_t modes[] = {0, 0644, 0755, 0777, 0644};
+    place_t at;
+    uint32_t policy;
+    Dfs__RecInode rec;
+    uint64_t id;
+    int rc = check_kind (make, err);
+    if (rc == 0)
+        rc = check_elsewhere (make, err);
+    if (rc == 0)
+        rc = walk (op->view, op->scratch, WHERE (make), 0, &at, err);
+    if (rc == 0 && at.inode)
+        return find (op, make, &at, err);
+    if (rc == 0)
+        rc = inherited_policy (op, &at, &policy, err);
+    if (rc == 0)
+        rc = check_attributes (op, make->set, NULL, err);
+    const sums_t its = sums_of (&(Dfs__RecInode){.type = make->type});
+    if (rc == 0)
+        rc = quota_check_new (op, &at, &its, err);
+    if (rc < 0)
+        return rc;
+    inode_init (op, &rec, make->type, modes[make->type], policy, &id);
+    rec.has_special = make->has_special;
+    rec.special = make->special;
+    rec.has_rdev = make->has_rdev;
+    rec.rdev = make->rdev;
+    links_begin (op, &rec, at.parent);
+    if (make->has_target) {
+        set_field (&rec, target, make->target);
+        set_field (&rec, size, make->target.len);
+        rec.has_elsewhere = rec.elsewhere = make->elsewhere;
+    } else if (make->type == DFS__FILE_TYPE__FILE_REGULAR) {
+        tree_t tree; /* so that an append goes on with it */
+        tree_start (&tree, op->ns->digest, NULL, 0);
+        set_field (&rec, chunks, 0);
+        rc = tree_finish (&tree, op->scratch, &rec, err);
+    }
+    if (rc == 0)
+        rc = renew_attributes (op, make->set, &rec, err);
+    inherit_group (at.dir, &rec);
+    answer (op, id, &rec);
+    if (rc == 0 && make->elsewhere)
+        rc = home_leads (op, err);
+    if (rc == 0)
+        rc = inode_add (op, id, &rec, err);
+    return rc < 0 ? rc : place_inode (op, &at, id, rec.type, err);
+}

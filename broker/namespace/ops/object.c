@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Names of objects (msgs/path.h). Each operation finds where its object is, or belongs,
+ * and makes or removes what that takes, in its one entry: however many gateways work
+ * beside each other, an object is there all the time. */
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/ops/inherit.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "msgs/path.h"
+
+/* Parts WHERE at its "//": *KEY is the rest, from the directory on, which must be
+ * there. */
+static int part (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
+{
+    const char *path = where->path, *at = memmem (path, where->len, "//", 2);
+    place_t dir;
+
+    if (!at || at + 2 == path + where->len)
+        return fail (err, DFS_EINVAL, "the path of an object is DIRECTORY//KEY");
+    const where_t top = {where->base, path, (size_t)(at - path)};
+    int rc = walk_existing (op->view, op->scratch, &top, WALK_FOLLOW, &dir, err);
+    if (rc == 0 && dir.type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = refuse (err, DFS_ENOENT);
+    if (rc == 0)
+        *key = (where_t){dir.inode, at + 2, where->len - top.len - 2};
+    return rc;
+}
+
+/* What is, or would be, below the directory as KEY says. */
+static int find (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
+{
+    int rc = walk (op->view, op->scratch, key, WALK_PARENTS | WALK_LIFT, out, err);
+
+    out->passing = true;
+    return rc;
+}
+
+/* The same for the file with the bytes of KEY. */
+static int find_bytes (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
+{
+    int rc = find (op, key, out, err);
+
+    return rc == 0 && out->type == DFS__FILE_TYPE__FILE_DIRECTORY
+               ? find (op, &(where_t){out->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
+                       out, err)
+               : rc;
+}
+
+int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
+{
+    where_t key;
+    int rc = part (op, where, &key, err);
+
+    return rc < 0 ? rc : find_bytes (op, &key, out, err);
+}
+
+/* Parts WHERE, the object `a/`: KEY is that of what has its bytes. */
+static int part_folder (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
+{
+    int rc = part (op, where, key, err);
+    size_t room = key->len + strlen ("/" OBJECT_SLASH);
+    char *path = rc < 0 ? NULL : arena_alloc (op->scratch, room);
+
+    if (!path)
+        return rc < 0 ? rc : refuse (err, DFS_ENOMEM);
+    memcpy (path, key->path, key->len);
+    memcpy (path + key->len, "/" OBJECT_SLASH, room - key->len);
+    *key = (where_t){key->base, path, room};
+    return 0;
+}
+
+int object_existing (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
+{
+    int rc = object_walk (op, where, out, err);
+
+    return rc == 0 && (!out->inode || out->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+               ? refuse (err, DFS_ENOENT)
+               : rc;
+}
+
+int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
+                 dfs_error_t *err)
+{
+    const place_t inside = {
+        .parent = dir, .name = OBJECT_PLAIN, .name_len = strlen (OBJECT_PLAIN)};
+    Dfs__RecInode *rec;
+
+    op->to = &inside;
+    int rc = dentry_replace (op, at->parent, at->name, at->name_len, dir,
+                             DFS__FILE_TYPE__FILE_DIRECTORY, err);
+    op->to = NULL;
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, file, &rec, err);
+    if (rc == 0)
+        rc = links_move (op, file, rec, at->parent, dir, err);
+    if (rc == 0)
+        rc = inode_amend (op, file, rec, err);
+    op->from = at;
+    if (rc == 0)
+        rc = dentry_add (op, dir, inside.name, inside.name_len, file,
+                         DFS__FILE_TYPE__FILE_REGULAR, err);
+    op->from = NULL;
+    return rc;
+}
+
+/* Returns 1 if the directory AT, whose record is REC, has permissions, a quota, a
+ * policy of its own or an access key. Else 0 or a negative code. */
+static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
+                         dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__RecAcl acl;
+    dirstat_t row;
+    uint32_t policy;
+    int rc = acl_read (op, at->inode, &acl, err);
+
+    if (rc != 0 || (rc = dirstat_read (op->view, at->inode, &row, err)) < 0 ||
+        (rc = inherited_policy (op, at, &policy, err)) < 0)
+        return rc;
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->dir == at->inode && !catalog->users[i]->removed)
+            return 1;
+    return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || rec->policy != policy;
+}
+
+/* Undoes object_lift: the file INSIDE takes the place of its directory AT. */
+static int lower (op_t *op, const place_t *inside, const place_t *at, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+
+    op->to = at;
+    int rc = dentry_remove (op, inside->parent, inside->name, inside->name_len, err);
+    op->to = NULL;
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, inside->inode, &rec, err);
+    if (rc == 0)
+        rc = links_move (op, inside->inode, rec, inside->parent, at->parent, err);
+    if (rc == 0)
+        rc = inode_amend (op, inside->inode, rec, err);
+    op->from = inside;
+    if (rc == 0)
+        rc = place_inode (op, at, inside->inode, inside->type, err);
+    op->from = NULL;
+    return rc;
+}
+
+/* Replaces the directory AT, whose record is REC, by the file OBJECT_PLAIN if it holds
+ * nothing else and has no settings. Returns 1 if it did, else 0 or a negative code. */
+static int lower_if_alone (op_t *op, place_t *at, const Dfs__RecInode *rec,
+                           dfs_error_t *err)
+{
+    place_t inside;
+    int rc = namespace_level (op->ns) >= 3
+                 ? dentry_only (op->view, at->inode, OBJECT_PLAIN, err)
+                 : 0;
+
+    if (rc <= 0 || (rc = has_settings (op, at, rec, err)) < 0)
+        return rc;
+    if (rc > 0 ||
+        (rc = find (op, &(where_t){at->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
+                    &inside, err)) < 0 ||
+        inside.type != DFS__FILE_TYPE__FILE_REGULAR)
+        return rc < 0 ? rc : 0;
+    return (rc = lower (op, &inside, at, err)) < 0 ? rc : 1;
+}
+
+/* Removes AT if it is an implicit directory that no object needs. Returns 1 if its name
+ * is free afterwards, else 0 or a negative code. */
+static int prune_one (op_t *op, place_t *at, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, at->inode, &rec, err);
+
+    if (rc < 0 || !inode_is_implicit (rec) ||
+        (rc = dentry_none (op->view, at->inode, err)) < 0)
+        return rc;
+    if (rc == 0)
+        return (rc = lower_if_alone (op, at, rec, err)) < 0 ? rc : 0;
+    if (namespace_level (op->ns) >= 3 && (rc = has_settings (op, at, rec, err)) != 0)
+        return rc < 0 ? rc : 0;
+    return (rc = take_away (op, at, err)) < 0 ? rc : 1;
+}
+
+/* Removes the implicit directories on the way to KEY, the deepest first. */
+static int prune (op_t *op, where_t key, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (const char *path = key.path; rc >= 0 && key.len > 0;) {
+        place_t at;
+        rc = find (op, &key, &at, err);
+        if (rc == 0 && at.inode && (rc = prune_one (op, &at, err)) == 0)
+            break;
+        const char *slash = memrchr (path, '/', key.len);
+        key.len = slash ? (size_t)(slash - path) : 0;
+    }
+    return op->view->broken ? rc : 0;
+}
+
+int object_prune (op_t *op, const where_t *where, dfs_error_t *err)
+{
+    where_t key;
+    int rc = part (op, where, &key, err);
+
+    return rc < 0 ? rc : prune (op, key, err);
+}
+
+/* Notes in directory ID whether it is only PASSING; MADE: by this entry. */
+static int mark (op_t *op, uint64_t id, bool passing, bool made, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+
+    if (rc < 0)
+        return rc;
+    answer (op, id, rec);
+    if (passing == inode_is_implicit (rec))
+        return 0;
+    inherit_set_mode (
+        rec, passing ? rec->mode | DIR_IMPLICIT : rec->mode & ~(uint32_t)DIR_IMPLICIT,
+        false);
+    return made ? inode_amend (op, id, rec, err) : inode_replace (op, id, rec, err);
+}
+
+int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
+{
+    where_t key;
+    place_t at;
+    int rc = part_folder (op, WHERE (mkdir), &key, err);
+
+    if (rc == 0)
+        rc = find (op, &key, &at, err);
+    const bool missing = rc == 0 && at.rest_len > 0;
+    if (missing)
+        rc = quota_check_new (op, &at, &(sums_t){{0}}, err);
+    if (rc == 0)
+        rc = make_parents (op, &at, err);
+    return rc < 0 ? rc : mark (op, at.parent, false, missing, err);
+}
+
+int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
+{
+    where_t key;
+    place_t at, bytes;
+    Dfs__RecInode *rec;
+    int rc = part_folder (op, WHERE (rmdir), &key, err);
+
+    if (rc == 0)
+        rc = find (op, &key, &at, err);
+    if (rc == 0 && (at.rest_len > 0 || at.in_way))
+        rc = refuse (err, DFS_ENOENT);
+    const uint64_t dir = at.parent;
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, dir, &rec, err);
+    if (rc == 0)
+        rc = find_bytes (op, &key, &bytes, err);
+    if (rc < 0)
+        return rc;
+    const bool has_bytes = bytes.inode && bytes.type != DFS__FILE_TYPE__FILE_DIRECTORY;
+    const bool level3 = namespace_level (op->ns) >= 3;
+    const int empty = level3 ? dentry_none (op->view, dir, err) : 0;
+    const bool passing = inode_is_implicit (rec) && !empty; /* an empty one is a key */
+    if (empty < 0)
+        return empty;
+    if (!has_bytes && passing)
+        return refuse (err, DFS_ENOENT);
+    if (has_bytes)
+        rc = take_away (op, &bytes, err);
+    if (rc == 0 && !empty)
+        rc = prune (op, key, err);
+    if (rc == 0 && !passing)
+        rc = dentry_none (op->view, dir, err);
+    if (rc < 0 || passing)
+        return rc;
+    const bool stays = rc == 0; /* for the other objects */
+    key.len -= strlen ("/" OBJECT_SLASH);
+    if (stays && !level3)
+        return mark (op, dir, true, false, err);
+    if ((rc = find (op, &key, &at, err)) < 0)
+        return rc;
+    if (stays) {
+        rc = at.inode == dir ? lower_if_alone (op, &at, rec, err) : 0;
+        return rc < 0 ? rc : rc > 0 ? 0 : mark (op, dir, true, false, err);
+    }
+    rc = take_away (op, &at, err);
+    return rc < 0 ? rc : prune (op, key, err);
+}

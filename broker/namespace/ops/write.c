@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpWrite: ranges of a file become others, and its end moves, in one entry. */
+#include "broker/namespace/content/extent.h"
+#include "broker/namespace/content/holes.h"
+#include "broker/namespace/content/page_splice.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/recent_changes.h"
+#include "msgs/envelope.h"
+
+typedef struct plan {
+    const Dfs__OpWrite *write;
+    uint64_t inode;
+    Dfs__RecInode *rec;
+    uint64_t end; /* of the file, as far as it is planned */
+    edit_t *edits;
+    size_t n;
+} write_plan_t;
+
+static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
+{
+    const Dfs__OpWrite *w = plan->write;
+    place_t at;
+    int rc = walk_existing (op->view, op->scratch, WHERE (w), WALK_FOLLOW, &at, err);
+    if (rc < 0)
+        return rc;
+    if (at.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return refuse (err, DFS_EISDIR);
+    if (at.type != DFS__FILE_TYPE__FILE_REGULAR)
+        return fail (err, DFS_EINVAL, "not a regular file");
+    plan->inode = at.inode;
+    changed_note (op, at.parent, at.name, at.name_len, at.inode);
+    rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
+    if (rc < 0)
+        return rc;
+    if (w->has_expected_generation && namespace_level (op->ns) >= 3 &&
+        w->expected_generation != plan->rec->generation)
+        return fail (err, DFS_ESTALE, "the file was replaced after it was opened");
+    if (w->merge && (!w->has_expected_version || w->append || w->has_size || w->set))
+        return fail (err, DFS_EINVAL,
+                     "a merge needs a version and cannot change attributes");
+    return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
+}
+
+/* The extents of all ranges are checked as if they followed each other: so each content
+ * counts once. */
+static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
+                         Dfs__RecExtent ***packed, dfs_error_t *err)
+{
+    size_t n = 0;
+    uint64_t behind = 0, end = 0;
+    if (w->n_ranges > WRITE_RANGES)
+        return fail (err, DFS_ETOOBIG, "too many ranges in one entry");
+    for (size_t i = 0; i < w->n_ranges; i++) {
+        const Dfs__WriteRange *r = w->ranges[i];
+        if (r->length == 0 || r->offset < behind || r->length > INT64_MAX - r->offset)
+            return fail (err, DFS_EINVAL, "ranges do not rise");
+        behind = r->offset + r->length;
+        n += r->n_extents;
+    }
+    Dfs__Extent *all = arena_alloc (op->scratch, n * sizeof *all + 1);
+    Dfs__Extent **list = arena_alloc (op->scratch, n * sizeof *list + 1);
+    if (!all || !list)
+        return refuse (err, DFS_ENOMEM);
+    n = 0;
+    for (size_t i = 0; i < w->n_ranges; i++) {
+        const Dfs__WriteRange *r = w->ranges[i];
+        uint64_t at = r->offset;
+        for (size_t k = 0; k < r->n_extents; k++, n++) {
+            const Dfs__Extent *e = r->extents[k];
+            if (e->offset != at || e->length > r->offset + r->length - at)
+                return fail (err, DFS_EINVAL, "extents do not cover their range");
+            if (e->kind == DFS__EXTENT_KIND__EXTENT_HOLE)
+                return fail (err, DFS_EINVAL, "a hole is a range without extents");
+            at += e->length;
+            all[n] = *e;
+            all[n].offset = end;
+            end += e->length;
+            list[n] = &all[n];
+        }
+        if (r->n_extents && at != r->offset + r->length)
+            return fail (err, DFS_EINVAL, "extents do not cover their range");
+    }
+    end = 0;
+    op->inl = w->inline_;
+    op->n_inl = w->n_inline_;
+    int rc = n ? check_placed (op, w->placed_policy, policy, err) : 0;
+    if (rc == 0)
+        rc = extents_check (op, list, n, &end, w->placed_index, err);
+    return rc < 0 ? rc : extents_pack (op, list, n, packed, err);
+}
+
+/* Bytes [from, to) give way to EXTENTS, before which the end of the file may have to
+ * move up: a hole fills the gap. */
+static int add_edit (op_t *op, write_plan_t *plan, uint64_t from, uint64_t length,
+                     Dfs__RecExtent **extents, size_t n, dfs_error_t *err)
+{
+    uint64_t size = plan->rec->size;
+    uint64_t gap = from > plan->end ? from - plan->end : 0;
+    Dfs__RecExtent *holes = arena_alloc (op->scratch, 2 * sizeof *holes);
+    edit_t *e = &plan->edits[plan->n++];
+    e->extents = arena_alloc (op->scratch, (n + 2) * sizeof *e->extents);
+    if (!holes || !e->extents)
+        return refuse (err, DFS_ENOMEM);
+    for (int i = 0; i < 2; i++) {
+        dfs__rec_extent__init (&holes[i]);
+        set_field (&holes[i], kind, DFS__EXTENT_KIND__EXTENT_HOLE);
+    }
+    holes[0].length = gap;
+    holes[1].length = length;
+    e->from = from < size ? from : size;
+    e->to = from + length < size ? from + length : size;
+    e->n = 0;
+    if (gap)
+        e->extents[e->n++] = &holes[0];
+    for (size_t i = 0; i < n; i++)
+        e->extents[e->n++] = extents[i];
+    if (n == 0 && length)
+        e->extents[e->n++] = &holes[1];
+    if (from + length > plan->end)
+        plan->end = from + length;
+    return 0;
+}
+
+static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
+{
+    const Dfs__OpWrite *w = plan->write;
+    Dfs__RecExtent **packed;
+    int rc = check_ranges (op, w, plan->rec->policy, &packed, err);
+    uint64_t size = plan->rec->size, base = w->append ? size : 0;
+    plan->end = size;
+    plan->edits = arena_alloc (op->scratch, (w->n_ranges + 1) * sizeof *plan->edits);
+    if (rc == 0 && !plan->edits)
+        return refuse (err, DFS_ENOMEM);
+    for (size_t i = 0; rc == 0 && i < w->n_ranges; i++) {
+        const Dfs__WriteRange *r = w->ranges[i];
+        if (r->offset + r->length > INT64_MAX - base)
+            return refuse (err, DFS_ETOOBIG);
+        rc =
+            add_edit (op, plan, base + r->offset, r->length, packed, r->n_extents, err);
+        packed += r->n_extents;
+    }
+    if (rc < 0)
+        return rc;
+    if (w->size > INT64_MAX || w->min_size > INT64_MAX)
+        return refuse (err, DFS_ETOOBIG);
+    if (!w->has_size)
+        return w->min_size > plan->end
+                   ? add_edit (op, plan, plan->end, w->min_size - plan->end, NULL, 0,
+                               err)
+                   : 0;
+    if (w->n_ranges &&
+        base + w->ranges[w->n_ranges - 1]->offset + w->ranges[w->n_ranges - 1]->length >
+            w->size)
+        return fail (err, DFS_EINVAL, "a range ends behind the end of the file");
+    if (w->size < size)
+        plan->edits[plan->n++] = (edit_t){.from = w->size, .to = size};
+    else if (w->size > plan->end)
+        return add_edit (op, plan, plan->end, w->size - plan->end, NULL, 0, err);
+    plan->end = w->size;
+    return 0;
+}
+
+/* Gives the record the planned extents. The record that moves to the history keeps its
+ * own reference on the old ones. */
+static int apply_edits (op_t *op, const write_plan_t *plan, dfs_error_t *err)
+{
+    Dfs__RecInode *rec = plan->rec;
+    branch_t whole;
+    uint64_t holes;
+
+    if (plan->n == 0)
+        return rec->root ? page_share (op, rec->root, 1, err) : 0;
+    int rc = holes_after_edits (op, rec, plan->edits, plan->n, &holes, err);
+    if (rc == 0)
+        rc = page_splice (op, rec->policy, rec->root, rec->size, plan->edits, plan->n,
+                          &whole, err);
+    if (rc < 0)
+        return rc;
+    if (plan->write->merge)
+        set_field (rec, layout, op->index);
+    else
+        rec->version = op->index;
+    rec->has_root = whole.page != 0;
+    rec->root = whole.page;
+    set_field (rec, size, plan->end);
+    set_field (rec, extents, whole.count);
+    message_tell (rec, hole_bytes, holes);
+    rec->has_chunks = rec->has_chain = rec->has_tree = 0;
+    rec->chunks = 0;
+    return 0;
+}
+
+static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err)
+{
+    if (plan->write->merge)
+        return plan->n > 0 && plan->end == plan->rec->size
+                   ? 0
+                   : fail (err, DFS_EINVAL, "a merge needs ranges within the file");
+    if (plan->n > 0)
+        plan->rec->mtime_ns = op->time;
+    return renew_attributes (op, plan->write->set, plan->rec, err);
+}
+
+int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
+{
+    write_plan_t plan = {.write = write};
+    int rc = plan_target (op, &plan, err);
+    if (rc == 0)
+        rc = plan_edits (op, &plan, err);
+    if (rc == 0)
+        rc = quota_check_size (op, plan.rec, plan.end, err);
+    if (rc == 0)
+        rc = plan_attributes (op, &plan, err);
+    if (rc == 0)
+        rc = apply_edits (op, &plan, err);
+    if (rc < 0)
+        return rc;
+    answer (op, plan.inode, plan.rec);
+    op->shares = true;
+    return write->merge ? inode_supersede (op, plan.inode, plan.rec, err)
+                        : inode_replace (op, plan.inode, plan.rec, err);
+}

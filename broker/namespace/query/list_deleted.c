@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Names that were removed and are not there again, by pages. A tree that went at once
+ * is one of them; directories that are still there are gone through. */
+#include "broker/namespace/query/list_deleted.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/query/attributes.h"
+#include "broker/namespace/records/inode.h"
+#include "msgs/path.h"
+
+enum {
+    ENTRIES = 1000,
+    BYTES = 800 * 1024,
+    LOOKED = 50000, /* names, in one page */
+    SCRATCH = 1024 * 1024,
+    DEPTH = PATH_MAX_LEN / 2 + 2,
+};
+
+typedef struct place_in {
+    past_names_t names;
+    size_t prefix; /* length of the path to it, with the slash behind */
+} place_in_t;
+
+typedef struct removed {
+    view_t *view;
+    arena_t *scratch; /* of a name at a time */
+    arena_t *arena;   /* of the answer */
+    const Dfs__List *asked;
+    Dfs__Listing *out;
+    place_in_t *levels;
+    size_t depth, bytes, looked;
+    char path[PATH_MAX_LEN + NAME_MAX_LEN + 2];
+    dfs_error_t *err;
+} removed_t;
+
+static place_in_t *here (removed_t *r)
+{
+    return &r->levels[r->depth - 1];
+}
+
+static void go_down (removed_t *r, uint64_t dir, size_t prefix)
+{
+    place_in_t *level = &r->levels[r->depth++];
+    level->prefix = prefix;
+    past_names (&level->names, dir, "", 0);
+}
+
+/* An entry for the path at hand, LEN long, which DENTRY led to until entry END. */
+static int add (removed_t *r, size_t len, const Dfs__RecDentry *dentry, uint64_t end)
+{
+    view_t then = *r->view;
+    Dfs__RecInode *rec;
+    Dfs__ListEntry *entry = arena_alloc (r->arena, sizeof *entry);
+    if (!entry)
+        return refuse (r->err, DFS_ENOMEM);
+    dfs__list_entry__init (entry);
+    then.at = end - 1;
+    int rc = inode_read (&then, r->scratch, dentry->inode, &rec, r->err);
+    if (rc <= 0) /* the name is kept longer than what it led to: nothing comes back */
+        return rc;
+    rc = attributes_new (&then, r->arena, dentry->inode, rec, false, &entry->attr,
+                         r->err);
+    if (rc < 0)
+        return rc;
+    set_field (entry, removed, end);
+    set_field (entry, removed_ns, moment_time (r->view, end));
+    const Dfs__User *user = catalog_user (r->view->catalog, dentry->until_by);
+    if (user)
+        entry->removed_by = arena_dup (r->arena, user->name, strlen (user->name));
+    entry->path.len = len;
+    entry->path.data = arena_dup (r->arena, r->path, len);
+    if (!entry->path.data)
+        return refuse (r->err, DFS_ENOMEM);
+    r->bytes += dfs__list_entry__get_packed_size (entry) + 4;
+    r->out->entries[r->out->n_entries++] = entry;
+    return 0;
+}
+
+/* The name that NAMES are at, which is not there now. */
+static int look_at_past (removed_t *r, size_t len)
+{
+    const past_names_t *names = &here (r)->names;
+    const void *value;
+    size_t value_len;
+    uint64_t end;
+    int rc = past_last (r->view, T_PAST_DENTRY, names->key, names->len, UINT64_MAX,
+                        &value, &value_len, &end, r->err);
+    if (rc <= 0)
+        return rc;
+    Dfs__RecDentry *dentry =
+        dfs__rec_dentry__unpack (arena_allocator (r->scratch), value_len, value);
+    if (!dentry)
+        return broken (r->view, r->err, DFS_EDAMAGED,
+                       "a directory entry in the history is damaged", end);
+    return dentry->has_to_name ? 0 : add (r, len, dentry, end);
+}
+
+/* The next name. 1: the page ends, 0: there are more. */
+static int next (removed_t *r)
+{
+    place_in_t *level = here (r);
+    Dfs__RecDentry *dentry;
+    arena_reset (r->scratch);
+    int rc = past_names_step (r->view, &level->names, r->err);
+    if (rc <= 0) {
+        r->depth--;
+        return rc;
+    }
+    size_t n = level->names.len - 8, len = level->prefix + n;
+    r->looked++;
+    if (len > PATH_MAX_LEN)
+        return 0;
+    memcpy (r->path + level->prefix, level->names.key + 8, n);
+    rc = dentry_read (r->view, r->scratch, get64 (level->names.key),
+                      level->names.key + 8, n, &dentry, r->err);
+    if (rc < 0)
+        return rc;
+    if (rc == 0)
+        rc = look_at_past (r, len);
+    else if (r->asked->recursive && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+             r->depth < DEPTH && len < PATH_MAX_LEN) {
+        r->path[len] = '/';
+        go_down (r, dentry->inode, len + 1);
+        rc = 0;
+    } else
+        rc = 0;
+    if (rc < 0 ||
+        (r->out->n_entries < ENTRIES && r->bytes < BYTES && r->looked < LOOKED))
+        return rc;
+    r->out->has_cursor = 1;
+    r->out->cursor.len = here (r)->prefix == len + 1 ? len + 1 : len;
+    r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);
+    return r->out->cursor.data ? 1 : refuse (r->err, DFS_ENOMEM);
+}
+
+/* Goes to the name that the last page ended with: "a/b" is done, "a/b/" begun. */
+static int go_on (removed_t *r, uint64_t dir)
+{
+    const char *p = (const char *)r->asked->cursor.data;
+    const char *end = p + (r->asked->has_cursor ? r->asked->cursor.len : 0);
+    go_down (r, dir, 0);
+    while (p < end) {
+        const char *slash = memchr (p, '/', (size_t)(end - p));
+        size_t n = slash ? (size_t)(slash - p) : (size_t)(end - p);
+        place_in_t *level = here (r);
+        Dfs__RecDentry *dentry;
+        if (n == 0 || n > NAME_MAX_LEN || level->prefix + n >= PATH_MAX_LEN ||
+            r->depth == DEPTH)
+            return fail (r->err, DFS_EINVAL, "invalid listing cursor");
+        memcpy (r->path + level->prefix, p, n);
+        past_names (&level->names, dir, p, n);
+        if (!slash)
+            return 0;
+        int rc = dentry_read (r->view, r->scratch, dir, p, n, &dentry, r->err);
+        if (rc <= 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+            return rc < 0 ? rc : 0;
+        r->path[level->prefix + n] = '/';
+        dir = dentry->inode;
+        go_down (r, dir, level->prefix + n + 1);
+        p = slash + 1;
+    }
+    return 0;
+}
+
+int removed_list (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
+                  Dfs__Listing *out, dfs_error_t *err)
+{
+    removed_t *r = arena_zalloc (arena, sizeof *r);
+    out->entries = arena_alloc (arena, (ENTRIES + 1) * sizeof *out->entries);
+    if (!r || !out->entries)
+        return refuse (err, DFS_ENOMEM);
+    place_in_t *levels = malloc ((DEPTH + 1) * sizeof *levels);
+    assert (levels);
+    r->view = view;
+    r->scratch = arena_new (SCRATCH);
+    r->arena = arena;
+    r->asked = asked;
+    r->out = out;
+    r->levels = levels;
+    r->err = err;
+    int rc = go_on (r, dir);
+    while (rc == 0 && r->depth > 0)
+        rc = next (r);
+    arena_destroy (&r->scratch);
+    free (levels);
+    return rc < 0 ? rc : 0;
+}

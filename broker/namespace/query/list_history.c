@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Listings of a moment: the names that there were. */
+#include <string.h>
+
+#include "broker/namespace/query/list_private.h"
+#include "broker/namespace/records/dentry.h"
+
+/* Names that were not there then: the page ends behind so many. By keys it cannot. */
+static int full (lister_t *l)
+{
+    size_t prefix = l->levels[l->depth - 1].prefix, n = l->then.len - 8;
+    memcpy (l->last, l->path, prefix);
+    memcpy (l->last + prefix, l->then.key + 8, n);
+    l->last_len = prefix + n;
+    return LIST_FULL;
+}
+
+static int found (lister_t *l, int rc, const void *value, size_t len, MDB_val *k,
+                  MDB_val *v)
+{
+    if (rc != 1)
+        return rc == PAST_ENOUGH ? full (l) : rc;
+    memcpy (&v->mv_data, &value, sizeof value);
+    v->mv_size = len;
+    *k = (MDB_val){.mv_size = l->then.len, .mv_data = l->then.key};
+    return 1;
+}
+
+int list_past_next (lister_t *l, MDB_val *k, MDB_val *v)
+{
+    const void *value = NULL;
+    Dfs__RecDentry *dentry;
+    size_t len = 0, before = l->visited < LIST_VISITED ? LIST_VISITED - l->visited : 0;
+    bool endless =
+        l->asked->keys || l->levels[l->depth - 1].prefix + NAME_MAX_LEN > PATH_MAX_LEN;
+    size_t max = endless ? SIZE_MAX : before;
+    arena_reset (l->scratch);
+    int rc = past_names_next (l->view, l->scratch, &l->then, &max, &value, &len,
+                              &dentry, l->err);
+    l->visited += endless ? 0 : before - max;
+    return found (l, rc, value, len, k, v);
+}
+
+int list_past_from (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
+                    MDB_val *v)
+{
+    const void *value = NULL;
+    Dfs__RecDentry *dentry;
+    size_t size = 0;
+    memcpy (l->then.key, key, len);
+    l->then.len = len;
+    arena_reset (l->scratch);
+    int rc = with && len > 8 ? dentry_find (l->view, l->scratch, key, len, &value,
+                                            &size, &dentry, l->err)
+                             : 0;
+    return rc ? found (l, rc, value, size, k, v) : list_past_next (l, k, v);
+}

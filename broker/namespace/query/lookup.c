@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Point look-ups of the owner's thread: they see everything applied. */
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/content/chunk.h"
+#include "broker/namespace/content/extent.h"
+#include "broker/namespace/content/page.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/reword.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/query/attributes.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/restore/restore.h"
+
+static int ready (namespace_t *ns, dfs_error_t *err)
+{
+    if (ns->view.broken)
+        return fail (err, DFS_EINTERNAL,
+                     "the metadata database is unusable after an earlier error");
+    int rc = state_begin (ns, err);
+    if (rc < 0)
+        return rc;
+    arena_reset (ns->scratch);
+    return ns->seeded ? 0 : fail (err, DFS_EUNAVAIL, "the cluster is not seeded yet");
+}
+
+void namespace_ask_as (namespace_t *self, uint32_t user)
+{
+    self->asker = user;
+}
+
+/* Whether the asker may see it. */
+static int check (namespace_t *self, view_t *view, const where_t *where, unsigned how,
+                  dfs_error_t *err)
+{
+    /* What entries do may not depend on what one broker keeps: only questions may. */
+    view->ways = view->at ? NULL : self->ways;
+    int rc = rights_check (view, self->scratch, self->asker, where,
+                           how & STAT_FOLLOW ? WALK_FOLLOW : 0,
+                           how & STAT_OPEN ? USE_READ : USE_LOOK, err);
+    view->ways = NULL;
+    return rc;
+}
+
+int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
+                    arena_t *arena, Dfs__Attr **attr, dfs_error_t *err)
+{
+    int rc = ready (self, err);
+    if (rc == 0)
+        rc = check (self, &self->view, where, how, err);
+    if (rc == 0)
+        rc = attributes_stat (&self->view, self->scratch, where, how, arena, attr, err);
+    if (rc == 0)
+        rc = rights_veil (&self->view, self->scratch, self->asker, *attr, err);
+    if (rc == 0)
+        rc = settings_describe (&self->view, self->scratch, self->asker, *attr, err);
+    return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
+               ? rc
+               : quota_own (&self->view, program_owner (&self->catalog, self->asker),
+                            arena, *attr, err);
+}
+
+/* Many questions in a row are about one moment: its time is looked for once. */
+static int view_then (namespace_t *self, uint64_t at, view_t *out, dfs_error_t *err)
+{
+    if (at == self->then) {
+        *out = self->view;
+        out->at = at;
+        out->at_ns = self->then_ns;
+        return 0;
+    }
+    int rc = past_view (&self->view, at, self->applied, out, err);
+    if (rc == 0) {
+        self->then = at;
+        self->then_ns = out->at_ns;
+    }
+    return rc;
+}
+
+int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
+                       unsigned how, arena_t *arena, Dfs__Attr **attr, dfs_error_t *err)
+{
+    view_t past;
+    if (at == 0)
+        return namespace_stat (self, where, how, arena, attr, err);
+    int rc = ready (self, err);
+    if (rc == 0)
+        rc = view_then (self, at, &past, err);
+    if (rc == 0)
+        rc = check (self, &past, where, how, err);
+    if (rc == 0)
+        rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
+    return rc < 0 ? rc
+                  : settings_describe (&past, self->scratch, self->asker, *attr, err);
+}
+
+int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,
+                               unsigned how, arena_t *arena, Dfs__Attr **attr,
+                               dfs_error_t *err)
+{
+    const where_t where = {inode, "", 0};
+    uint64_t end;
+    int rc = namespace_stat (self, &where, how, arena, attr, err);
+    if (rc != DFS_ESTALE && (rc < 0 || (*attr)->generation <= generation))
+        return rc;
+    rc = inode_generation_end (&self->view, self->scratch, inode, generation,
+                               self->applied, &end, err);
+    if (rc > 0)
+        rc = namespace_stat_at (self, end - 1, &where, how, arena, attr, err);
+    else if (rc == 0)
+        rc = DFS_EPRUNED;
+    if (rc == DFS_EPRUNED)
+        return fail (err, DFS_ESTALE,
+                     "the file was removed or replaced, and its history has expired");
+    if (rc == 0)
+        set_field (*attr, nlink, 0);
+    return rc;
+}
+
+/* Copies N records from file offset OFFSET on to ARENA; those that reach past SIZE are
+ * of a later version and do not occur in a tree of this one. */
+static int copy_extents (arena_t *arena, Dfs__RecExtent *const *recs, size_t n,
+                         uint64_t offset, Dfs__Extent ***out, dfs_error_t *err)
+{
+    Dfs__Extent *list = arena_alloc (arena, n * sizeof *list + 1);
+    *out = arena_alloc (arena, n * sizeof **out + 1);
+    if (!list || !*out)
+        return refuse (err, DFS_ENOMEM);
+    for (size_t i = 0; i < n; i++) {
+        Dfs__Extent *e = (*out)[i] = &list[i];
+        extent_unpack (recs[i], offset, e);
+        offset += e->length;
+        if (e->has_digest && !(e->digest.data = arena_dup (arena, e->digest.data, 32)))
+            return refuse (err, DFS_ENOMEM);
+    }
+    return 0;
+}
+
+int namespace_extents (namespace_t *self, uint64_t inode, uint64_t version,
+                       uint64_t offset, size_t max, arena_t *arena,
+                       Dfs__Extent ***extents, size_t *n, bool *more, dfs_error_t *err)
+{
+    *n = 0;
+    *more = false;
+    int rc = ready (self, err);
+    if (rc < 0)
+        return rc;
+    Dfs__RecInode *rec;
+    rc = inode_version (&self->view, self->scratch, inode, version, &rec, err);
+    if (rc == 0)
+        return fail (err, DFS_ESTALE, "version %llu of the file is no longer available",
+                     (unsigned long long)version);
+    Dfs__RecExtent **recs;
+    uint64_t start;
+    size_t found;
+    if (max > COMMIT_EXTENTS)
+        max = COMMIT_EXTENTS;
+    if (rc > 0)
+        rc = page_extents (&self->view, self->scratch, rec->root, PAGE_BY_OFFSET,
+                           offset, max + 1, &recs, &found, &start, err);
+    if (rc < 0)
+        return rc;
+    *more = found > max;
+    *n = *more ? max : found;
+    return copy_extents (arena, recs, *n, start, extents, err);
+}
+
+int namespace_inline (namespace_t *self, const uint8_t digest[32], const void **data,
+                      size_t *len, dfs_error_t *err)
+{
+    int rc = ready (self, err);
+    return rc < 0
+               ? rc
+               : inline_read (&self->view, self->scratch, digest, data, len, NULL, err);
+}
+
+int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *facts,
+                     dfs_error_t *err)
+{
+    memset (facts, 0, sizeof *facts);
+    int rc = ready (self, err);
+    if (rc < 0)
+        return rc;
+    Dfs__RecChunk *rec;
+    rc = chunk_read (&self->view, self->scratch, key, &rec, err);
+    if (rc > 0)
+        chunk_describe (&self->view, rec, facts);
+    return rc;
+}
+
+int namespace_policy (namespace_t *self, uint32_t id, arena_t *arena, Dfs__Policy **out,
+                      dfs_error_t *err)
+{
+    uint8_t key[4];
+    put32 (key, id);
+    int rc = ready (self, err);
+    return rc < 0 ? rc
+                  : table_read (&self->view, T_POLICY, key, sizeof key,
+                                &dfs__policy__descriptor, arena, out, err);
+}
+
+int namespace_members (namespace_t *self, arena_t *arena, Dfs__Member ***out, size_t *n,
+                       dfs_error_t *err)
+{
+    void **all = NULL;
+    *n = 0;
+    int rc = state_begin (self, err);
+    if (rc == 0)
+        rc = catalog_all (&self->view, T_MEMBER, &dfs__member__descriptor, arena,
+                          MEMBERS_MAX, &all, n, err);
+    memcpy (out, &all, sizeof all);
+    return rc;
+}
+
+int namespace_policies (namespace_t *self, arena_t *arena, Dfs__Policy ***out,
+                        size_t *n, dfs_error_t *err)
+{
+    void **all = NULL;
+    *n = 0;
+    int rc = state_begin (self, err);
+    if (rc == 0)
+        rc = catalog_all (&self->view, T_POLICY, &dfs__policy__descriptor, arena,
+                          POLICIES_MAX, &all, n, err);
+    memcpy (out, &all, sizeof all);
+    return rc;
+}
+
+int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t *n,
+                     dfs_error_t *err)
+{
+    void **all = NULL;
+    *n = 0;
+    int rc = state_begin (self, err);
+    if (rc == 0)
+        rc = catalog_all (&self->view, T_USER, &dfs__user__descriptor, arena, USERS_MAX,
+                          &all, n, err);
+    memcpy (out, &all, sizeof all);
+    return rc;
+}
+
+uint64_t namespace_next_job (namespace_t *self)
+{
+    uint8_t key[KEY_MAX];
+    size_t len =
+        key_id (key, self->counters[C_RESTORE_JOB]); /* the others wait for it */
+    if (self->counters[C_JOBS] == 0 || state_begin (self, NULL) < 0)
+        return 0;
+    for (int i = 0; i < JOBS_LOOKED; i++) {
+        MDB_val k, v;
+        if (table_seek (&self->view, T_JOB, key, len, &k, &v, NULL) <= 0)
+            return 0;
+        uint64_t id = get64 (k.mv_data);
+        arena_reset (self->leaf);
+        Dfs__RecJob *job =
+            dfs__rec_job__unpack (arena_allocator (self->leaf), v.mv_size, v.mv_data);
+        if (!job || (job->kind != DFS__JOB_KIND__JOB_RESTORE && !job->restore) ||
+            restore_needs_leader (job, self->counters[C_TIME]))
+            return id;
+        if (job->restore)
+            return 0;
+        len = key_id (key, id + 1); /* its client goes on with that one */
+    }
+    return 0;
+}
+
+int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
+                          arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
+{
+    const void *value;
+    size_t len;
+    uint8_t key[KEY_MAX];
+    int rc = ready (self, err);
+    if (rc == 0)
+        rc = table_fetch (&self->view, T_REQUEST, key, key_pair (key, session, request),
+                          &value, &len, err);
+    if (rc <= 0)
+        return rc;
+    *result = dfs__op_result__unpack (arena_allocator (arena), len, value);
+    if (!*result)
+        return fail (err, DFS_EDAMAGED, "cannot decode the stored result of a request");
+    reword_result (arena, *result);
+    return 1;
+}
+
+size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *from,
+                                uint64_t *out, size_t max)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = 0, looked = 0;
+    if (state_begin (self, NULL) < 0)
+        return 0;
+    MDB_cursor *cursor = table_cursor (&self->view, T_SESSION, NULL);
+    if (!cursor)
+        return 0;
+    MDB_val k = {.mv_size = key_id (key, *from), .mv_data = key}, v;
+    uint64_t tombstone = time_ns > TOMBSTONE_NS ? time_ns - TOMBSTONE_NS : 0;
+    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
+        if (looked % 256 == 0)
+            arena_reset (self->scratch);
+        Dfs__RecSession *rec = dfs__rec_session__unpack (
+            arena_allocator (self->scratch), v.mv_size, v.mv_data);
+        if (rec && rec->seen_ns < (rec->expired ? tombstone : time_ns))
+            out[n++] = get64 (k.mv_data);
+        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+    }
+    *from = rc == 0 ? get64 (k.mv_data) : 0;
+    mdb_cursor_close (cursor);
+    return n;
+}
+
+static bool has_number (const uint64_t *list, size_t n, uint64_t number)
+{
+    for (size_t i = 0; i < n; i++)
+        if (list[i] == number)
+            return true;
+    return false;
+}
+
+size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *out,
+                          size_t max)
+{
+    size_t n = 0, looked = 0;
+    MDB_val k, v;
+    if (state_begin (self, NULL) < 0 || table_size (&self->view, T_LOCK) == 0)
+        return at->len = 0;
+    MDB_cursor *cursor = table_cursor (&self->view, T_LOCK, NULL);
+    if (!cursor)
+        return 0;
+    k = (MDB_val){.mv_size = at->len, .mv_data = at->key};
+    int rc = mdb_cursor_get (cursor, &k, &v, at->len ? MDB_SET_RANGE : MDB_FIRST);
+    for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
+        uint64_t session = get64 ((const uint8_t *)k.mv_data + 8);
+        if (!has_number (out, n, session))
+            out[n++] = session;
+        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+    }
+    at->len = rc == 0 ? k.mv_size : 0;
+    memcpy (at->key, k.mv_data, at->len);
+    mdb_cursor_close (cursor);
+    return n;
+}
+
+const namespace_touched_t *namespace_touched (const namespace_t *self)
+{
+    return &self->touched;
+}

@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What became of a path: versions of its file, also under the names that it had before,
+ * and then of those that were there before it. */
+#include "broker/namespace/records/last_name.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/readers.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/inode.h"
+#include "msgs/path.h"
+
+enum {
+    ROWS_DEFAULT = 1000,
+    ROWS_MAX = 10000,
+    NAMES_LOOKED = 20000, /* to find what a directory is called... */
+    NAMES_MOST = 8000000, /* ...once, when it is remembered */
+    DEPTH_SHOWN = 64,
+};
+
+/* The versions of inode ID that began from LOW on and before HIGH are in the answer. */
+typedef struct told {
+    uint64_t id, low, high;
+} told_t;
+
+typedef struct gather {
+    view_t *view;
+    arena_t *scratch; /* of a record at a time */
+    arena_t *arena;   /* of the answer */
+    Dfs__HistoryReply *out;
+    size_t cap;
+    told_t *told; /* a restored file leads to what its name leads to as well */
+    size_t n_told, cap_told;
+    dfs_error_t *err;
+    bool bounded; /* ASKER may not read everything */
+    uint32_t asker;
+    dir_called_t *called; /* NULL: nothing is remembered */
+} history_gather_t;
+
+/* --- what directories are called --- */
+
+/* The name under which DIR is in PARENT, by MOST rows of TABLE. 1, 0, negative. */
+static int name_in (history_gather_t *g, enum table table, int most, uint64_t parent,
+                    uint64_t dir, char *out, size_t *len)
+{
+    size_t tail = table == T_PAST_DENTRY ? 9 : 0;
+    uint8_t key[KEY_MAX];
+    MDB_cursor *cursor = table_cursor (g->view, table, g->err);
+    if (!cursor)
+        return g->err->code;
+    MDB_val k = {.mv_size = key_id (key, parent), .mv_data = key}, v;
+    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE), found = 0;
+    for (int i = 0; rc == 0 && !found && i < most; i++) {
+        if (memcmp (k.mv_data, key, 8) != 0 || k.mv_size <= 8 + tail)
+            break;
+        arena_reset (g->scratch);
+        Dfs__RecDentry *dentry = dfs__rec_dentry__unpack (arena_allocator (g->scratch),
+                                                          v.mv_size, v.mv_data);
+        *len = k.mv_size - 8 - tail;
+        found = dentry && dentry->inode == dir && *len <= NAME_MAX_LEN;
+        if (found)
+            memcpy (out, (const uint8_t *)k.mv_data + 8, *len);
+        else
+            rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+    }
+    mdb_cursor_close (cursor);
+    return found;
+}
+
+/* The same for a directory that is there. Keys are asked for all the time, and theirs
+ * may lie among millions of names. */
+static int name_now (history_gather_t *g, uint64_t parent, uint64_t dir, char *out,
+                     size_t *len)
+{
+    dir_called_t *called = &g->called[dir % DIRS_CALLED];
+    Dfs__RecDentry *dentry;
+
+    if (called->dir == dir) {
+        int rc = dentry_read (g->view, g->scratch, parent, called->name, called->len,
+                              &dentry, g->err);
+        if (rc > 0 && dentry->inode == dir)
+            memcpy (out, called->name, *len = called->len);
+        if (rc < 0 || *len > 0)
+            return rc;
+    }
+    int rc = name_in (g, T_DENTRY, NAMES_MOST, parent, dir, out, len);
+    if (rc > 0) {
+        called->dir = dir;
+        memcpy (called->name, out, called->len = *len);
+    }
+    return rc;
+}
+
+/* NAME in DIR as a path of today; where a directory is gone, that it had. */
+static int path_of (history_gather_t *g, uint64_t dir, const ProtobufCBinaryData *name,
+                    ProtobufCBinaryData *out)
+{
+    char path[PATH_MAX_LEN + 1];
+    size_t at = sizeof path;
+    if (name->len + 1 > at)
+        return 0;
+    memcpy (path + (at -= name->len), name->data, name->len);
+    path[--at] = '/';
+    for (int depth = 0; dir != ROOT_INODE && depth < DEPTH_SHOWN; depth++) {
+        Dfs__RecInode *rec;
+        char part[NAME_MAX_LEN];
+        size_t len = 0;
+        uint64_t gone;
+        arena_reset (g->scratch);
+        int rc = inode_latest (g->view, g->scratch, dir, &rec, &gone, g->err);
+        uint64_t parent = rc > 0 ? rec->parent : 0;
+        if (rc > 0 && parent)
+            rc = g->called && !gone
+                     ? name_now (g, parent, dir, part, &len)
+                     : name_in (g, T_DENTRY, NAMES_LOOKED, parent, dir, part, &len);
+        if (rc == 0 && parent)
+            rc = name_in (g, T_PAST_DENTRY, NAMES_LOOKED, parent, dir, part, &len);
+        if (rc <= 0 || len + 1 > at) {
+            if (rc < 0)
+                return rc;
+            break; /* what is known of it begins there */
+        }
+        memcpy (path + (at -= len), part, len);
+        path[--at] = '/';
+        dir = parent;
+    }
+    out->len = sizeof path - at;
+    out->data = arena_dup (g->arena, path + at, out->len);
+    return out->data ? 0 : refuse (g->err, DFS_ENOMEM);
+}
+
+int history_path (namespace_t *self, arena_t *arena, uint64_t dir,
+                  ProtobufCBinaryData *out, dfs_error_t *err)
+{
+    dfs_error_t why;
+    history_gather_t g = {.view = &self->view,
+                          .scratch = self->scratch,
+                          .arena = arena,
+                          .err = err ? err : &why,
+                          .called = self->called};
+    uint8_t none[1] = {0};
+    const ProtobufCBinaryData nothing = {0, none};
+    int rc = path_of (&g, dir, &nothing, out);
+    if (rc == 0 && out->len > 1) /* it ends in a slash */
+        out->len--;
+    return rc;
+}
+
+/* --- rows --- */
+
+static Dfs__HistoryRow *add (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index,
+                             uint32_t user)
+{
+    if (g->out->n_rows == g->cap)
+        return NULL;
+    Dfs__HistoryRow *row = arena_alloc (g->arena, sizeof *row);
+    if (!row)
+        return NULL;
+    dfs__history_row__init (row);
+    row->what = what;
+    row->index = index;
+    uint64_t time = moment_time (g->view, index);
+    row->has_time_ns = time != 0;
+    row->time_ns = time;
+    const Dfs__User *found = catalog_user (g->view->catalog, user);
+    if (found)
+        row->user = arena_dup (g->arena, found->name, strlen (found->name));
+    return g->out->rows[g->out->n_rows++] = row;
+}
+
+static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index,
+                      uint32_t user, uint64_t dir, const ProtobufCBinaryData *name)
+{
+    ProtobufCBinaryData path = {0};
+    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
+    arena_reset (g->scratch);
+    if (g->bounded)
+        rc = rights_at (g->view, g->scratch, g->asker, dir, &right, g->err);
+    if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* nor what is called so there */
+        if (what == DFS__HISTORY_WHAT__HISTORY_MOVED_TO)
+            add (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
+        return 0;
+    }
+    if (rc == 0)
+        rc = path_of (g, dir, name, &path);
+    Dfs__HistoryRow *row = rc < 0 ? NULL : add (g, what, index, user);
+    if (row)
+        set_field (row, path, path);
+    return rc;
+}
+
+static bool is_merge (const Dfs__RecInode *rec)
+{
+    return rec->layout == rec->since;
+}
+
+/* A merge is no event. It stands in for the write once that record has been pruned. */
+static bool is_event (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t end;
+    return !is_merge (rec) ||
+           past_last (g->view, T_PAST_INODE, key, key_id (key, id), rec->since, &value,
+                      &len, &end, NULL) <= 0 ||
+           end <= rec->version;
+}
+
+static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
+{
+    uint64_t index = is_merge (rec) ? rec->version : rec->since;
+    Dfs__HistoryWhat what = rec->restored == index ? DFS__HISTORY_WHAT__HISTORY_RESTORED
+                            : rec->version == index
+                                ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
+                                : DFS__HISTORY_WHAT__HISTORY_CHANGED;
+    Dfs__HistoryRow *row = add (g, what, index, rec->by);
+    if (row && rec->type == DFS__FILE_TYPE__FILE_REGULAR)
+        set_field (row, size, rec->size);
+}
+
+/* The record of inode ID that ended last by *UNTIL, which goes before it. 1, 0,
+ * negative. */
+static int older (history_gather_t *g, uint64_t id, uint64_t *until,
+                  Dfs__RecInode **out)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t end = 0;
+    int rc = past_last (g->view, T_PAST_INODE, key, key_id (key, id), *until, &value,
+                        &len, &end, g->err);
+    if (rc <= 0)
+        return rc;
+    arena_reset (g->scratch);
+    *out = dfs__rec_inode__unpack (arena_allocator (g->scratch), len, value);
+    *until = end - 1;
+    return *out ? 1
+                : broken (g->view, g->err, DFS_EDAMAGED,
+                          "an inode in the history is damaged", id);
+}
+
+static const told_t *find_told (const history_gather_t *g, uint64_t id, uint64_t since)
+{
+    for (size_t i = 0; i < g->n_told; i++)
+        if (g->told[i].id == id && since >= g->told[i].low && since < g->told[i].high)
+            return &g->told[i];
+    return NULL;
+}
+
+static int note_told (history_gather_t *g, const told_t *told)
+{
+    if (g->n_told == g->cap_told) {
+        size_t cap = g->cap_told ? 2 * g->cap_told : 16;
+        told_t *more = reallocarray (g->told, cap, sizeof *more);
+        if (!more)
+            return refuse (g->err, DFS_ENOMEM);
+        g->told = more;
+        g->cap_told = cap;
+    }
+    g->told[g->n_told++] = *told;
+    return 0;
+}
+
+/* Versions of inode *ID that began from FROM on and before *TO (0: until now). When its
+ * first one was restored, *ID is what it was then, and *TO the moment behind; else 0.
+ */
+static int add_own (history_gather_t *g, uint64_t *id, uint64_t from, uint64_t *to)
+{
+    size_t before = g->out->n_rows;
+    told_t own = {*id, UINT64_MAX, *to ? *to : UINT64_MAX};
+    view_t now = *g->view;
+    Dfs__RecInode *rec;
+    uint64_t until = UINT64_MAX, origin = 0, at = 0;
+    now.at = 0;
+    arena_reset (g->scratch);
+    int rc = inode_read (&now, g->scratch, *id, &rec, g->err);
+    if (rc == 0)
+        rc = older (g, *id, &until, &rec);
+    while (rc > 0 && rec->since >= from && g->out->n_rows < g->cap) {
+        const told_t *told = find_told (g, *id, rec->since);
+        if (!told && rec->since < own.high && is_event (g, *id, rec))
+            add_version (g, rec);
+        own.low = told ? told->low : rec->since;
+        origin = told ? 0 : rec->origin; /* that one was followed, too */
+        at = rec->origin_at;
+        until = told ? told->low : until;
+        if (rec->since == from && rec->restored == from)
+            from = 0; /* a restore brought the deleted inode back under this name */
+        rc = older (g, *id, &until, &rec);
+    }
+    if (rc >= 0 && own.low < own.high)
+        rc = note_told (g, &own) < 0 ? g->err->code : rc;
+    if (rc < 0)
+        return rc;
+    if (rc > 0) /* there are older ones, of another time */
+        origin = 0;
+    if (origin && g->out->n_rows > before)
+        g->out->rows[g->out->n_rows - 1]->what = DFS__HISTORY_WHAT__HISTORY_RESTORED;
+    *id = origin;
+    *to = at + 1;
+    return 0;
+}
+
+/* The same, and of those that it was restored from. */
+static int add_versions (history_gather_t *g, uint64_t id, uint64_t from, uint64_t to)
+{
+    int rc = 0;
+    while (rc == 0 && id && g->out->n_rows < g->cap) {
+        rc = add_own (g, &id, from, &to);
+        from = 0;
+    }
+    return rc;
+}
+
+/* How the record *LAST of a name ended, or a directory above it. */
+static int add_end (history_gather_t *g, const last_t *last)
+{
+    const Dfs__RecDentry *d = last->ended;
+    const ProtobufCBinaryData name = {last->name_len, (uint8_t *)(uintptr_t)last->name};
+    if (last->end == 0)
+        return 0;
+    if (d->has_to_name && d != last->dentry) /* it went with that */
+        return add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_TO, last->end,
+                          d->until_by, last->dir, &name);
+    if (d->has_to_name)
+        return add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_TO, last->end,
+                          d->until_by, d->to_dir, &d->to_name);
+    add (g,
+         d->replaced ? DFS__HISTORY_WHAT__HISTORY_REPLACED
+                     : DFS__HISTORY_WHAT__HISTORY_REMOVED,
+         last->end, d->until_by);
+    return 0;
+}
+
+/* From the holder *LAST of a name back to where it was made, whatever it was called. */
+static int follow (history_gather_t *g, arena_t *names, last_t last, bool by_name)
+{
+    for (;;) {
+        const Dfs__RecDentry *d = last.dentry;
+        int rc = add_versions (g, d->inode, d->since, last.end);
+        if (rc < 0 || !d->has_from_name || g->out->n_rows == g->cap)
+            return rc;
+        rc = add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_FROM, d->since, d->by,
+                        d->from_dir, &d->from_name);
+        if (rc < 0 || by_name)
+            return rc;
+        uint64_t since = d->since;
+        rc = history_name (g->view, names, since, d->from_dir, d->from_name.data,
+                           d->from_name.len, &last, g->err);
+        if (rc <= 0 || last.end != since)
+            return rc < 0 ? rc : 0;
+    }
+}
+
+static int compare (const void *a, const void *b)
+{
+    const Dfs__HistoryRow *const *x = a, *const *y = b;
+    if ((*x)->index != (*y)->index)
+        return (*x)->index < (*y)->index ? 1 : -1;
+    return (int)(*y)->what - (int)(*x)->what;
+}
+
+static int gather (history_gather_t *g, arena_t *names, const Dfs__History *asked)
+{
+    last_t last;
+    int rc =
+        history_last (g->view, names, WHERE (asked), 0, !g->bounded, &last, g->err);
+    if (rc < 0)
+        return rc;
+    for (;;) {
+        uint64_t since = last.dentry->since;
+        rc = add_end (g, &last);
+        if (rc == 0)
+            rc = follow (g, names, last, asked->name);
+        if (rc < 0 || g->out->n_rows == g->cap)
+            return rc;
+        /* who had the name before */
+        uint8_t key[KEY_MAX];
+        const void *value;
+        size_t len;
+        rc = past_last (g->view, T_PAST_DENTRY, key,
+                        key_dentry (key, last.dir, last.name, last.name_len), since,
+                        &value, &len, &last.end, g->err);
+        if (rc == 0 && !g->bounded &&
+            since > 1) { /* in another directory of that name */
+            rc = history_last (g->view, names, WHERE (asked), since - 1, true, &last,
+                               g->err);
+            if (rc == 0)
+                continue;
+        }
+        if (rc <= 0)
+            return rc == DFS_ENOENT ? 0 : rc;
+        last.dentry = last.ended =
+            dfs__rec_dentry__unpack (arena_allocator (names), len, value);
+        if (!last.dentry)
+            return broken (g->view, g->err, DFS_EDAMAGED,
+                           "a directory entry in the history is damaged", last.dir);
+    }
+}
+
+int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
+                       arena_t *arena, Dfs__HistoryReply **out, dfs_error_t *err)
+{
+    snapshot_t snapshot;
+    int rc = reader_take (self, 0, &snapshot, err);
+    if (rc < 0)
+        return rc;
+    history_gather_t g = {.view = &snapshot.view,
+                          .scratch = arena_new (1024 * 1024),
+                          .arena = arena,
+                          .err = err};
+    g.cap = asked->limit == 0         ? ROWS_DEFAULT
+            : asked->limit > ROWS_MAX ? ROWS_MAX
+                                      : asked->limit;
+    g.out = *out = arena_alloc (arena, sizeof **out);
+    Dfs__History own = *asked;
+    /* Other names of the file may be where who asks sees nothing. */
+    if (!rights_whole (&snapshot.view, reader_scratch (self), reader_asker (self),
+                       DFS__RIGHT__RIGHT_READ)) {
+        own.has_name = own.name = g.bounded = true;
+        g.asker = reader_asker (self);
+        rc = rights_check (&snapshot.view, reader_scratch (self), reader_asker (self),
+                           WHERE (asked), 0, USE_PAST, err);
+    }
+    if (g.out)
+        dfs__history_reply__init (g.out);
+    if (!g.out || !(g.out->rows = arena_alloc (arena, g.cap * sizeof *g.out->rows)))
+        rc = refuse (err, DFS_ENOMEM);
+    else if (rc >= 0)
+        rc = gather (&g, reader_scratch (self), &own);
+    if (rc >= 0) {
+        qsort (g.out->rows, g.out->n_rows, sizeof *g.out->rows, compare);
+        g.out->has_more = g.out->more = g.out->n_rows == g.cap;
+    }
+    arena_destroy (&g.scratch);
+    free (g.told);
+    reader_give (self, &snapshot, false);
+    return rc < 0 ? rc : 0;
+}

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/quota/quota.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/records/usage.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+enum { QUOTAS_TOLD = 64, QUOTAS_LOOKED = 4096 };
+
+/* Files, directories and others. */
+static uint64_t entries (const uint64_t n[])
+{
+    return n[D_FILES] + n[D_DIRECTORIES] + n[D_OTHERS];
+}
+
+bool quota_exceeds (uint64_t limit, uint64_t has, uint64_t by)
+{
+    return limit && (int64_t)by > 0 && (has > limit || by > limit - has);
+}
+
+uint64_t quota_left (uint64_t limit, uint64_t has)
+{
+    return limit > has ? limit - has : 0;
+}
+
+static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *err)
+{
+    char quota[32], free[32], more[32];
+    uint64_t limit = row->n[D_QUOTA_BYTES], has = row->n[D_BYTES];
+
+    if (quota_exceeds (limit, has, by->n[D_BYTES]))
+        return fail (err, DFS_EQUOTA,
+                     "the quota of %s above it has %s left, and this needs %s",
+                     units_format_size (quota, sizeof quota, limit),
+                     units_format_size (free, sizeof free, quota_left (limit, has)),
+                     units_format_size (more, sizeof more, by->n[D_BYTES]));
+    limit = row->n[D_QUOTA_FILES];
+    return fail (err, DFS_EQUOTA,
+                 "the quota of %llu files above it has room for %llu more, and this "
+                 "needs %llu",
+                 (unsigned long long)limit,
+                 (unsigned long long)quota_left (limit, entries (row->n)),
+                 (unsigned long long)entries (by->n));
+}
+
+static bool row_exceeds (const dirstat_t *row, const sums_t *by)
+{
+    return quota_exceeds (row->n[D_QUOTA_BYTES], row->n[D_BYTES], by->n[D_BYTES]) ||
+           quota_exceeds (row->n[D_QUOTA_FILES], entries (row->n), entries (by->n));
+}
+
+int quota_check_own (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
+{
+    dirstat_t row;
+    int rc = op->ns->counters[C_QUOTAS] ? dirstat_read (op->view, dir, &row, err) : 0;
+
+    return rc <= 0 ? rc : row_exceeds (&row, by) ? refuse_quota (&row, by, err) : 0;
+}
+
+int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
+                 dfs_error_t *err)
+{
+    if (!op->ns->counters[C_QUOTAS])
+        return 0;
+    while (dir) {
+        dirstat_t row;
+        arena_reset (op->ns->item);
+        int rc = dirstat_whole (op->view, op->ns->item, dir, &row, err);
+        if (rc < 0)
+            return rc;
+        if (row_exceeds (&row, by)) {
+            rc = dirstat_is_within (op->view, op->ns->item, from, dir, err);
+            return rc != 0 ? (rc < 0 ? rc : 0) : refuse_quota (&row, by, err);
+        }
+        dir = row.n[D_PARENT];
+    }
+    return 0;
+}
+
+int quota_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err)
+{
+    Dfs__RecInode *old;
+
+    if (!op->ns->counters[C_QUOTAS] || !at->inode)
+        return 0;
+    int rc = inode_must (op->view, op->scratch, at->inode, &old, err);
+    if (rc < 0 || old->nlink != 1 || old->parent != at->parent)
+        return rc;
+    sums_t less = sums_of (old);
+    if (old->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
+        dirstat_t row;
+        rc = dirstat_read (op->view, at->inode, &row, err);
+        for (int i = 0; i < D_SUMS; i++)
+            less.n[i] += row.n[i];
+    }
+    sums_take (by, &less);
+    return rc < 0 ? rc : 0;
+}
+
+int quota_check_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
+                     dfs_error_t *err)
+{
+    sums_t by = *its;
+
+    if (!op->ns->counters[C_QUOTAS])
+        return 0;
+    for (size_t i = 0; i < at->rest_len; i++) /* each but the last is a directory */
+        by.n[D_DIRECTORIES] += at->rest[i] != '/' && (i == 0 || at->rest[i - 1] == '/');
+    int rc = quota_replaced (op, at, &by, err);
+    if (rc == 0)
+        rc = quota_check (op, at->parent, 0, &by, err);
+    return rc < 0 ? rc : usage_check (op, owner, its, err);
+}
+
+int quota_check_new (op_t *op, const place_t *at, const sums_t *its, dfs_error_t *err)
+{
+    return quota_check_for (op, at, its, program_owner (&op->ns->catalog, op->user),
+                            err);
+}
+
+int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
+                      dfs_error_t *err)
+{
+    const sums_t by = {.n[D_BYTES] = size - rec->size};
+
+    int rc = quota_check (op, rec->parent, 0, &by, err);
+    return rc < 0 ? rc : usage_check (op, usage_owner (rec), &by, err);
+}
+
+int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
+{
+    place_t at;
+    dirstat_t row;
+    Dfs__RecInode *rec;
+
+    if (ask->bytes > INT64_MAX || ask->files > INT64_MAX)
+        return fail (err, DFS_EINVAL, "a quota is at most 8 EiB");
+    if (ask->who)
+        return usage_limit (op, ask, err);
+    int rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
+    if (rc < 0)
+        return rc;
+    if (at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return fail (err, DFS_ENOTDIR, "only a directory has a quota");
+    if (op->ns->counters[C_COUNTING])
+        return fail (err, DFS_EAGAIN,
+                     "the brokers still count what is there; try again in a while");
+    rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
+    if (rc == 0)
+        rc = dirstat_whole (op->view, op->scratch, at.inode, &row, err);
+    if (rc < 0)
+        return rc;
+    if (ask->has_bytes)
+        row.n[D_QUOTA_BYTES] = ask->bytes;
+    if (ask->has_files)
+        row.n[D_QUOTA_FILES] = ask->files;
+    set_field (op->result, version, op->index);
+    set_field (op->result, inode, at.inode);
+    inode_touch (op, at.inode);
+    return dirstat_write (op, at.inode, &row, err);
+}
+
+/* --- telling of them --- */
+
+static void tell (const dirstat_t *row, Dfs__Below *out)
+{
+    dfs__below__init (out);
+    set_field (out, bytes, row->n[D_BYTES]);
+    set_field (out, chunks, row->n[D_CHUNKS]);
+    set_field (out, files, row->n[D_FILES]);
+    set_field (out, directories, row->n[D_DIRECTORIES]);
+    set_field (out, others, row->n[D_OTHERS]);
+    out->has_quota_bytes = row->n[D_QUOTA_BYTES] != 0;
+    out->quota_bytes = row->n[D_QUOTA_BYTES];
+    out->has_quota_files = row->n[D_QUOTA_FILES] != 0;
+    out->quota_files = row->n[D_QUOTA_FILES];
+}
+
+int quota_below (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
+                 dfs_error_t *err)
+{
+    dirstat_t row;
+    int rc = dirstat_read (view, dir, &row, err);
+
+    if (rc < 0)
+        return rc;
+    *out = arena_alloc (arena, sizeof **out);
+    if (!*out)
+        return refuse (err, DFS_ENOMEM);
+    tell (&row, *out);
+    return 0;
+}
+
+int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
+                Dfs__Attr *out, dfs_error_t *err)
+{
+    out->quotas = arena_alloc (arena, QUOTAS_TOLD * sizeof *out->quotas);
+    if (!out->quotas)
+        return refuse (err, DFS_ENOMEM);
+    while (dir && out->n_quotas < QUOTAS_TOLD) {
+        dirstat_t row;
+        int rc = dirstat_whole (view, scratch, dir, &row, err);
+        if (rc < 0)
+            return rc;
+        if (row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES]) {
+            Dfs__Quota *quota = arena_alloc (arena, sizeof *quota);
+            Dfs__Below *below = arena_alloc (arena, sizeof *below);
+            if (!quota || !below)
+                return refuse (err, DFS_ENOMEM);
+            dfs__quota__init (quota);
+            tell (&row, below);
+            quota->inode = dir;
+            quota->below = below;
+            out->quotas[out->n_quotas++] = quota;
+        }
+        dir = row.n[D_PARENT];
+    }
+    return 0;
+}
+
+int quota_own (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
+               dfs_error_t *err)
+{
+    usage_t usage;
+    int rc = usage_read (view, user, &usage, err);
+
+    if (rc < 0 || out->n_quotas == QUOTAS_TOLD ||
+        (!usage.quota_bytes && !usage.quota_files))
+        return rc;
+    Dfs__Quota *quota = arena_alloc (arena, sizeof *quota);
+    if (!quota)
+        return refuse (err, DFS_ENOMEM);
+    dfs__quota__init (quota);
+    out->quotas[out->n_quotas++] = quota;
+    return usage_tell (&usage, arena, &quota->below, err);
+}
+
+/* --- those that are nearly used up --- */
+
+/* Percent of LIMIT that HAS is, from 90 on; else 0. */
+static unsigned nearly (uint64_t limit, uint64_t has)
+{
+    double part = limit ? (double)has / (double)limit : 0;
+
+    return part < 0.9 ? 0 : part > 99 ? 9900 : (unsigned)(part * 100);
+}
+
+/* "/photos has used 93 % of its quota of 2.00 TiB"; false: it has not. */
+static bool describe (const char *name, uint64_t bytes, uint64_t quota_bytes,
+                      uint64_t files, uint64_t quota_files,
+                      char out[NAMESPACE_QUOTA_TEXT])
+{
+    unsigned percent = nearly (quota_bytes, bytes), of_files = nearly (quota_files, files);
+    char size[32];
+
+    if (percent)
+        snprintf (out, NAMESPACE_QUOTA_TEXT, "%.200s has used %u %% of its quota of %s",
+                  name, percent, units_format_size (size, sizeof size, quota_bytes));
+    else if (of_files)
+        snprintf (out, NAMESPACE_QUOTA_TEXT,
+                  "%.200s has used %u %% of its quota of %llu files", name, of_files,
+                  (unsigned long long)quota_files);
+    return percent || of_files;
+}
+
+static bool describe_directory (namespace_t *self, uint32_t asker, uint64_t dir,
+                                char out[NAMESPACE_QUOTA_TEXT])
+{
+    char shown[1100];
+    ProtobufCBinaryData path;
+    dirstat_t row;
+    int right;
+
+    if (dirstat_read (&self->view, dir, &row, NULL) <= 0 ||
+        !(nearly (row.n[D_QUOTA_BYTES], row.n[D_BYTES]) ||
+          nearly (row.n[D_QUOTA_FILES], entries (row.n))))
+        return false;
+    arena_reset (self->scratch);
+    if (rights_at (&self->view, self->scratch, asker, dir, &right, NULL) < 0 ||
+        right < DFS__RIGHT__RIGHT_READ ||
+        history_path (self, self->leaf, dir, &path, NULL) < 0)
+        return false;
+    return describe (path_escape (path.data, path.len, shown, sizeof shown),
+                     row.n[D_BYTES], row.n[D_QUOTA_BYTES], entries (row.n),
+                     row.n[D_QUOTA_FILES], out);
+}
+
+size_t namespace_quotas_used (namespace_t *self, uint32_t asker,
+                              char (*out)[NAMESPACE_QUOTA_TEXT], size_t max)
+{
+    const catalog_t *catalog = &self->catalog;
+    uint8_t key[KEY_MAX];
+    size_t n = 0, len = 0;
+    MDB_val k, v;
+
+    if (!self->counters[C_QUOTAS] || state_begin (self, NULL) < 0)
+        return 0;
+    for (int i = 0; i < QUOTAS_LOOKED && n < max; i++) {
+        if (table_seek (&self->view, T_QUOTA, key, len, &k, &v, NULL) <= 0)
+            break;
+        uint64_t dir = get64 (k.mv_data);
+        len = key_id (key, dir + 1);
+        arena_reset (self->leaf);
+        n += describe_directory (self, asker, dir, out[n]);
+    }
+    for (size_t i = 0; i < catalog->n_users && n < max; i++) {
+        const Dfs__User *user = catalog->users[i];
+        usage_t usage;
+        if ((user->id == asker || people_admin (catalog, asker)) && !user->removed &&
+            usage_read (&self->view, user->id, &usage, NULL) == 0)
+            n += describe (user->name, usage.bytes, usage.quota_bytes, usage.files,
+                           usage.quota_files, out[n]);
+    }
+    return n;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Hides the usage of directories that a user may not read. */
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/quota/quota.h"
+
+enum { READ = DFS__RIGHT__RIGHT_READ };
+
+int rights_veil (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+                 dfs_error_t *err)
+{
+    int right = 0, rc = 0;
+
+    if ((!attr->below && !attr->n_quotas) || rights_whole (view, arena, user, READ))
+        return 0;
+    if (attr->below)
+        rc = rights_at (view, arena, user, attr->inode, &right, err);
+    if (right < READ)
+        attr->below = NULL;
+    for (size_t i = 0; rc == 0 && i < attr->n_quotas; i++) {
+        Dfs__Below *b = attr->quotas[i]->below;
+        rc = rights_at (view, arena, user, attr->quotas[i]->inode, &right, err);
+        if (rc < 0 || right >= READ)
+            continue;
+        uint64_t files = b->files + b->directories + b->others;
+        uint64_t bytes_left = quota_left (b->quota_bytes, b->bytes);
+        uint64_t files_left = quota_left (b->quota_files, files);
+        b->bytes = b->has_quota_bytes && bytes_left == 0; /* a quota of 0 is none */
+        b->quota_bytes = b->bytes ? 1 : bytes_left;
+        b->files = b->has_quota_files && files_left == 0;
+        b->quota_files = b->files ? 1 : files_left;
+        b->chunks = b->directories = b->others = 0;
+    }
+    return rc;
+}

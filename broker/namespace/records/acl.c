@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/acl.h"
+
+#include "broker/namespace/db/tables.h"
+
+int acl_read (op_t *op, uint64_t dir, Dfs__RecAcl *out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *found;
+    int rc = table_read (op->view, T_ACL, key, key_id (key, dir),
+                         &dfs__rec_acl__descriptor, op->scratch, &found, err);
+
+    dfs__rec_acl__init (out);
+    if (rc > 0)
+        *out = *found;
+    return rc;
+}
+
+int acl_write (op_t *op, uint64_t dir, const Dfs__RecAcl *row, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_write (op, T_ACL, key, key_id (key, dir), &row->base, PUT_ANY, err);
+}
+
+int acl_delete (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl acl;
+    int rc = acl_read (op, dir, &acl, err);
+
+    if (rc <= 0)
+        return rc;
+    rc = table_del (op, T_ACL, key, key_id (key, dir), err);
+    return rc < 0 || !acl.closed ? rc : acl_count (op, -1, false, err);
+}
+
+int acl_count (op_t *op, int by, bool lost, dfs_error_t *err)
+{
+    Dfs__RecAcl all;
+    int rc = acl_read (op, 0, &all, err);
+
+    if (rc < 0 || (rc > 0 && by == 0 && !lost))
+        return rc < 0 ? rc : 0;
+    set_field (&all, privates, all.privates + (uint64_t)by);
+    if (lost) {
+        set_field (&all, lost, op->index);
+        op->ns->touched.all = true; /* clients drop their caches */
+    }
+    return acl_write (op, 0, &all, err);
+}

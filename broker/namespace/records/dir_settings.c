@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/dir_settings.h"
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/inode.h"
+#include "common/map.h"
+#include "msgs/envelope.h"
+
+/* --- successors --- */
+
+/* A row of the table `successor`. */
+typedef struct lineage {
+    uint64_t successor;    /* 0: none */
+    uint64_t predecessors; /* the number of rows that name this directory */
+} lineage_t;
+
+static int read_lineage (view_t *view, uint64_t dir, lineage_t *out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    int rc = table_fetch (view, T_SUCCESSOR, key, key_id (key, dir), &value, &len, err);
+
+    *out = (lineage_t){0};
+    if (rc <= 0)
+        return rc;
+    if (len != 16)
+        return broken (view, err, DFS_EDAMAGED,
+                       "a record of table successor is malformed", dir);
+    *out = (lineage_t){get64 (value), get64 ((const uint8_t *)value + 8)};
+    return 0;
+}
+
+/* An empty ROW deletes the stored one, which must exist. */
+static int write_lineage (op_t *op, uint64_t dir, lineage_t row, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX], value[16];
+    size_t len = key_id (key, dir);
+
+    op->ns->view.ways_epoch++;
+    put64 (put64 (value, row.successor), row.predecessors);
+    return row.successor || row.predecessors
+               ? table_store (op, T_SUCCESSOR, key, len, value, sizeof value, PUT_ANY,
+                              err)
+               : table_del (op, T_SUCCESSOR, key, len, err);
+}
+
+/* A successor exists when it is named, and so has none itself: there are no cycles. */
+int settings_owner (view_t *view, uint64_t *dir, dfs_error_t *err)
+{
+    for (;;) {
+        lineage_t row;
+        int rc = read_lineage (view, *dir, &row, err);
+        if (rc < 0 || !row.successor)
+            return rc;
+        *dir = row.successor;
+    }
+}
+
+int settings_succeed (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err)
+{
+    lineage_t old, new;
+    int rc = read_lineage (op->view, dir, &old, err);
+
+    if (rc == 0)
+        rc = read_lineage (op->view, heir, &new, err);
+    if (rc < 0)
+        return rc;
+    old.successor = heir;
+    new.predecessors++;
+    rc = write_lineage (op, dir, old, err);
+    if (rc == 0)
+        rc = write_lineage (op, heir, new, err);
+    if (rc == 0)
+        rc = acl_delete (op, dir, err);
+    return rc < 0 ? rc : acl_count (op, 0, true, err);
+}
+
+/* Returns 1 if there is a current or a past record of inode ID. */
+static int is_known (view_t *view, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_id (key, id), n;
+    const void *value;
+    uint64_t end;
+    int rc = table_fetch (view, T_INODE, key, len, &value, &n, err);
+
+    return rc != 0 ? rc
+                   : past_last (view, T_PAST_INODE, key, len, UINT64_MAX, &value, &n,
+                                &end, err);
+}
+
+int settings_forget (op_t *op, uint64_t id, dfs_error_t *err)
+{
+    if (table_size (op->view, T_ACL) == 0)
+        return 0;
+    for (;;) {
+        lineage_t row, next;
+        Dfs__RecAcl acl;
+        int rc = read_lineage (op->view, id, &row, err);
+        if (rc < 0 || row.predecessors)
+            return rc;
+        if (!row.successor && (rc = acl_read (op, id, &acl, err)) <= 0)
+            return rc;
+        if ((rc = is_known (op->view, id, err)) != 0)
+            return rc < 0 ? rc : 0;
+        if (!row.successor)
+            return acl_delete (op, id, err);
+        rc = write_lineage (op, id, (lineage_t){0}, err);
+        id = row.successor;
+        if (rc == 0)
+            rc = read_lineage (op->view, id, &next, err);
+        if (rc < 0)
+            return rc;
+        next.predecessors--;
+        if ((rc = write_lineage (op, id, next, err)) < 0)
+            return rc;
+    }
+}
+
+/* --- permissions --- */
+
+int settings_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *acl;
+    int rc = settings_owner (view, &dir, err);
+
+    if (rc == 0)
+        rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                         arena, &acl, err);
+    return rc <= 0 ? rc : acl->closed;
+}
+
+static uint64_t hash_shares (const Dfs__RecAcl *acl)
+{
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < acl->n_shares; i++)
+        hash = map_hash (hash +
+                         ((uint64_t)acl->shares[i]->who << 8 | acl->shares[i]->right)) |
+               1;
+    return hash;
+}
+
+int settings_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+                       dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t dir = attr->inode;
+    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
+    Dfs__RecAcl *acl;
+    dirstat_t row;
+
+    if (attr->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return 0;
+    if (!rights_whole (view, arena, user, right))
+        rc = rights_at (view, arena, user, dir, &right, err);
+    if (rc == 0 && view->at)
+        rc = settings_owner (view, &dir, err);
+    if (rc == 0)
+        rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                         arena, &acl, err);
+    if (rc < 0)
+        return rc;
+    message_tell (attr, closed, rc > 0 && acl->closed);
+    message_tell (attr, denied, right < DFS__RIGHT__RIGHT_READ);
+    if (attr->denied)
+        return 0;
+    message_tell (attr, shares_hash, rc > 0 ? hash_shares (acl) : 0);
+    rc = dirstat_read (view, dir, &row, err);
+    message_tell (attr, quota_bytes, row.n[D_QUOTA_BYTES]);
+    message_tell (attr, quota_files, row.n[D_QUOTA_FILES]);
+    return rc < 0 ? rc : 0;
+}
+
+int settings_protect (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+{
+    Dfs__RecAcl source, acl;
+    int rc = settings_owner (op->view, &from, err);
+
+    if (rc == 0)
+        rc = acl_read (op, from, &source, err);
+    if (rc >= 0)
+        rc = acl_read (op, to, &acl, err);
+    if (rc < 0)
+        return rc;
+    if (rc == 0) {
+        acl.shares = source.shares;
+        acl.n_shares = source.n_shares;
+    }
+    set_field (&acl, closed, true);
+    rc = acl_write (op, to, &acl, err);
+    return rc < 0 ? rc : acl_count (op, 1, true, err);
+}
+
+/* --- quotas: in dirstat while the directory exists, and in acl afterwards --- */
+
+int settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err)
+{
+    unsigned records = op->records;
+    Dfs__RecAcl acl;
+
+    if (namespace_level (op->ns) < 3 ||
+        (!row->n[D_QUOTA_BYTES] && !row->n[D_QUOTA_FILES]))
+        return 0;
+    int rc = acl_read (op, dir, &acl, err);
+    message_tell (&acl, quota_bytes, row->n[D_QUOTA_BYTES]);
+    message_tell (&acl, quota_files, row->n[D_QUOTA_FILES]);
+    if (rc >= 0)
+        rc = acl_write (op, dir, &acl, err);
+    op->records = records; /* like the dirstat row that it replaces */
+    return rc;
+}
+
+static int set_quota (op_t *op, uint64_t dir, uint64_t bytes, uint64_t files,
+                      dfs_error_t *err)
+{
+    dirstat_t row;
+
+    if (!bytes && !files)
+        return 0;
+    int rc = dirstat_whole (op->view, op->scratch, dir, &row, err);
+    row.n[D_QUOTA_BYTES] = bytes;
+    row.n[D_QUOTA_FILES] = files;
+    return rc < 0 ? rc : dirstat_write (op, dir, &row, err);
+}
+
+/* Writes ACL as the row of the existing directory DIR, and its quota to dirstat. */
+static int activate (op_t *op, uint64_t dir, Dfs__RecAcl *acl, dfs_error_t *err)
+{
+    int rc = set_quota (op, dir, acl->quota_bytes, acl->quota_files, err);
+
+    message_tell (acl, quota_bytes, 0);
+    message_tell (acl, quota_files, 0);
+    return rc < 0 ? rc : acl_write (op, dir, acl, err);
+}
+
+int settings_revive (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecAcl acl;
+    int rc = acl_read (op, dir, &acl, err);
+
+    return rc <= 0 ? rc : activate (op, dir, &acl, err);
+}
+
+int settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+{
+    Dfs__RecAcl acl;
+    dirstat_t row;
+    int rc = settings_owner (op->view, &from, err);
+
+    if (rc == 0 && namespace_level (op->ns) >= 3 &&
+        (rc = dirstat_read (op->view, from, &row, err)) > 0)
+        rc = set_quota (op, to, row.n[D_QUOTA_BYTES], row.n[D_QUOTA_FILES], err);
+    if (rc == 0)
+        rc = acl_read (op, from, &acl, err);
+    if (rc <= 0)
+        return rc;
+    acl.home = NULL;
+    acl.has_keeper = false;
+    rc = activate (op, to, &acl, err);
+    return rc < 0 || !acl.closed ? rc : acl_count (op, 1, false, err);
+}

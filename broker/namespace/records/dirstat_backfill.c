@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Counts what was there before level 2: a job goes through all names in their order.
+ * What it has not come to does not count yet, whatever becomes of it meanwhile, and
+ * names that are made meanwhile count at once. */
+#include <string.h>
+
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/job.h"
+
+enum {
+    NAMES = 4096,     /* looked at by one entry */
+    NAME_RECORDS = 3, /* that counting one writes, but for rows of dirstat */
+};
+
+/* Trees that are being removed hang nowhere; at level 1 their records do not say so. */
+static int part_removed (op_t *op, dfs_error_t *err)
+{
+    static const dirstat_t top;
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    uint64_t id = 0;
+
+    for (;;) {
+        int rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err);
+        if (rc <= 0)
+            return rc;
+        id = get64 (k.mv_data) + 1;
+        arena_reset (op->ns->leaf);
+        Dfs__RecJob *job =
+            dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);
+        if (!job)
+            return broken (op->view, err, DFS_EDAMAGED, "cannot decode a job record",
+                           id - 1);
+        if (job->has_root && (rc = dirstat_write (op, job->root, &top, err)) < 0)
+            return rc;
+    }
+}
+
+bool dirstat_counted (uint32_t level, const uint64_t *counters)
+{
+    return level >= 2 && counters[C_COUNTING] == 0;
+}
+
+int dirstat_begin (op_t *op, dfs_error_t *err)
+{
+    Dfs__RecJob job = DFS__REC_JOB__INIT;
+    int rc = part_removed (op, err);
+
+    if (rc < 0)
+        return rc;
+    job.kind = DFS__JOB_KIND__JOB_COUNT;
+    op->ns->counters[C_COUNTING] = op->ns->counters[C_NEXT_JOB];
+    rc = job_add (op, &job, err);
+    op->result->has_job = 0; /* nobody waits for it */
+    return rc;
+}
+
+int dirstat_waits (op_t *op, const void *key, size_t len, uint64_t since,
+                   dfs_error_t *err)
+{
+    uint8_t id[KEY_MAX];
+    Dfs__RecJob *job;
+    uint64_t counting = op->ns->counters[C_COUNTING];
+
+    if (!counting)
+        return 0;
+    arena_reset (op->ns->item);
+    int rc = table_read (op->view, T_JOB, id, key_id (id, counting),
+                         &dfs__rec_job__descriptor, op->ns->item, &job, err);
+    if (rc <= 0)
+        return rc < 0 ? rc
+                      : broken (op->view, err, DFS_EDAMAGED, "a job record is missing",
+                                counting);
+    size_t n = len < job->after.len ? len : job->after.len;
+    int order = n ? memcmp (key, job->after.data, n) : 0;
+    bool behind = order > 0 || (order == 0 && len > job->after.len);
+    return since <= job->index && behind;
+}
+
+/* What names of the directory at hand add: told to those above it at once. */
+typedef struct gathered {
+    uint64_t dir;
+    sums_t sums;
+} gathered_t;
+
+static int hand_over (op_t *op, gathered_t *g, uint64_t dir, dfs_error_t *err)
+{
+    int rc = dirstat_change (op, g->dir, &g->sums, err);
+
+    *g = (gathered_t){.dir = dir};
+    return rc;
+}
+
+static int count_name (op_t *op, gathered_t *g, uint64_t dir,
+                       const Dfs__RecDentry *dentry, dfs_error_t *err)
+{
+    static const sums_t one = {.n[D_DIRECTORIES] = 1};
+    Dfs__RecInode *rec;
+
+    if (dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
+        sums_add (&g->sums, &one);
+        return 0;
+    }
+    uint64_t id = dentry->inode;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+    if (rc < 0)
+        return rc;
+    if (rec->nlink > 1)
+        rc = links_find (op, id, rec, dir, err);
+    else {
+        const sums_t sums = sums_of (rec);
+        links_begin (op, rec, dir);
+        sums_add (&g->sums, &sums);
+    }
+    return rc < 0 ? rc : inode_amend (op, id, rec, err);
+}
+
+int dirstat_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX] = {0};
+    size_t len = job->after.len < KEY_MAX - 1 ? job->after.len : 0;
+    gathered_t g = {0};
+    int rc = 1;
+
+    if (len)
+        memcpy (key, job->after.data, len);
+    op->untold = true;
+    for (int i = 0; i < NAMES && op->records + NAME_RECORDS <= op->limit; i++) {
+        MDB_val k, v;
+        key[len] = 0; /* behind the last one */
+        rc = table_seek (op->view, T_DENTRY, key, len + 1, &k, &v, err);
+        if (rc <= 0)
+            break;
+        Dfs__RecDentry *dentry = dfs__rec_dentry__unpack (arena_allocator (op->scratch),
+                                                          v.mv_size, v.mv_data);
+        if (!dentry || k.mv_size <= 8 || k.mv_size > 8 + 255)
+            return broken (op->view, err, DFS_EDAMAGED,
+                           "a directory entry is malformed", 0);
+        len = k.mv_size;
+        memcpy (key, k.mv_data, len);
+        uint64_t dir = get64 (key);
+        rc = dir == g.dir ? 0 : hand_over (op, &g, dir, err);
+        if (rc == 0 && dentry->since <= job->index)
+            rc = count_name (op, &g, dir, dentry, err);
+        if (rc < 0)
+            return rc;
+        rc = 1;
+    }
+    if (rc < 0)
+        return rc;
+    bool ended = rc == 0;
+    rc = hand_over (op, &g, 0, err);
+    job->after.data = arena_dup (op->scratch, key, len);
+    job->after.len = len;
+    job->has_after = 1;
+    if (ended)
+        op->ns->counters[C_COUNTING] = 0;
+    return rc < 0 ? rc : ended;
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/hardlinks.h"
+
+#include <string.h>
+
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dirstat.h"
+
+void links_begin (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
+{
+    bool says =
+        rec->type == DFS__FILE_TYPE__FILE_DIRECTORY || namespace_level (op->ns) >= 2;
+
+    rec->has_parent = says && dir != 0;
+    rec->parent = says ? dir : 0;
+}
+
+/* The file counts in DIR from now on. */
+static int count_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *err)
+{
+    const sums_t more = sums_of (rec);
+    sums_t less = {{0}};
+    uint64_t old = rec->parent;
+
+    if (old == dir)
+        return 0;
+    links_begin (op, rec, dir);
+    sums_take (&less, &more);
+    int rc = dirstat_change (op, old, &less, err);
+    return rc < 0 ? rc : dirstat_change (op, dir, &more, err);
+}
+
+/* BY more names of file ID in DIR; *LEFT of them then. */
+static int change (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *left,
+                   dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX], value[8];
+    size_t n = key_pair (key, id, dir), len;
+    const void *found;
+    int rc = table_fetch (op->view, T_LINK, key, n, &found, &len, err);
+
+    if (rc < 0)
+        return rc;
+    if (rc > 0 && len != sizeof value)
+        return broken (op->view, err, DFS_EDAMAGED, "a hard link record is malformed",
+                       id);
+    *left = (rc > 0 ? get64 (found) : 0) + (uint64_t)by;
+    if (*left == 0)
+        return table_del (op, T_LINK, key, n, err);
+    put64 (value, *left);
+    return table_store (op, T_LINK, key, n, value, sizeof value, PUT_ANY, err);
+}
+
+/* A directory in which file ID has a name, 0 when none is known. */
+static int any (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    int rc = table_seek (op->view, T_LINK, key, key_id (key, id), &k, &v, err);
+
+    *dir = rc > 0 && k.mv_size == 16 && memcmp (k.mv_data, key, 8) == 0
+               ? get64 ((const uint8_t *)k.mv_data + 8)
+               : 0;
+    return rc < 0 ? rc : 0;
+}
+
+int links_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+               dfs_error_t *err)
+{
+    uint64_t left;
+    int rc = 0;
+
+    if (namespace_level (op->ns) < 2)
+        return 0;
+    if (rec->nlink == 1 && rec->parent)
+        rc = change (op, id, rec->parent, 1, &left, err);
+    if (rc == 0 && rec->nlink > 0)
+        rc = change (op, id, dir, 1, &left, err);
+    return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
+}
+
+int links_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+                  dfs_error_t *err)
+{
+    uint64_t left = 0, other = rec->parent;
+    int rc = 0;
+
+    if (namespace_level (op->ns) < 2)
+        return 0;
+    if (rec->nlink <= 1)
+        return count_in (op, rec, 0, err);
+    if (!op->uncounted)
+        rc = change (op, id, dir, -1, &left, err);
+    if (rc == 0 && (rec->nlink == 2 || (dir == rec->parent && left == 0)))
+        rc = any (op, id, &other, err);
+    if (rc == 0 && rec->nlink == 2 && other) /* one name is left, and REC says where */
+        rc = change (op, id, other, -1, &left, err);
+    return rc < 0 ? rc : count_in (op, rec, other, err);
+}
+
+int links_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64_t to,
+                dfs_error_t *err)
+{
+    uint64_t left = 1;
+    int rc = 0;
+
+    if (namespace_level (op->ns) < 2 || (from == to && !op->uncounted))
+        return 0;
+    if (rec->nlink == 1)
+        return count_in (op, rec, to, err);
+    rc = change (op, id, to, 1, &left, err);
+    if (rc == 0 && !op->uncounted)
+        rc = change (op, id, from, -1, &left, err);
+    bool goes = !rec->parent || (rec->parent == from && left == 0);
+    return rc < 0 || !goes ? rc : count_in (op, rec, to, err);
+}
+
+int links_find (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+                dfs_error_t *err)
+{
+    uint64_t left;
+    int rc = rec->nlink > 1 ? change (op, id, dir, 1, &left, err) : 0;
+
+    return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
+}
+
+int links_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
+                  uint64_t top, enum links_which which, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t dir = 0;
+
+    if (rec->nlink <= 1)
+        return dirstat_is_within (view, arena, rec->parent, top, err);
+    for (int i = 0; i < 1000; i++) {
+        MDB_val k, v;
+        int rc =
+            table_seek (view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v, err);
+        if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
+            return rc < 0 ? rc : which == LINKS_ALL;
+        dir = get64 ((const uint8_t *)k.mv_data + 8);
+        rc = dirstat_is_within (view, arena, dir, top, err);
+        if (rc < 0 || rc == (which == LINKS_ANY))
+            return rc;
+    }
+    return which == LINKS_ANY;
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Names as they were: those of now and those of the past, side by side. */
+#include <string.h>
+
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/dentry.h"
+#include "msgs/path.h"
+
+enum { PAST_TAIL = 9 }; /* behind the name in a key of past_dentry: 0, ~index */
+
+/* 1 with the first record of TABLE from the place of NAMES on, and the length of its
+ * (directory, name); 0, negative. */
+static int look (view_t *view, enum table table, const past_names_t *names, MDB_val *k,
+                 size_t *len, dfs_error_t *err)
+{
+    MDB_val v;
+    size_t tail = table == T_PAST_DENTRY ? PAST_TAIL : 0;
+    int rc = table_seek (view, table, names->key, names->len, k, &v, err);
+    if (rc <= 0)
+        return rc;
+    if (k->mv_size <= 8 + tail || k->mv_size - tail > 8 + NAME_MAX_LEN ||
+        memcmp (k->mv_data, names->key, 8) != 0)
+        return 0;
+    *len = k->mv_size - tail;
+    return 1;
+}
+
+static bool is_before (const MDB_val *a, size_t a_len, const MDB_val *b, size_t b_len)
+{
+    int order = memcmp (a->mv_data, b->mv_data, a_len < b_len ? a_len : b_len);
+    return order < 0 || (order == 0 && a_len < b_len);
+}
+
+/* Behind all that the past has of the name. */
+static void go_behind (past_names_t *names)
+{
+    memset (names->key + names->len, 0, 1);
+    memset (names->key + names->len + 1, 0xff, PAST_TAIL);
+    names->len += 1 + PAST_TAIL;
+}
+
+void past_names (past_names_t *names, uint64_t dir, const void *after, size_t len)
+{
+    names->len = key_dentry (names->key, dir, after, len);
+}
+
+int past_names_step (view_t *view, past_names_t *names, dfs_error_t *err)
+{
+    MDB_val now, past;
+    size_t now_len = 0, past_len = 0;
+    go_behind (names);
+    int a = look (view, T_DENTRY, names, &now, &now_len, err);
+    int b = a < 0 ? a : look (view, T_PAST_DENTRY, names, &past, &past_len, err);
+    if (b < 0 || (a == 0 && b == 0))
+        return b;
+    bool first = a > 0 && (b == 0 || !is_before (&past, past_len, &now, now_len));
+    names->len = first ? now_len : past_len;
+    memcpy (names->key, first ? now.mv_data : past.mv_data, names->len);
+    return 1;
+}
+
+int past_names_next (view_t *view, arena_t *arena, past_names_t *names, size_t *max,
+                     const void **value, size_t *len, Dfs__RecDentry **out,
+                     dfs_error_t *err)
+{
+    for (;;) {
+        arena_reset (arena);
+        int rc = past_names_step (view, names, err);
+        if (rc > 0)
+            rc =
+                dentry_find (view, arena, names->key, names->len, value, len, out, err);
+        else
+            return rc;
+        if (rc != 0)
+            return rc;
+        if (*max == 0)
+            return PAST_ENOUGH;
+        (*max)--;
+    }
+}

@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/open_files.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/usage.h"
+#include "msgs/path.h"
+#include "msgs/unpack.h"
+
+static int unpack (view_t *view, arena_t *arena, uint64_t id, const void *value,
+                   size_t len, Dfs__RecInode **out, dfs_error_t *err)
+{
+    *out = unpack_record (&dfs__rec_inode__descriptor, arena, value, len);
+    if (!*out)
+        return broken (view, err, DFS_EDAMAGED, "cannot decode an inode", id);
+    return 1;
+}
+
+int inode_read (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
+                dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+    const void *value;
+    size_t len;
+    int rc = table_fetch (view, T_INODE, key, n, &value, &len, err);
+    if (rc > 0)
+        rc = unpack (view, arena, id, value, len, out, err);
+    if (rc < 0 || view->at == 0 || (rc > 0 && (*out)->since <= view->at))
+        return rc;
+    rc = past_find (view, T_PAST_INODE, key, n, view->at, &value, &len, err);
+    if (rc > 0)
+        rc = unpack (view, arena, id, value, len, out, err);
+    if (rc > 0 && (*out)->since > view->at)
+        return 0;
+    return rc;
+}
+
+int inode_must (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
+                dfs_error_t *err)
+{
+    int rc = inode_read (view, arena, id, out, err);
+    if (rc == 0)
+        return view->at ? past_gone (view, 0, err)
+                        : broken (view, err, DFS_EDAMAGED, "an inode is missing", id);
+    return rc < 0 ? rc : 0;
+}
+
+int inode_latest (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
+                  uint64_t *end, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+    const void *value;
+    size_t len;
+    int rc = table_fetch (view, T_INODE, key, n, &value, &len, err);
+
+    *end = 0;
+    if (rc == 0)
+        rc = past_last (view, T_PAST_INODE, key, n, UINT64_MAX, &value, &len, end, err);
+    return rc <= 0 ? rc : unpack (view, arena, id, value, len, out, err);
+}
+
+int inode_version (view_t *view, arena_t *arena, uint64_t id, uint64_t version,
+                   Dfs__RecInode **out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+    const void *value;
+    size_t len;
+    int rc = table_fetch (view, T_INODE, key, n, &value, &len, err);
+    if (rc > 0)
+        rc = unpack (view, arena, id, value, len, out, err);
+    if (rc < 0 || (rc > 0 && inode_layout (*out) == version))
+        return rc;
+    rc = past_find (view, T_PAST_INODE, key, n, version, &value, &len, err);
+    if (rc > 0)
+        rc = unpack (view, arena, id, value, len, out, err);
+    if (rc > 0 && inode_layout (*out) != version)
+        return 0;
+    return rc;
+}
+
+uint64_t inode_layout (const Dfs__RecInode *rec)
+{
+    return rec->layout > rec->version ? rec->layout : rec->version;
+}
+
+/* Generations never decrease along the history of an inode, so a binary search over log
+ * indexes finds the last record, however many versions there are. */
+int inode_generation_end (view_t *view, arena_t *arena, uint64_t id,
+                          uint64_t generation, uint64_t applied, uint64_t *end,
+                          dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+
+    *end = 0;
+    for (uint64_t low = 0, high = applied; low < high;) {
+        uint64_t middle = low + (high - low) / 2;
+        Dfs__RecInode *rec;
+        const void *value;
+        size_t len;
+        arena_reset (arena);
+        int rc = past_find (view, T_PAST_INODE, key, n, middle, &value, &len, err);
+        if (rc > 0)
+            rc = unpack (view, arena, id, value, len, &rec, err);
+        if (rc > 0 && rec->generation <= generation) {
+            rc = past_end (view, T_PAST_INODE, key, n, middle, end, err);
+            low = *end;
+        } else
+            high = middle;
+        if (rc < 0)
+            return rc;
+    }
+    return *end != 0;
+}
+
+void inode_part_owner (const op_t *op, Dfs__RecInode *rec)
+{
+    if (rec->has_user || namespace_level (op->ns) < 2)
+        return;
+    set_field (rec, user, rec->uid);
+    rec->has_uid = 0;
+    rec->uid = 0;
+}
+
+uint32_t inode_owner (const Dfs__RecInode *rec)
+{
+    return rec->has_user ? rec->user : rec->uid;
+}
+
+bool inode_is_implicit (const Dfs__RecInode *rec)
+{
+    return rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && rec->mode & DIR_IMPLICIT &&
+           !rec->setuid;
+}
+
+void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode,
+                 uint32_t policy, uint64_t *id)
+{
+    dfs__rec_inode__init (rec);
+    *id = op->ns->counters[C_NEXT_INODE]++;
+    rec->type = type;
+    rec->mode = mode & 07777;
+    if (op->user)
+        set_field (rec, uid, program_owner (&op->ns->catalog, op->user));
+    inode_part_owner (op, rec);
+    rec->nlink = 1;
+    rec->mtime_ns = op->time;
+    rec->ctime_ns = op->time;
+    set_field (rec, born_ns, op->time);
+    rec->version = op->index;
+    rec->since = op->index;
+    set_field (rec, policy, policy);
+    if (type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        set_field (rec, subdirs, 0);
+}
+
+/* Totals of what is current. */
+static void count (op_t *op, const Dfs__RecInode *rec, uint64_t by)
+{
+    uint64_t *counters = op->ns->counters;
+    switch (rec->type) {
+    case DFS__FILE_TYPE__FILE_DIRECTORY:
+        counters[C_DIRECTORIES] += by;
+        break;
+    case DFS__FILE_TYPE__FILE_SYMLINK:
+        counters[C_SYMLINKS] += by;
+        break;
+    default:
+        counters[C_FILES] += by;
+        counters[C_BYTES_LOGICAL] += by * rec->size;
+    }
+}
+
+static void sign (const op_t *op, Dfs__RecInode *rec)
+{
+    rec->has_by = op->user != 0;
+    rec->by = op->user;
+}
+
+int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const sums_t more = sums_of (rec);
+    count (op, rec, 1);
+    sign (op, rec);
+    const bool newest =
+        id + 1 == op->ns->counters[C_NEXT_INODE]; /* or it is restored */
+    int rc = table_write (op, T_INODE, key, key_id (key, id), &rec->base,
+                          newest ? PUT_LAST : PUT_NEW, err);
+    if (rc == 0)
+        rc = usage_change (op, NULL, rec, err);
+    return rc < 0 || id == ROOT_INODE ? rc
+                                      : dirstat_change (op, rec->parent, &more, err);
+}
+
+/* Of the content of OLD, what NEXT (NULL: nothing) does not have. */
+static uint64_t only_in (const op_t *op, const Dfs__RecInode *old,
+                         const Dfs__RecInode *next)
+{
+    if (!old->root || (next && next->root == old->root))
+        return 0;
+    if (!next || !op->shares)
+        return old->size;
+    return old->size > next->size ? old->size - next->size : 0;
+}
+
+/* Copies the current record, *OUT, to the past and takes it out of the totals. NEXT
+ * comes in its place, or nothing. */
+static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
+                   Dfs__RecInode **out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id);
+    const void *value;
+    size_t len;
+    int rc = table_fetch (op->view, T_INODE, key, n, &value, &len, err);
+    if (rc == 0)
+        return broken (op->view, err, DFS_EDAMAGED, "an inode is missing", id);
+    Dfs__RecInode *old;
+    if (rc > 0)
+        rc = unpack (op->view, op->scratch, id, value, len, &old, err);
+    if (rc < 0)
+        return rc;
+    *out = old;
+    count (op, old, -1ULL);
+    return past_put (op, T_PAST_INODE, key, n, value, len, old->policy, old->policy,
+                     only_in (op, old, next), err);
+}
+
+int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    rec->ctime_ns = op->time;
+    sign (op, rec);
+    return inode_supersede (op, id, rec, err);
+}
+
+int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    Dfs__RecInode *old;
+    int rc = retire (op, id, rec, &old, err);
+    if (rc < 0)
+        return rc;
+    const sums_t less = sums_of (old);
+    sums_t by = sums_of (rec);
+    sums_take (&by, &less);
+    rc = dirstat_change (op, old->parent, &by, err);
+    if (rc == 0)
+        rc = usage_change (op, old, rec, err);
+    if (rc < 0)
+        return rc;
+    rec->since = op->index;
+    count (op, rec, 1);
+    return inode_amend (op, id, rec, err);
+}
+
+void inode_touch (op_t *op, uint64_t id)
+{
+    namespace_touched_t *touched = &op->ns->touched;
+    if (op->untold || (touched->n && touched->inodes[touched->n - 1] == id))
+        return;
+    if (touched->n == TOUCHED_MAX)
+        touched->all = true;
+    else
+        touched->inodes[touched->n++] = id;
+}
+
+int inode_amend (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    inode_touch (op, id);
+    inode_part_owner (op, rec);
+    return table_write (op, T_INODE, key, key_id (key, id), &rec->base, PUT_ANY, err);
+}
+
+/* The session has ID open. */
+static bool is_kept (const op_t *op, uint64_t id)
+{
+    for (size_t i = 0; i < op->n_keep; i++)
+        if (op->keep[i] == id)
+            return true;
+    return false;
+}
+
+int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+    if (rc < 0)
+        return rc;
+    op->ns->view.ways_epoch += rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    if (rec->nlink > 1) {
+        rc = links_remove (op, id, rec, dir, err);
+        if (rc < 0)
+            return rc;
+        rec->nlink--;
+        if (namespace_level (op->ns) >= 2)
+            set_field (rec, linked, true);
+        rec->ctime_ns = op->time;
+        return inode_amend (op, id, rec, err);
+    }
+    return rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && is_kept (op, id)
+               ? held_orphan (op, id, rec, err)
+               : inode_remove (op, id, err);
+}
+
+int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    inode_touch (op, id);
+    Dfs__RecInode *old;
+    sums_t less = {{0}};
+    int rc = retire (op, id, NULL, &old, err);
+    if (rc == 0)
+        rc = table_del (op, T_INODE, key, key_id (key, id), err);
+    if (rc == 0)
+        rc = usage_change (op, old, NULL, err);
+    if (rc < 0)
+        return rc;
+    if (old->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return dirstat_remove (op, id, old->parent, err);
+    const sums_t its = sums_of (old);
+    sums_take (&less, &its);
+    return op->detached ? 0 : dirstat_change (op, old->parent, &less, err);
+}

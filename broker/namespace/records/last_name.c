@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Where a path was last. */
+#include <string.h>
+
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/last_name.h"
+#include "msgs/path.h"
+
+enum { HOLDERS_LOOKED = 1000 }; /* of names on the way to a path that is not there */
+
+int history_name (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
+                  const void *name, size_t len, last_t *out, dfs_error_t *err)
+{
+    view_t then = *view;
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t value_len;
+    then.at = at;
+    *out = (last_t){.dir = dir, .at = at};
+    size_t n = key_dentry (key, dir, name, len);
+    int rc = dentry_read (&then, arena, dir, name, len, &out->dentry, err);
+    if (rc > 0 && at)
+        rc = past_end (&then, T_PAST_DENTRY, key, n, at, &out->end, err) < 0 ? err->code
+                                                                             : 1;
+    if (rc != 0)
+        return rc;
+    rc = past_last (&then, T_PAST_DENTRY, key, n, at ? at : UINT64_MAX, &value,
+                    &value_len, &out->end, err);
+    if (rc <= 0)
+        return rc;
+    out->dentry = dfs__rec_dentry__unpack (arena_allocator (arena), value_len, value);
+    out->at = out->end - 1;
+    return out->dentry ? 1
+                       : broken (&then, err, DFS_EDAMAGED,
+                                 "a directory entry in the history is damaged", dir);
+}
+
+typedef struct search {
+    const view_t *view;
+    arena_t *arena;
+    const char *end; /* of the path */
+    unsigned left;   /* so many holders of names may still be looked through */
+    dfs_error_t *err;
+} path_search_t;
+
+/* The path from P on, below DIR at AT. 1, 0, negative. */
+static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *p,
+                       last_t *out)
+{
+    const char *slash = memchr (p, '/', (size_t)(s->end - p));
+    size_t len = slash ? (size_t)(slash - p) : (size_t)(s->end - p);
+    if (len > NAME_MAX_LEN)
+        return refuse (s->err, DFS_ENAMETOOLONG);
+    for (;;) {
+        last_t own;
+        int rc = history_name (s->view, s->arena, at, dir, p, len, &own, s->err);
+        if (rc <= 0)
+            return rc;
+        own.name = p;
+        own.name_len = len;
+        own.ended = own.dentry;
+        if (!slash) {
+            *out = own;
+            return 1;
+        }
+        rc = find_below (s, own.at, own.dentry->inode, slash + 1, out);
+        if (rc > 0 && own.end && (out->end == 0 || out->end >= own.end)) {
+            out->end = own.end;
+            out->ended = own.dentry;
+        }
+        if (rc != 0 || s->left == 0 || own.dentry->since <= 1)
+            return rc;
+        s->left--;
+        at = own.dentry->since - 1;
+    }
+}
+
+int history_last (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
+                  bool deep, last_t *out, dfs_error_t *err)
+{
+    char *path = arena_alloc (arena, PATH_MAX_LEN + 1);
+    if (!path)
+        return refuse (err, DFS_ENOMEM);
+    int n = where->base ? path_below (where->path, where->len, path, err)
+                        : path_normalise (where->path, where->len, path, err);
+    if (n < 0)
+        return n;
+    path_search_t search = {view, arena, path + n, deep ? HOLDERS_LOOKED : 0, err};
+    if (n <= 1)
+        return fail (err, DFS_EINVAL, "the root has no history");
+    int rc =
+        find_below (&search, at, where->base ? where->base : ROOT_INODE, path + 1, out);
+    return rc == 0 ? refuse (err, DFS_ENOENT) : rc < 0 ? rc : 0;
+}

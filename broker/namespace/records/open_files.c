@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/open_files.h"
+
+#include <string.h>
+
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/inode.h"
+
+enum {
+    RELEASE_MAX = 1024, /* inodes in one entry */
+    DROP_RECORDS = 8,   /* that letting go of one writes, but for its pages */
+    LOCKS_MAX = 1024,   /* of a session on one inode */
+};
+
+static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    return table_fetch (op->view, table, key, key_pair (key, a, b), &value, &len, err);
+}
+
+/* SESSION holds something of inode ID. */
+static int note (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    int rc = exists (op, T_HELD, session, id, err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    return table_store (op, T_HELD, key, key_pair (key, session, id), "", 0, PUT_NEW,
+                        err);
+}
+
+/* --- orphans --- */
+
+int held_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    int rc = links_remove (op, id, rec, 0, err);
+    if (rc < 0)
+        return rc;
+    rec->nlink = 0;
+    rec->ctime_ns = op->time;
+    set_field (rec, orphan, true);
+    set_field (rec, orphan_owner, op->session);
+    set_field (op->result, kept, id);
+    rc = note (op, op->session, id, err);
+    return rc < 0 ? rc : inode_amend (op, id, rec, err);
+}
+
+int held_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t session = rec->orphan_owner;
+    if (!rec->orphan)
+        return 0;
+    rec->has_orphan = rec->has_orphan_owner = 0;
+    rec->orphan = false;
+    rec->orphan_owner = 0;
+    int rc = exists (op, T_LOCK, id, session, err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    return table_del (op, T_HELD, key, key_pair (key, session, id), err);
+}
+
+/* SESSION holds nothing of ID any more; with LOCKS it may still be an orphan. */
+static int drop (op_t *op, uint64_t session, uint64_t id, bool locks, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecInode *rec;
+    int held = exists (op, T_HELD, session, id, err);
+    int locked = held > 0 ? exists (op, T_LOCK, id, session, err) : held;
+    if (held <= 0 || locked < 0)
+        return held <= 0 ? held : locked;
+    if (locked) {
+        inode_touch (op, id);
+        int rc = table_del (op, T_LOCK, key, key_pair (key, id, session), err);
+        if (rc < 0)
+            return rc;
+    }
+    int rc = inode_read (op->view, op->scratch, id, &rec, err);
+    if (rc < 0)
+        return rc;
+    if (rc > 0 && rec->orphan && rec->orphan_owner == session) {
+        rc = locks ? 1 : inode_remove (op, id, err);
+        if (rc != 0)
+            return rc < 0 ? rc : 0;
+    }
+    return table_del (op, T_HELD, key, key_pair (key, session, id), err);
+}
+
+int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err)
+{
+    int rc = 0;
+    if (release->n_inodes > RELEASE_MAX)
+        return fail (err, DFS_ETOOBIG, "too many inodes at once");
+    for (size_t i = 0; rc == 0 && i < release->n_inodes; i++)
+        rc = drop (op, op->session, release->inodes[i], false, err);
+    return rc;
+}
+
+int held_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_pair (key, session, 0);
+    for (;;) {
+        MDB_val k, v;
+        int rc = table_seek (op->view, T_HELD, key, len, &k, &v, err);
+        if (rc <= 0 || k.mv_size != len || memcmp (k.mv_data, key, 8) != 0)
+            return rc < 0 ? rc : 0;
+        uint64_t id = get64 ((const uint8_t *)k.mv_data + 8);
+        if (op->records + DROP_RECORDS > op->limit)
+            return 1;
+        if ((rc = drop (op, session, id, locks, err)) < 0)
+            return rc;
+        key_pair (key, session, id + 1);
+    }
+}
+
+/* --- locks --- */
+
+static uint64_t end_of (const Dfs__Lock *lock)
+{
+    return lock->length ? lock->offset + lock->length : UINT64_MAX;
+}
+
+static bool meet (const Dfs__Lock *a, const Dfs__Lock *b)
+{
+    return a->flock == b->flock && a->offset < end_of (b) && b->offset < end_of (a);
+}
+
+static int read_locks (op_t *op, uint64_t id, uint64_t session, Dfs__RecLocks **out,
+                       dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    return table_read (op->view, T_LOCK, key, key_pair (key, id, session),
+                       &dfs__rec_locks__descriptor, op->scratch, out, err);
+}
+
+/* A lock of another owner that does not go together with WANTED; 1 with OUT, 0,
+ * negative. */
+static int in_the_way (op_t *op, uint64_t id, const Dfs__Lock *wanted, Dfs__Lock **out,
+                       dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_pair (key, id, 0);
+    for (;;) {
+        MDB_val k, v;
+        Dfs__RecLocks *rec;
+        int rc = table_seek (op->view, T_LOCK, key, len, &k, &v, err);
+        if (rc <= 0 || k.mv_size != len || memcmp (k.mv_data, key, 8) != 0)
+            return rc < 0 ? rc : 0;
+        uint64_t session = get64 ((const uint8_t *)k.mv_data + 8);
+        if ((rc = read_locks (op, id, session, &rec, err)) < 0)
+            return rc;
+        for (size_t i = 0; i < rec->n_locks; i++) {
+            Dfs__Lock *lock = *out = rec->locks[i];
+            bool own = session == op->session && lock->owner == wanted->owner;
+            if (!own && meet (lock, wanted) &&
+                (lock->type == DFS__LOCK_TYPE__LOCK_WRITE ||
+                 wanted->type == DFS__LOCK_TYPE__LOCK_WRITE))
+                return 1;
+        }
+        if (session == UINT64_MAX)
+            return 0;
+        key_pair (key, id, session + 1);
+    }
+}
+
+static int add_part (op_t *op, const Dfs__Lock *lock, uint64_t from, uint64_t to,
+                     Dfs__RecLocks *out, dfs_error_t *err)
+{
+    if (from >= to)
+        return 0;
+    Dfs__Lock *part = arena_dup (op->scratch, lock, sizeof *lock);
+    if (!part)
+        return refuse (err, DFS_ENOMEM);
+    set_field (part, offset, from);
+    set_field (part, length, to == UINT64_MAX ? 0 : to - from);
+    out->locks[out->n_locks++] = part;
+    return 0;
+}
+
+/* OUT is like OLD but for the bytes of SET, which has another state now. */
+static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
+                     Dfs__RecLocks *out, dfs_error_t *err)
+{
+    uint64_t from = set->offset, to = end_of (set);
+    int rc = 0;
+    out->locks = arena_alloc (op->scratch, (2 * old->n_locks + 1) * sizeof *out->locks);
+    if (!out->locks)
+        return refuse (err, DFS_ENOMEM);
+    for (size_t i = 0; rc == 0 && i < old->n_locks; i++) {
+        const Dfs__Lock *lock = old->locks[i];
+        uint64_t start = lock->offset, end = end_of (lock);
+        bool own = lock->owner == set->owner && lock->flock == set->flock;
+        if (own && lock->type == set->type && start <= to && end >= from) {
+            from = start < from ? start : from; /* one lock with it */
+            to = end > to ? end : to;
+        } else if (!own || !meet (lock, set))
+            rc = add_part (op, lock, start, end, out, err);
+        else {
+            rc = add_part (op, lock, start, from, out, err);
+            if (rc == 0)
+                rc = add_part (op, lock, to, end, out, err);
+        }
+    }
+    if (rc == 0 && set->type != DFS__LOCK_TYPE__LOCK_NONE)
+        rc = add_part (op, set, from, to, out, err);
+    if (rc == 0 && out->n_locks > LOCKS_MAX)
+        return fail (err, DFS_ETOOBIG, "too many locks on one file");
+    return rc;
+}
+
+static int write_locks (op_t *op, uint64_t id, bool had, const Dfs__RecLocks *locks,
+                        dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    if (!had && !locks->n_locks)
+        return 0;
+    inode_touch (op, id);
+    if (!locks->n_locks)
+        return drop (op, op->session, id, true, err);
+    int rc = table_write (op, T_LOCK, key, key_pair (key, id, op->session),
+                          &locks->base, PUT_ANY, err);
+    return rc < 0 ? rc : note (op, op->session, id, err);
+}
+
+int op_lock (op_t *op, const Dfs__OpLock *ask, dfs_error_t *err)
+{
+    Dfs__RecLocks none = DFS__REC_LOCKS__INIT, *old, locks = DFS__REC_LOCKS__INIT;
+    Dfs__RecInode *rec;
+    if (!op->session)
+        return fail (err, DFS_EINVAL, "a lock belongs to a session");
+    int rc = inode_read (op->view, op->scratch, ask->inode, &rec, err);
+    if (rc == 0)
+        return refuse (err, DFS_ESTALE);
+    if (rc > 0)
+        rc = ask->lock->type == DFS__LOCK_TYPE__LOCK_NONE
+                 ? 0
+                 : in_the_way (op, ask->inode, ask->lock, &op->result->lock, err);
+    if (rc > 0)
+        return fail (err, DFS_EINUSE, "somebody else has locked it");
+    op->result->lock = NULL;
+    if (rc < 0 || ask->test)
+        return rc;
+    rc = read_locks (op, ask->inode, op->session, &old, err);
+    bool had = rc > 0;
+    if (rc >= 0)
+        rc = set_lock (op, had ? old : &none, ask->lock, &locks, err);
+    return rc < 0 ? rc : write_locks (op, ask->inode, had, &locks, err);
+}

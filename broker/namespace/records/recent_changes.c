@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/recent_changes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/records/dirstat.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "msgs/envelope.h"
+
+#define ROWS      16384
+#define NAMES_FEW 512 /* fewer are told in any case */
+#define ROW_BYTES 32  /* packed, without its name */
+
+typedef struct row {
+    uint64_t index, dir, inode;
+    uint64_t before; /* number of the row before it of this directory; 0: none */
+    size_t len;
+    char *name;
+} row_t;
+
+struct changed {
+    row_t *rows;    /* row N is at N modulo ROWS; the first has the number 1 */
+    uint64_t count; /* number of the last one */
+    uint64_t from;  /* all that entries after this index changed is there */
+    map_t *last;    /* rows, by their directories */
+};
+
+changed_t *changed_new (uint64_t index)
+{
+    changed_t *self = memory_zalloc (sizeof *self);
+
+    self->rows = memory_zalloc (ROWS * sizeof *self->rows);
+    self->last = map_new (0);
+    self->from = index;
+    return self;
+}
+
+void changed_destroy (changed_t **self_p)
+{
+    changed_t *self = *self_p;
+
+    if (!self)
+        return;
+    for (size_t i = 0; i < ROWS; i++)
+        free (self->rows[i].name);
+    map_destroy (&self->last, NULL);
+    free (self->rows);
+    free (self);
+    *self_p = NULL;
+}
+
+/* ROW makes room for the next one. */
+static void forget (changed_t *self, row_t *row)
+{
+    if (!row->name)
+        return;
+    self->from = row->index;
+    if (map_get (self->last, row->dir) == row)
+        map_remove (self->last, row->dir);
+    free (row->name);
+}
+
+void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode)
+{
+    changed_t *self = op->ns->changed;
+
+    if (op->untold || len == 0)
+        return;
+    const uint64_t number = ++self->count;
+    row_t *row = &self->rows[number % ROWS], *before;
+    forget (self, row);
+    before = map_get (self->last, dir);
+    *row =
+        (row_t){.index = op->ns->applied + 1, .dir = dir, .inode = inode, .len = len};
+    if (before) /* by its place: it is one of the last ROWS */
+        row->before = number - (uint64_t)(row - before + ROWS) % ROWS;
+    row->name = memory_zalloc (len);
+    memcpy (row->name, name, len);
+    map_put (self->last, dir, row);
+}
+
+/* The last row of DIR, or NULL; then the one before ROW. */
+static const row_t *first_of (const changed_t *self, uint64_t dir)
+{
+    return map_get (self->last, dir);
+}
+
+static const row_t *before (const changed_t *self, const row_t *row)
+{
+    bool there = row->before && row->before + ROWS > self->count;
+
+    return there ? &self->rows[row->before % ROWS] : NULL;
+}
+
+/* Ends when they do not fit into ROOM. */
+static size_t count_after (const changed_t *self, uint64_t dir, uint64_t after, size_t room,
+                           size_t *bytes)
+{
+    size_t n = 0;
+
+    *bytes = 0;
+    for (const row_t *row = first_of (self, dir);
+         row && row->index > after && *bytes <= room; row = before (self, row)) {
+        *bytes += row->len + ROW_BYTES;
+        n++;
+    }
+    return n;
+}
+
+/* N names are so many of those in DIR that a listing of all takes no longer than to look at
+ * each. */
+static bool is_most (view_t *view, uint64_t dir, size_t n)
+{
+    dirstat_t below;
+
+    if (n <= NAMES_FEW)
+        return false;
+    return !view->counted || dirstat_read (view, dir, &below, NULL) <= 0 ||
+           below.n[D_FILES] + below.n[D_DIRECTORIES] + below.n[D_OTHERS] < 2 * n;
+}
+
+int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
+                       arena_t *arena, Dfs__StatResult *out, dfs_error_t *err)
+{
+    const changed_t *changed = self->changed;
+    const int read = DFS__RIGHT__RIGHT_READ;
+    int right = read;
+    size_t bytes;
+
+    arena_reset (self->scratch);
+    int rc = rights_whole (&self->view, self->scratch, self->asker, read)
+                 ? 0
+                 : rights_at (&self->view, self->scratch, self->asker, dir, &right, err);
+    if (rc < 0 || right < read || after < changed->from)
+        return rc;
+    size_t n = count_after (changed, dir, after, *room, &bytes);
+    if (bytes > *room || is_most (&self->view, dir, n))
+        return 0;
+    *room -= bytes;
+    out->changed = arena_need (arena, (n + 1) * sizeof *out->changed);
+    for (const row_t *row = first_of (changed, dir); out->n_changed < n;
+         row = before (changed, row)) {
+        Dfs__ChangedName *name = message_new (arena, changed_name);
+        name->name.data = arena_dup (arena, row->name, row->len);
+        name->name.len = row->len;
+        name->inode = row->inode;
+        out->changed[out->n_changed++] = name;
+    }
+    out->has_all_changed = out->all_changed = true;
+    return 0;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Which names entries have changed lately: who keeps a copy of a directory need not list
+ * all of it. In memory alone, and no part of the state. Owned by who applies entries. */
+#ifndef BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
+#define BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
+
+#include "broker/namespace/db/state.h"
+
+typedef struct changed changed_t;
+
+/* Knows of entries after INDEX. */
+changed_t *changed_new (uint64_t index);
+void changed_destroy (changed_t **self_p);
+
+/* NAME in directory DIR leads to INODE from now on, or no longer, or to a file that OP changes.
+ */
+void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode);
+
+#endif

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/usage.h"
+
+#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/inode.h"
+#include "common/units.h"
+
+enum { FIELDS = 4 };
+
+uint32_t usage_owner (const Dfs__RecInode *rec)
+{
+    return rec->has_born_ns && (rec->type == DFS__FILE_TYPE__FILE_REGULAR ||
+                                rec->type == DFS__FILE_TYPE__FILE_SPECIAL)
+               ? inode_owner (rec)
+               : 0;
+}
+
+int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err)
+{
+    uint8_t key[4];
+    const uint8_t *p;
+    const void *value;
+    size_t len;
+
+    put32 (key, user);
+    int rc = table_fetch (view, T_USAGE, key, sizeof key, &value, &len, err);
+    *out = (usage_t){0};
+    if (rc <= 0)
+        return rc;
+    if (len != 8 * (size_t)FIELDS)
+        return broken (view, err, DFS_EDAMAGED,
+                       "the usage record of a user is malformed", user);
+    p = value;
+    *out = (usage_t){get64 (p), get64 (p + 8), get64 (p + 16), get64 (p + 24)};
+    return 0;
+}
+
+static bool limits (const usage_t *usage)
+{
+    return usage->quota_bytes || usage->quota_files;
+}
+
+static int write_row (op_t *op, uint32_t user, const usage_t *usage, dfs_error_t *err)
+{
+    uint8_t key[4], value[8 * (size_t)FIELDS], *p = value;
+    unsigned records = op->records;
+
+    put32 (key, user);
+    p = put64 (put64 (p, usage->bytes), usage->files);
+    put64 (put64 (p, usage->quota_bytes), usage->quota_files);
+    int rc = table_store (op, T_USAGE, key, sizeof key, value, sizeof value, PUT_ANY,
+                          err);
+    op->records = records; /* nobody asked for it */
+    return rc;
+}
+
+static int add (op_t *op, uint32_t user, uint64_t bytes, uint64_t files,
+                dfs_error_t *err)
+{
+    usage_t usage;
+
+    if (!user || (!bytes && !files) || namespace_level (op->ns) < 2)
+        return 0;
+    int rc = usage_read (op->view, user, &usage, err);
+    usage.bytes += bytes;
+    usage.files += files;
+    return rc < 0 ? rc : write_row (op, user, &usage, err);
+}
+
+int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
+                  dfs_error_t *err)
+{
+    uint32_t from = old ? usage_owner (old) : 0, to = new ? usage_owner (new) : 0;
+
+    if (from && from == to)
+        return add (op, to, new->size - old->size, 0, err);
+    int rc = from ? add (op, from, 0 - old->size, -1ULL, err) : 0;
+    return rc < 0 || !to ? rc : add (op, to, new->size, 1, err);
+}
+
+int usage_check (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
+{
+    char quota[32], free[32], more[32];
+    usage_t usage;
+
+    if (!op->ns->counters[C_QUOTAS] || !user)
+        return 0;
+    int rc = usage_read (op->view, user, &usage, err);
+    if (rc < 0)
+        return rc;
+    if (quota_exceeds (usage.quota_bytes, usage.bytes, by->n[D_BYTES]))
+        return fail (err, DFS_EQUOTA,
+                     "%s may have %s, of which %s is left, and this needs %s",
+                     people_name (&op->ns->catalog, user),
+                     units_format_size (quota, sizeof quota, usage.quota_bytes),
+                     units_format_size (free, sizeof free,
+                                        quota_left (usage.quota_bytes, usage.bytes)),
+                     units_format_size (more, sizeof more, by->n[D_BYTES]));
+    return quota_exceeds (usage.quota_files, usage.files,
+                          by->n[D_FILES] + by->n[D_OTHERS])
+               ? fail (err, DFS_EQUOTA, "%s may have %llu files, and has them",
+                       people_name (&op->ns->catalog, user),
+                       (unsigned long long)usage.quota_files)
+               : 0;
+}
+
+int usage_limit (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
+{
+    const Dfs__User *user = people_find (&op->ns->catalog, ask->who);
+    usage_t usage;
+
+    if (!user || user->group || user->owner)
+        return fail (err, DFS_ENOENT, "no user '%.63s'", ask->who);
+    int rc = usage_read (op->view, user->id, &usage, err);
+    if (rc < 0)
+        return rc;
+    bool had = limits (&usage);
+    if (ask->has_bytes)
+        usage.quota_bytes = ask->bytes;
+    if (ask->has_files)
+        usage.quota_files = ask->files;
+    op->ns->counters[C_QUOTAS] += (uint64_t)limits (&usage) - (uint64_t)had;
+    return write_row (op, user->id, &usage, err);
+}
+
+int usage_tell (const usage_t *usage, arena_t *arena, Dfs__Below **out,
+                dfs_error_t *err)
+{
+    Dfs__Below *below = *out = arena_alloc (arena, sizeof *below);
+
+    if (!below)
+        return refuse (err, DFS_ENOMEM);
+    dfs__below__init (below);
+    set_field (below, bytes, usage->bytes);
+    set_field (below, files, usage->files);
+    below->has_quota_bytes = usage->quota_bytes != 0;
+    below->quota_bytes = usage->quota_bytes;
+    below->has_quota_files = usage->quota_files != 0;
+    below->quota_files = usage->quota_files;
+    return 0;
+}

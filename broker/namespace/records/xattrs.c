@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/records/xattrs.h"
+
+#include <string.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "broker/namespace/records/dentry.h"
+#include "msgs/path.h"
+
+static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+{
+    size_t n = a->len < b->len ? a->len : b->len;
+    int order = memcmp (a->data, b->data, n);
+    return order ? order : (a->len > b->len) - (a->len < b->len);
+}
+
+/* Where NAME is in REC, or would be; *THERE says which. */
+static size_t find (const Dfs__RecInode *rec, const ProtobufCBinaryData *name,
+                    bool *there)
+{
+    size_t i = 0;
+    int order = 1;
+    while (i < rec->n_xattrs && (order = compare (&rec->xattrs[i]->name, name)) < 0)
+        i++;
+    *there = i < rec->n_xattrs && order == 0;
+    return i;
+}
+
+static int change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    bool there;
+    if (to->name.len == 0 || to->name.len > NAME_MAX_LEN ||
+        memchr (to->name.data, 0, to->name.len))
+        return fail (err, DFS_EINVAL, "bad name of an attribute");
+    size_t at = find (rec, &to->name, &there), behind = rec->n_xattrs - at - there;
+    if (there && to->if_absent)
+        return fail (err, DFS_EEXIST, "attribute is there");
+    if (!there && to->if_present)
+        return fail (err, DFS_ENOENT, "no such attribute");
+    if (!to->has_value) {
+        memmove (rec->xattrs + at, rec->xattrs + at + there,
+                 behind * sizeof *rec->xattrs);
+        rec->n_xattrs -= there;
+        return 0;
+    }
+    Dfs__RecXattr *now = arena_alloc (op->scratch, sizeof *now);
+    if (!now)
+        return refuse (err, DFS_ENOMEM);
+    dfs__rec_xattr__init (now);
+    now->name = to->name;
+    now->value = to->value;
+    if (!there) {
+        memmove (rec->xattrs + at + 1, rec->xattrs + at, behind * sizeof *rec->xattrs);
+        rec->n_xattrs++;
+    }
+    rec->xattrs[at] = now;
+    return 0;
+}
+
+static size_t bytes_of (const Dfs__RecInode *rec)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < rec->n_xattrs; i++)
+        bytes += rec->xattrs[i]->name.len + rec->xattrs[i]->value.len;
+    return bytes;
+}
+
+/* A list of its own in REC, with room for N more. */
+static int own_list (op_t *op, Dfs__RecInode *rec, size_t n, dfs_error_t *err)
+{
+    size_t size = (rec->n_xattrs + n) * sizeof *rec->xattrs;
+    Dfs__RecXattr **list = arena_alloc (op->scratch, size + 1);
+    if (!list)
+        return refuse (err, DFS_ENOMEM);
+    if (rec->n_xattrs)
+        memcpy (list, rec->xattrs, rec->n_xattrs * sizeof *list);
+    rec->xattrs = list;
+    return 0;
+}
+
+int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode *rec,
+                   dfs_error_t *err)
+{
+    if (n == 0)
+        return 0;
+    int rc = own_list (op, rec, n, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        rc = change (op, changes[i], rec, err);
+    if (rc == 0 && bytes_of (rec) > XATTRS_MAX)
+        rc = fail (err, DFS_ETOOBIG, "attributes of more than %d bytes", XATTRS_MAX);
+    return rc;
+}
+
+int xattrs_forget_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    if (rec->n_xattrs == 0)
+        return 0;
+    int rc = own_list (op, rec, 0, err);
+    size_t n = 0;
+    for (size_t i = 0; rc == 0 && i < rec->n_xattrs; i++) {
+        const ProtobufCBinaryData *name = &rec->xattrs[i]->name;
+        if (!path_xattr_of_content (name->data, name->len))
+            rec->xattrs[n++] = rec->xattrs[i];
+    }
+    rec->n_xattrs = n;
+    return rc;
+}
+
+static bool is_setting (const Dfs__RecXattr *xattr)
+{
+    return path_xattr_is_setting (xattr->name.data, xattr->name.len);
+}
+
+int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
+                          Dfs__RecInode *then, dfs_error_t *err)
+{
+    const size_t most = current->n_xattrs + then->n_xattrs;
+    Dfs__RecXattr **list = most ? arena_alloc (arena, most * sizeof *list) : NULL;
+    size_t n = 0;
+
+    if (most && !list)
+        return refuse (err, DFS_ENOMEM);
+    for (size_t i = 0, k = 0; i + k < most;) { /* a merge of two sorted lists */
+        const bool old =
+            k == current->n_xattrs ||
+            (i < then->n_xattrs &&
+             compare (&then->xattrs[i]->name, &current->xattrs[k]->name) < 0);
+        Dfs__RecXattr *next = old ? then->xattrs[i++] : current->xattrs[k++];
+        if (is_setting (next) != old)
+            list[n++] = next;
+    }
+    then->xattrs = list;
+    then->n_xattrs = n;
+    return 0;
+}
+
+uint64_t xattrs_hash (const Dfs__RecInode *rec)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < rec->n_xattrs; i++) {
+        const Dfs__RecXattr *xattr = rec->xattrs[i];
+        hash = XXH3_64bits_withSeed (xattr->name.data, xattr->name.len, hash);
+        hash = XXH3_64bits_withSeed (xattr->value.data, xattr->value.len, hash);
+    }
+    return hash;
+}
+
+int xattrs_tell (arena_t *arena, const Dfs__RecInode *rec,
+                 const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err)
+{
+    if (rec->n_xattrs == 0)
+        return 0;
+    out->xattrs = arena_alloc (arena, rec->n_xattrs * sizeof *out->xattrs);
+    if (!out->xattrs)
+        return refuse (err, DFS_ENOMEM);
+    for (size_t i = 0; i < rec->n_xattrs; i++) {
+        const Dfs__RecXattr *from = rec->xattrs[i];
+        if (only && compare (&from->name, only) != 0)
+            continue;
+        Dfs__Xattr *to = arena_alloc (arena, sizeof *to);
+        if (!to)
+            return refuse (err, DFS_ENOMEM);
+        dfs__xattr__init (to);
+        to->name.data = arena_dup (arena, from->name.data, from->name.len);
+        to->name.len = from->name.len;
+        to->has_value = 1;
+        to->value.data = arena_dup (arena, from->value.data, from->value.len);
+        to->value.len = from->value.len;
+        if (!to->name.data || !to->value.data)
+            return refuse (err, DFS_ENOMEM);
+        out->xattrs[out->n_xattrs++] = to;
+    }
+    return 0;
+}

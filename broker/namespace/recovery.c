@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A namespace that goes on in a log of its own, after the one that it came from was
+ * lost (doc/format/backup.md). */
+#include "broker/namespace/content/reclaim.h"
+#include "broker/namespace/db/state_hash.h"
+#include "broker/namespace/db/tables.h"
+
+/* Nothing more than this differs from what the old log had made. */
+static int write_changes (op_t *op, uint32_t incarnation, char *why, dfs_error_t *err)
+{
+    namespace_t *ns = op->ns;
+    Dfs__RecSeed seed = *ns->seed;
+    Dfs__OpReclaimHold hold = DFS__OP_RECLAIM_HOLD__INIT;
+
+    seed.incarnation = incarnation;
+    int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
+    if (rc == 0)
+        rc = state_load_seed (ns, err);
+    hold.held = true;
+    hold.why = why;
+    return rc < 0 ? rc : op_reclaim_hold (op, &hold, err);
+}
+
+int namespace_renew (namespace_t *ns, uint64_t index, uint32_t incarnation, char *why,
+                     dfs_error_t *err)
+{
+    if (!ns->seeded || index <= ns->applied || incarnation <= ns->seed->incarnation)
+        return fail (err, DFS_EINVAL,
+                     "cannot restart the metadata: it is uninitialized, or the new log "
+                     "index or incarnation is too low");
+    int rc = state_begin (ns, err);
+    if (rc < 0)
+        return rc;
+    arena_reset (ns->scratch);
+    op_t op = {.ns = ns,
+               .view = &ns->view,
+               .index = index,
+               .time = ns->counters[C_TIME],
+               .limit = ENTRY_RECORDS,
+               .scratch = ns->scratch};
+    op.result = arena_alloc (ns->scratch, sizeof *op.result);
+    if (!op.result)
+        return fail (err, DFS_ENOMEM, "out of memory for the result of an operation");
+    dfs__op_result__init (op.result);
+    rc = write_changes (&op, incarnation, why, err);
+    if (rc < 0) {
+        ns->view.broken = true;
+        return rc;
+    }
+    ns->applied = index;
+    ns->dirty = true;
+    state_hash_remember (ns);
+    return namespace_commit (ns, err);
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Is every record there? Pages that the kernel has not written, because their disk was
+ * gone, are older ones: sound by themselves, and wrong. So the records of each store
+ * are counted and summed, and LMDB counts its pages. */
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "broker/namespace/replicas/locations_disks.h"
+
+#define MAP_SIZE (1ULL << 38)
+
+void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *copy,
+                  int sign)
+{
+    uint64_t sum = XXH3_64bits_withSeed (
+        key, COPY_KEY, copy->birth ^ copy->length << 1 ^ (uint64_t)copy->damaged << 63);
+    tally->copies += (uint64_t)(int64_t)sign;
+    tally->bytes += sign > 0 ? copy->length : -copy->length;
+    tally->sum += sign > 0 ? sum : -sum;
+}
+
+typedef struct check {
+    kv_t *kv;
+    MDB_txn *txn;
+    locations_t found; /* its tables, without their tallies */
+    tally_t *now;      /* counted: of each store */
+    tally_t *coming;
+} check_t;
+
+/* Where the copies of NUMBER count; NULL: they are dead. *KNOWN: it is one. */
+static tally_t *tally_of (check_t *self, uint32_t number, bool *known)
+{
+    *known = true;
+    for (size_t i = 0; i < self->found.n_disks; i++) {
+        if (self->found.disks[i].number == number)
+            return &self->now[i];
+        if (self->found.disks[i].pending == number)
+            return &self->coming[i];
+    }
+    for (size_t i = 0; i < self->found.n_dead; i++)
+        if (self->found.dead[i].number == number)
+            return NULL;
+    *known = false;
+    return NULL;
+}
+
+static bool count_copies (check_t *self)
+{
+    MDB_cursor *cursor;
+    MDB_val k, v;
+    MDB_stat copies, on_disk;
+    uint32_t last = 0;
+    tally_t *tally = NULL;
+    bool known = false;
+    if (mdb_cursor_open (self->txn, kv_dbi (self->kv, L_COPY), &cursor) != 0)
+        return false;
+    int rc;
+    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
+        copy_t copy;
+        if (k.mv_size != COPY_KEY || v.mv_size != sizeof copy)
+            return false;
+        memcpy (&copy, v.mv_data, sizeof copy);
+        uint32_t number = disks_get32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
+        if (!known || number != last)
+            tally = tally_of (self, number, &known);
+        if (!known)
+            return false;
+        last = number;
+        if (tally)
+            disks_tally (tally, k.mv_data, &copy, 1);
+    }
+    return rc == MDB_NOTFOUND &&
+           mdb_stat (self->txn, kv_dbi (self->kv, L_COPY), &copies) == 0 &&
+           mdb_stat (self->txn, kv_dbi (self->kv, L_ON_DISK), &on_disk) == 0 &&
+           copies.ms_entries == on_disk.ms_entries;
+}
+
+static bool same (const tally_t *a, const tally_t *b)
+{
+    return a->copies == b->copies && a->bytes == b->bytes && a->sum == b->sum;
+}
+
+/* A compacting copy reads every page, and finds those that nobody uses. */
+static bool pages_are_right (check_t *self)
+{
+    int fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
+    return fd >= 0 && mdb_env_copyfd2 (kv_env (self->kv), fd, MDB_CP_COMPACT) == 0;
+}
+
+bool disks_whole (const char *path)
+{
+    check_t self = {0};
+    self.kv = kv_open (path, locations_tables, L_COUNT, MAP_SIZE, KV_READONLY, NULL);
+    self.txn = self.kv ? kv_begin (self.kv, false, NULL) : NULL;
+    if (!self.txn)
+        return false;
+    self.found.kv = self.kv;
+    self.found.txn = self.txn;
+    if (disks_read (&self.found, NULL) < 0)
+        return false;
+    self.now = calloc (self.found.n_disks + 1, sizeof *self.now);
+    self.coming = calloc (self.found.n_disks + 1, sizeof *self.coming);
+    assert (self.now && self.coming);
+    if (!count_copies (&self))
+        return false;
+    for (size_t i = 0; i < self.found.n_disks; i++) {
+        const disk_t *d = &self.found.disks[i];
+        if (!same (&d->now, &self.now[i]) ||
+            (d->pending && !same (&d->coming, &self.coming[i])))
+            return false;
+    }
+    bool whole = pages_are_right (&self);
+    kv_abort (&self.txn);
+    kv_close (&self.kv);
+    return whole;
+}

@@ -1,0 +1,453 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Drives a restore through its passes. A small restore takes one log entry. A larger
+ * one is a job, and only one of those runs at a time.
+ *
+ * The client sends the entries of the passes that change nothing; if it disappears, the
+ * leader cancels the job. Once the check pass has succeeded the restore is decided, and
+ * the leader completes it even without the client. */
+#include "broker/namespace/restore/restore.h"
+
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/admin/audit.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/job.h"
+#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/restore/restore_links.h"
+#include "broker/namespace/restore/restore_private.h"
+#include "common/units.h"
+#include "msgs/check.h"
+#include "msgs/envelope.h"
+
+enum {
+    STEP_MIN = 256,
+    STEP_MAX = 4096, /* leaves room for one change of policy within ENTRY_RECORDS */
+    NAME_BUDGET = 32 * 1024 * 1024,
+};
+#define ABANDONED_NS        (30 * SEC) /* other clients' changes wait meanwhile */
+#define LEVEL2_ABANDONED_NS (600 * SEC)
+
+enum {
+    FIND = DFS__RESTORE_PASS__RESTORE_FIND,
+    CHECK = DFS__RESTORE_PASS__RESTORE_CHECK,
+    REMOVE = DFS__RESTORE_PASS__RESTORE_REMOVE,
+    ADD = DFS__RESTORE_PASS__RESTORE_ADD,
+};
+static const pass_t *const passes[] = {[FIND] = &restore_find_pass,
+                                       [CHECK] = &restore_check_pass,
+                                       [REMOVE] = &restore_remove_pass,
+                                       [ADD] = &restore_add_pass};
+
+bool restore_is_decided (const op_t *op, const Dfs__OpRestore *ask)
+{
+    return namespace_level (op->ns) >= 3 && ask->job & RESTORE_DECIDED;
+}
+
+bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
+{
+    if (!job->restore)
+        return job->seen_ns + LEVEL2_ABANDONED_NS < now;
+    return job->restore->index || job->seen_ns + ABANDONED_NS < now;
+}
+
+/* --- the passes --- */
+
+static int refuse_present (dfs_error_t *err)
+{
+    return fail (err, DFS_EEXIST,
+                 "the path exists; name a point in time to restore it to");
+}
+
+static int set_point (restore_t *r, uint64_t at, dfs_error_t *err)
+{
+    int rc = past_view (r->op->view, at, r->op->ns->applied, &r->then, err);
+
+    set_field (r->job, at, at);
+    message_tell (r->report, at, at);
+    message_tell (r->report, at_ns, r->then.at_ns);
+    return rc;
+}
+
+static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
+{
+    op_t *op = r->op;
+
+    r->job = job;
+    r->state = job->restore;
+    if (!r->state)
+        return broken (op->view, err, DFS_EDAMAGED, "a job record is malformed",
+                       job->index);
+    r->report = r->state->report;
+    r->reads_all =
+        rights_whole (op->view, op->scratch, r->state->user, DFS__RIGHT__RIGHT_READ);
+    int rc = restore_widen (r, err);
+    return rc < 0 ? rc : set_point (r, job->at, err);
+}
+
+static int start (restore_t *r, int pass, dfs_error_t *err)
+{
+    r->state->pass = (Dfs__RestorePass)pass;
+    return restore_start (r, passes[pass], err);
+}
+
+static int walk_on (restore_t *r, dfs_error_t *err)
+{
+    return restore_walk (r, passes[r->state->pass], err);
+}
+
+static int find_target (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
+                        dfs_error_t *err)
+{
+    int rc = walk (r->op->view, r->op->scratch, WHERE_TO (ask), WALK_PARENTS, to, err);
+
+    if (rc == 0 && to->name_len == 0 &&
+        (to->type != DFS__FILE_TYPE__FILE_DIRECTORY || to->inode != r->state->source))
+        return fail (err, DFS_EINVAL,
+                     "the root cannot be replaced by another file or directory");
+    return rc == 0 && to->inode && ask->no_replace ? refuse (err, DFS_EEXIST) : rc;
+}
+
+static void set_target (restore_t *r, const place_t *to)
+{
+    const ProtobufCBinaryData name = {to->name_len, (uint8_t *)(uintptr_t)to->name};
+
+    set_field (r->job, to_base, to->rest_len ? 0 : to->parent);
+    set_field (r->job, to, name);
+    set_field (r->state, target, to->inode);
+}
+
+/* Runs the passes that change nothing. Returns 1 with the target's place if the restore
+ * can be done, 0 if the entry is full, or a negative code. */
+static int examine (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
+                    dfs_error_t *err)
+{
+    Dfs__RecRestore *state = r->state;
+    int rc = find_target (r, ask, to, err);
+
+    if (rc == 0 && (to->inode != state->target ||
+                    (to->rest_len ? 0 : to->parent) != r->job->to_base))
+        rc = fail (err, DFS_ECONFLICT,
+                   "the path changed during the restore; nothing was restored");
+    if (rc == 0 && (int)state->pass == FIND) {
+        if ((rc = walk_on (r, err)) <= 0)
+            return rc;
+        const uint64_t at = restore_found (r);
+        state->n_runs = 0;
+        rc = at ? set_point (r, at, err) : refuse_present (err);
+        if (rc == 0)
+            rc = start (r, CHECK, err);
+    }
+    if (rc < 0 || (rc = walk_on (r, err)) <= 0)
+        return rc;
+    if (!ask->at && !state->deleted && !r->report->back && !r->report->failed)
+        return refuse_present (err);
+    if (state->first_code && !ask->partial)
+        return fail (err, state->first_code, "%s", state->first_text);
+    rc = restore_check_totals (r, to, err);
+    return rc < 0 ? rc : 1;
+}
+
+/* Runs the passes that modify the tree, after the decision if TO is not NULL. Returns 1
+ * at their end, 0 if the entry is full, or a negative code, which breaks the namespace.
+ */
+static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t index = op->index;
+    const uint32_t user = op->user;
+    int rc = 0;
+
+    op->index = r->state->index;
+    op->user = r->state->user; /* the leader's own entries have no user */
+    if (to && (rc = restore_parents (r, path, to, err)) == 0) {
+        set_target (r, to);
+        rc = start (r, r->state->removes ? REMOVE : ADD, err);
+    }
+    if (rc == 0 && (int)r->state->pass == REMOVE && (rc = walk_on (r, err)) > 0)
+        rc = start (r, ADD, err);
+    if (rc == 0 && (int)r->state->pass == ADD)
+        rc = walk_on (r, err);
+    op->index = index;
+    op->user = user;
+    past_alter (op);
+    if (rc >= 0 && r->protected &&
+        audit_write (op, r->state->user,
+                     "restore: made directories private for their private content",
+                     err) < 0)
+        rc = err->code;
+    op->view->broken |= rc < 0;
+    return rc;
+}
+
+/* --- the job --- */
+
+/* Tells walks and pruning about the running job ID, or 0. A dry run blocks no walk. */
+static void publish (restore_t *r, uint64_t id)
+{
+    uint64_t *counters = r->op->ns->counters;
+    const Dfs__RecRestore *state = r->state;
+
+    counters[C_RESTORE_JOB] = id;
+    counters[C_RESTORE_INDEX] = id ? state->index : 0;
+    counters[C_RESTORE_ROOT] = !id || state->dry_run ? 0
+                               : state->index        ? r->job->made[0]
+                                                     : state->target;
+}
+
+/* Moves the notes of this entry to its result, which also gets the counts so far. */
+static void reply (restore_t *r)
+{
+    op_t *op = r->op;
+
+    op->result->restore = arena_dup (op->scratch, r->report, sizeof *r->report);
+    r->report->n_notes = 0;
+    if (r->state->index)
+        set_field (op->result, version, r->state->index);
+}
+
+static int suspend (restore_t *r, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    uint64_t id = op->ns->counters[C_RESTORE_JOB];
+    uint8_t key[KEY_MAX];
+
+    set_field (r->job, seen_ns, op->time);
+    int rc =
+        id ? table_write (op, T_JOB, key, key_id (key, id), &r->job->base, PUT_ANY, err)
+           : job_add (op, r->job, err);
+    id = id ? id : op->result->job;
+    op->result->has_job = r->state->index != 0; /* the leader has work now */
+    op->result->job = id;
+    set_field (op->result, goes_on,
+               r->state->index ? r->state->index | RESTORE_DECIDED : id);
+    publish (r, id);
+    return rc;
+}
+
+static int release (restore_t *r, dfs_error_t *err)
+{
+    publish (r, 0);
+    return copied_end (r->op, r->state->key, err);
+}
+
+/* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if it continues,
+ * or the code of WHY. A refusal goes into the result, because the entry may have
+ * written records. */
+static int conclude (restore_t *r, int outcome, const dfs_error_t *why,
+                     dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t id = op->ns->counters[C_RESTORE_JOB];
+    uint8_t key[KEY_MAX];
+
+    if (op->view->broken)
+        return fail (err, why->code, "%s", why->text);
+    reply (r);
+    if (outcome == 0)
+        return suspend (r, err);
+    if (outcome < 0) {
+        set_field (op->result, code, outcome);
+        op->result->text = arena_dup (op->scratch, why->text, strlen (why->text));
+    }
+    int rc = id ? table_del (op, T_JOB, key, key_id (key, id), err) : 0;
+    op->ns->counters[C_JOBS] -= id != 0;
+    return rc < 0 ? rc : release (r, err);
+}
+
+static int advance (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    place_t to;
+    int rc;
+
+    if (r->state->index)
+        rc = modify (r, NULL, NULL, &why);
+    else if ((rc = examine (r, ask, &to, &why)) > 0 && !r->state->dry_run) {
+        set_field (r->state, index, r->op->index);
+        rc = modify (r, WHERE (ask), &to, &why);
+    }
+    return conclude (r, rc, &why, err);
+}
+
+int restore_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
+    int rc = attach (&r, job, err);
+
+    op->limit = op->limit < STEP_MAX ? op->limit : STEP_MAX;
+    if (rc == 0)
+        rc = r.state->index ? modify (&r, NULL, NULL, err) : 1;
+    if (rc == 0)
+        publish (&r, op->ns->counters[C_RESTORE_JOB]);
+    else if (rc > 0 && release (&r, err) < 0)
+        rc = err->code;
+    arena_destroy (&r.arena);
+    return rc;
+}
+
+/* --- the first entry --- */
+
+/* The inodes of a tree that is still being removed cannot come back yet. */
+static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    int rc;
+
+    for (uint64_t id = 0;
+         (rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err)) > 0;
+         id = get64 (k.mv_data) + 1) {
+        arena_reset (op->ns->leaf);
+        const Dfs__RecJob *job =
+            dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);
+        if (!job)
+            return broken (op->view, err, DFS_EDAMAGED, "cannot decode a job record",
+                           id);
+        if (job->kind == DFS__JOB_KIND__JOB_REMOVE_TREE
+                ? job->index > at
+                : job->kind != DFS__JOB_KIND__JOB_UPLOAD &&
+                      job->kind != DFS__JOB_KIND__JOB_COPIED &&
+                      job->kind != DFS__JOB_KIND__JOB_SNAPSHOT)
+            return fail (err, DFS_EAGAIN,
+                         "the restore waits for other work on the metadata");
+    }
+    return rc;
+}
+
+/* Finds the source of a restore that names no point in time. A directory needs the find
+ * pass. It may still exist if all of its files were deleted. */
+static int find_deleted (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
+                         dfs_error_t *err)
+{
+    op_t *op = r->op;
+    dirstat_t row = {{0}};
+    last_t last;
+    int rc =
+        history_last (op->view, op->scratch, WHERE (ask), 0, r->reads_all, &last, err);
+
+    if (rc < 0)
+        return rc;
+    *from = (place_t){
+        .parent = last.dir, .inode = last.dentry->inode, .type = last.dentry->type};
+    const bool directory = from->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    if (last.at == 0 && directory &&
+        (rc = dirstat_read (op->view, from->inode, &row, err)) < 0)
+        return rc;
+    if (last.at == 0 && (!directory || row.n[D_FILES] || row.n[D_OTHERS]))
+        return refuse_present (err);
+    if (directory && !last.dentry->has_to_name)
+        r->state->pass = (Dfs__RestorePass)FIND;
+    message_tell (r->state, deleted, last.at ? last.at + 1 : 0);
+    return set_point (r, last.at ? last.at : op->ns->applied, err);
+}
+
+static int find_source (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    place_t from;
+    int rc = ask->at ? set_point (r, ask->at, err) : find_deleted (r, ask, &from, err);
+
+    if (rc == 0 && ask->at)
+        rc = rights_check (&r->then, op->scratch, op->user, WHERE (ask), 0, USE_LOOK,
+                           err);
+    if (rc == 0 && ask->at)
+        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, &from, err);
+    if (rc < 0)
+        return rc;
+    r->state->source = from.inode;
+    r->state->source_type = from.type;
+    message_tell (r->state, source_parent, from.parent);
+    return wait_for_jobs (op, (int)r->state->pass == FIND ? 0 : r->job->at, err);
+}
+
+static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *ask)
+{
+    Dfs__RecJob *job = message_new (op->scratch, rec_job);
+    Dfs__RecRestore *state = job->restore = message_new (op->scratch, rec_restore);
+
+    job->kind = DFS__JOB_KIND__JOB_ROLLBACK;
+    set_field (job, session, op->session);
+    job->at = op->ns->applied;
+    state->pass = (Dfs__RestorePass)CHECK;
+    state->user = op->user;
+    state->key = op->index | RESTORE_DECIDED; /* in `copied`, it is no inode number */
+    state->n_sums = 2;
+    state->report = message_new (op->scratch, restore_report);
+    message_tell (state, dry_run, ask->dry_run);
+    return job;
+}
+
+static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    place_t to;
+    int rc = restore_gate_history (r->op, err);
+
+    if (rc == 0)
+        rc = attach (r, new_job (r->op, ask), err);
+    if (rc == 0)
+        rc = find_source (r, ask, err);
+    if (rc == 0)
+        rc = find_target (r, ask, &to, err);
+    if (rc < 0)
+        return rc;
+    set_target (r, &to);
+    const bool same_path = ask->path_base == ask->to_base &&
+                           ask->path.len == ask->to.len &&
+                           memcmp (ask->path.data, ask->to.data, ask->to.len) == 0;
+    message_tell (r->state, in_place, same_path || to.inode == r->state->source);
+    rc = start (r, (int)r->state->pass, &why);
+    return rc < 0 ? conclude (r, rc, &why, err) : advance (r, ask, err);
+}
+
+/* --- the client's later entries --- */
+
+static int resume (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t *counters = op->ns->counters;
+    const bool decided = restore_is_decided (op, ask);
+    uint8_t key[KEY_MAX];
+    Dfs__RecJob *job;
+
+    if (decided && counters[C_RESTORE_INDEX] != (ask->job & ~RESTORE_DECIDED)) {
+        set_field (op->result, version,
+                   ask->job & ~RESTORE_DECIDED); /* the leader has finished it */
+        return 0;
+    }
+    int rc = table_read (op->view, T_JOB, key,
+                         key_id (key, decided ? counters[C_RESTORE_JOB] : ask->job),
+                         &dfs__rec_job__descriptor, op->scratch, &job, err);
+    if (rc <= 0)
+        return rc < 0 ? rc
+                      : fail (err, DFS_ESTALE,
+                              "the restore was cancelled after a long pause; nothing "
+                              "was restored");
+    if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* it began before the upgrade */
+        return restore_level2 (op, ask, err);
+    if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
+        return fail (err, DFS_EINVAL, "the restore belongs to another client");
+    rc = attach (r, job, err);
+    return rc < 0 ? rc : advance (r, ask, err);
+}
+
+int op_restore (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    if (namespace_level (op->ns) < 3)
+        return restore_level2 (op, ask, err);
+    if (ask->max_records < STEP_MIN || ask->max_records > ENTRY_RECORDS)
+        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
+                     ENTRY_RECORDS);
+    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
+    op->limit = ask->max_records < STEP_MAX ? ask->max_records : STEP_MAX;
+    int rc = ask->job ? resume (&r, ask, err) : begin (&r, ask, err);
+    op->limit = ENTRY_RECORDS;
+    arena_destroy (&r.arena);
+    return rc;
+}

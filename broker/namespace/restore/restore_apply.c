@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The two passes of a restore that modify the tree. The remove pass deletes every name
+ * that does not belong there. The add pass then brings back the missing names, and
+ * updates the others. A deleted inode comes back under its old number, so its settings,
+ * access keys and mounts work again; an inode that still exists elsewhere is copied.
+ *
+ * op->index is the index of the restore's first change in all of its entries, so the
+ * history shows one atomic change. Neither pass replaces a record twice. */
+#include <string.h>
+
+#include "broker/namespace/content/page.h"
+#include "broker/namespace/ops/inherit.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/recent_changes.h"
+#include "broker/namespace/restore/restore_links.h"
+#include "broker/namespace/restore/restore_private.h"
+#include "msgs/envelope.h"
+#include "msgs/path.h"
+
+/* --- the remove pass --- */
+
+static int remove_name (restore_t *r, const pair_t *pair, uint64_t id, bool directory,
+                        dfs_error_t *err)
+{
+    op_t *op = r->op;
+    int rc = dentry_displace (op, pair->dir, pair->name, pair->len, err);
+
+    if (rc == 0)
+        rc = touch_directory (op, pair->dir, NULL, -directory, err);
+    return rc < 0 ? rc : inode_unlink (op, id, pair->dir, err);
+}
+
+static int visit_to_remove (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    const bool directory = side_is_directory (&pair->have);
+    int rc = pair->have.id ? restore_judge (r, pair, err) : 0;
+
+    if (rc < 0 || !pair->have.id)
+        return rc;
+    if (pair->verdict == VERDICT_KEEP && directory)
+        return restore_descend (r, pair, pair->want.id, pair->have.id, 0, err);
+    if (pair->verdict != VERDICT_REPLACE)
+        return 0;
+    return directory ? restore_descend (r, pair, 0, pair->have.id, LEVEL_DOOMED, err)
+                     : remove_name (r, pair, pair->have.id, false, err);
+}
+
+/* A directory that contains a mirror is not empty, and stays. */
+static int leave_to_remove (restore_t *r, uint64_t dir, unsigned flags,
+                            dfs_error_t *err)
+{
+    pair_t pair;
+    int rc = flags & LEVEL_DOOMED ? dentry_none (r->op->view, dir, err) : 0;
+
+    restore_position (r, &pair);
+    return rc <= 0 ? rc : remove_name (r, &pair, dir, true, err);
+}
+
+const pass_t restore_remove_pass = {visit_to_remove, leave_to_remove};
+
+/* --- the add pass: records --- */
+
+/* Changes the record of pair->have, in memory, into a new one with the source's content
+ * and attributes. Its owner, policy and links stay. */
+static int take_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const Dfs__RecInode *want = pair->want.rec;
+    Dfs__RecInode *rec = pair->have.rec;
+    int rc = 0;
+
+    if (!restore_same_content (r, pair))
+        rc = file_take_content (op, rec, want, err);
+    else if (rec->root)
+        rc = page_share (op, rec->root, 1, err);
+    inherit_set_mode (rec, want->mode, want->setuid);
+    rec->has_uid = want->has_uid;
+    rec->uid = want->uid;
+    rec->has_gid = want->has_gid;
+    rec->gid = want->gid;
+    rec->has_atime_ns = want->has_atime_ns;
+    rec->atime_ns = want->atime_ns;
+    rec->mtime_ns = want->mtime_ns;
+    rec->n_xattrs = want->n_xattrs;
+    rec->xattrs = want->xattrs;
+    set_field (rec, restored, op->index);
+    return rc;
+}
+
+/* Stores REC as the record of the new or deleted inode ID, which gets its name in DIR.
+ */
+static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+                      dfs_error_t *err)
+{
+    op_t *op = r->op;
+
+    rec->nlink = 1;
+    rec->since = rec->version = op->index;
+    rec->ctime_ns = op->time;
+    rec->has_orphan = rec->has_orphan_owner = false;
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        set_field (rec, subdirs, 0);
+    set_field (rec, restored, op->index);
+    links_begin (op, rec, dir);
+    inode_touch (op, id);
+    return inode_add (op, id, rec, err);
+}
+
+/* Brings back the deleted inode ID, whose last record is LATEST. */
+static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode *latest,
+                   dfs_error_t *err)
+{
+    pair_t revived = *pair;
+
+    inode_part_owner (r->op, latest);
+    revived.have = (side_t){id, latest->type, latest};
+    int rc = take_source (r, &revived, err);
+    if (rc == 0)
+        rc = add_inode (r, id, latest, pair->dir, err);
+    return rc < 0 || !side_is_directory (&pair->want)
+               ? rc
+               : settings_revive (r->op, id, err);
+}
+
+static int add_copy (restore_t *r, const pair_t *pair, uint32_t policy, uint64_t *id,
+                     dfs_error_t *err)
+{
+    op_t *op = r->op;
+    Dfs__RecInode rec = *pair->want.rec;
+    int rc = rec.root ? page_share (op, rec.root, 1, err) : 0;
+
+    *id = op->ns->counters[C_NEXT_INODE]++;
+    rec.has_linked = rec.linked = false;
+    set_field (&rec, policy, policy);
+    set_field (&rec, origin, pair->want.id);
+    set_field (&rec, origin_at, r->then.at);
+    return rc < 0 ? rc : add_inode (r, *id, &rec, pair->dir, err);
+}
+
+/* Reads the latest record of inode ID into *LATEST, or NULL. Returns 1 if the inode was
+ * deleted and can come back. One that was deleted after the restore's index cannot. */
+static int can_revive (restore_t *r, uint64_t id, Dfs__RecInode **latest, uint64_t *end,
+                       dfs_error_t *err)
+{
+    int rc = inode_latest (r->op->view, r->arena, id, latest, end, err);
+
+    if (rc <= 0)
+        *latest = NULL;
+    return rc <= 0 ? rc : r->state->in_place && *end && *end <= r->op->index;
+}
+
+/* --- the add pass: names --- */
+
+static int add_name (restore_t *r, const pair_t *pair, uint64_t id, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const bool directory = side_is_directory (&pair->want);
+    Dfs__RecInode *parent;
+    int rc =
+        dentry_add (op, pair->dir, pair->name, pair->len, id, pair->want.type, err);
+
+    if (rc < 0 || !(pair->flags & LEVEL_FRESH))
+        return rc < 0 ? rc : touch_directory (op, pair->dir, NULL, directory, err);
+    if (!directory) /* a restored directory keeps its modification time */
+        return 0;
+    if ((rc = inode_must (op->view, r->arena, pair->dir, &parent, err)) < 0)
+        return rc;
+    parent->subdirs++;
+    return inode_amend (op, pair->dir, parent, err);
+}
+
+static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
+                          dfs_error_t *err)
+{
+    Dfs__RecInode *latest = NULL;
+    uint64_t end;
+
+    *id = pair->want.id;
+    int rc = settings_owner (r->op->view, id, err);
+    if (rc == 0)
+        rc = can_revive (r, *id, &latest, &end, err);
+    if (rc > 0 && *id != pair->want.id) /* the successor may have a place of its own */
+        rc = restore_is_newer (r, *id, err);
+    if (rc > 0)
+        rc = revive (r, pair, *id, latest, err);
+    else if (rc == 0) {
+        rc = add_copy (r, pair, (latest ? latest : pair->want.rec)->policy, id, err);
+        if (rc == 0)
+            rc = settings_copy (r->op, pair->want.id, *id, err);
+    }
+    return rc < 0 ? rc : add_name (r, pair, *id, err);
+}
+
+static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    if (restore_same_content (r, pair) && restore_same_attributes (pair))
+        return 0;
+    int rc = take_source (r, pair, err);
+    changed_note (r->op, pair->dir, pair->name, pair->len, pair->have.id);
+    return rc < 0 ? rc : inode_replace (r->op, pair->have.id, pair->have.rec, err);
+}
+
+/* Gives the existing file ID another name, and the source's content. */
+static int add_link (restore_t *r, pair_t *pair, uint64_t id, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, r->arena, id, &rec, err);
+
+    if (rc == 0)
+        rc = links_add (op, id, rec, pair->dir, err);
+    if (rc < 0)
+        return rc;
+    rec->nlink++;
+    rc = inode_amend (op, id, rec, err);
+    pair->have = (side_t){id, rec->type, rec};
+    if (rc == 0)
+        rc = update (r, pair, err);
+    return rc < 0 ? rc : add_name (r, pair, id, err);
+}
+
+/* Finds the inode that another name of the source file has in the restored tree, or 0.
+ * A file with a name outside the tree qualifies only if it needs no change. */
+static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
+                      uint64_t *id, dfs_error_t *err)
+{
+    pair_t linked = *pair;
+    int rc = copied_find (r->op, r->state->key, pair->want.id, id, err);
+
+    if (rc < 0 || *id || !current || !r->state->in_place || current->nlink == 0 ||
+        current->since > r->op->index)
+        return rc < 0 ? rc : 0;
+    inode_part_owner (r->op, current);
+    linked.have = (side_t){pair->want.id, current->type, current};
+    const bool unchanged =
+        restore_same_content (r, &linked) && restore_same_attributes (&linked);
+    rc = links_within (r->op->view, r->arena, pair->want.id, current, r->job->made[0],
+                       unchanged ? LINKS_ANY : LINKS_ALL, err);
+    *id = rc > 0 ? pair->want.id : 0;
+    return rc < 0 ? rc : 0;
+}
+
+static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    const bool shared = !pair->top && copied_may_meet (pair->want.rec);
+    Dfs__RecInode *latest;
+    uint64_t id = 0, end = 0;
+    int deleted = can_revive (r, pair->want.id, &latest, &end, err), rc = 0;
+
+    if (deleted < 0 ||
+        (shared && (rc = find_link (r, pair, end ? NULL : latest, &id, err)) < 0))
+        return deleted < 0 ? deleted : rc;
+    if (id)
+        return add_link (r, pair, id, err);
+    id = pair->want.id;
+    rc = deleted ? revive (r, pair, id, latest, err)
+                 : add_copy (r, pair, pair->want.rec->policy, &id, err);
+    if (rc == 0 && shared && !deleted)
+        rc = copied_note (r->op, r->state->key, pair->want.id, id, err);
+    return rc < 0 ? rc : add_name (r, pair, id, err);
+}
+
+/* The source of PAIR cannot be restored. If the remove pass has deleted the file,
+ * because it had been renamed, the file comes back with its current content. */
+static int keep_current (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    uint64_t end = 0;
+
+    if (pair->have.id || side_is_directory (&pair->want))
+        return 0;
+    int rc = can_revive (r, pair->want.id, &pair->want.rec, &end, err);
+    return rc > 0 && end == r->op->index ? add_file (r, pair, err) : rc < 0 ? rc : 0;
+}
+
+/* The target directory stays, and gets the content of another one. */
+static int take_over (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    Dfs__RecInode *latest;
+    uint64_t source = pair->want.id, end;
+    int rc = restore_must_protect (r, pair, err);
+
+    if (rc > 0) {
+        r->protected ++;
+        rc = settings_protect (r->op, source, pair->have.id, err);
+    }
+    if (rc == 0)
+        rc = settings_owner (r->op->view, &source, err);
+    if (rc == 0)
+        rc = can_revive (r, source, &latest, &end, err);
+    if (rc > 0 && source != pair->want.id)
+        rc = restore_is_newer (r, source, err);
+    return rc <= 0 ? rc : settings_succeed (r->op, source, pair->have.id, err);
+}
+
+static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    const bool directory = side_is_directory (&pair->want);
+    uint64_t id = pair->have.id;
+    int rc = pair->want.id ? restore_judge (r, pair, err) : 0;
+
+    if (rc < 0 || !pair->want.id)
+        return rc;
+    if (pair->verdict == VERDICT_FAIL)
+        return keep_current (r, pair, err);
+    const bool keep = pair->verdict == VERDICT_KEEP;
+    if (!keep && id)
+        return 0; /* it is exempt, or contains a mirror */
+    if (!directory)
+        return keep ? update (r, pair, err) : add_file (r, pair, err);
+    if (keep && id != pair->want.id)
+        rc = take_over (r, pair, err);
+    if (rc == 0)
+        rc = keep ? update (r, pair, err) : add_directory (r, pair, &id, err);
+    return rc < 0 ? rc
+                  : restore_descend (r, pair, pair->want.id, id, keep ? 0 : LEVEL_FRESH,
+                                     err);
+}
+
+const pass_t restore_add_pass = {visit_to_add, NULL};
+
+/* --- missing parents --- */
+
+/* Finds the directory that had the path of TO's first missing parent, or 0. */
+static uint64_t find_parent (restore_t *r, const where_t *path, const place_t *to)
+{
+    char *normal = arena_need (r->arena, PATH_MAX_LEN + 1);
+    int len = path->base ? path_below (path->path, path->len, normal, NULL)
+                         : path_normalise (path->path, path->len, normal, NULL);
+    place_t at;
+
+    if (len <= (int)to->rest_len)
+        return 0;
+    const where_t where = {path->base, normal, (size_t)len - to->rest_len - 1};
+    return walk_existing (&r->then, r->arena, &where, 0, &at, NULL) == 0 &&
+                   at.type == DFS__FILE_TYPE__FILE_DIRECTORY
+               ? at.inode
+               : 0;
+}
+
+int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
+{
+    uint64_t source =
+        to->rest_len && r->state->in_place ? find_parent (r, path, to) : 0;
+
+    while (source && to->rest_len) {
+        pair_t pair = {.dir = to->parent,
+                       .name = to->name,
+                       .len = to->name_len,
+                       .want = {source, DFS__FILE_TYPE__FILE_DIRECTORY, NULL}};
+        Dfs__RecDentry *next;
+        arena_reset (r->arena);
+        if (inode_read (&r->then, r->arena, source, &pair.want.rec, err) <= 0)
+            break;
+        inode_part_owner (r->op, pair.want.rec);
+        int rc = add_directory (r, &pair, &to->parent, err);
+        if (rc < 0)
+            return rc;
+        const char *slash = memchr (to->rest, '/', to->rest_len);
+        to->dir = NULL;
+        to->name = to->rest;
+        to->name_len = slash ? (size_t)(slash - to->rest) : to->rest_len;
+        to->rest += to->name_len + (slash != NULL);
+        to->rest_len -= to->name_len + (slash != NULL);
+        rc = dentry_read (&r->then, r->arena, source, to->name, to->name_len, &next,
+                          err);
+        source =
+            rc > 0 && next->type == DFS__FILE_TYPE__FILE_DIRECTORY ? next->inode : 0;
+    }
+    return make_parents (r->op, to, err);
+}

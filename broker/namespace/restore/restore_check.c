@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The check pass of a restore. It finds every reason to refuse the restore before
+ * anything changes, and fills in the report.
+ *
+ * state->sums has the growth in bytes and in entries: first of the whole restore, then
+ * of each directory on the stack. state->owners has three numbers for each user with a
+ * quota: the id, and the growth in bytes and in files. Negative growth wraps. */
+#include <string.h>
+
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/usage.h"
+#include "broker/namespace/restore/restore_links.h"
+#include "broker/namespace/restore/restore_private.h"
+#include "msgs/envelope.h"
+#include "msgs/path.h"
+
+#define count(report, field, by) message_tell (report, field, (report)->field + (by))
+
+/* --- notes --- */
+
+/* Returns the length of job->after as far as the user may see it. */
+static size_t visible_length (const restore_t *r)
+{
+    const Dfs__RecJob *job = r->job;
+    size_t level = 0;
+
+    if (r->reads_all || job->n_made == 0)
+        return job->after.len;
+    for (size_t i = 0; i < job->after.len; i++) {
+        if (r->state->flags[0] & LEVEL_HIDDEN)
+            return 0;
+        if (job->after.data[i] == '/' && r->state->flags[++level] & LEVEL_HIDDEN)
+            return i;
+    }
+    return job->after.len;
+}
+
+/* Adds a note about the current name to the result. */
+static void note (restore_t *r, int code, const char *text, bool fatal)
+{
+    arena_t *arena = r->op->scratch;
+    Dfs__RestoreNote *row =
+        message_add (arena, r->report, notes, message_new (arena, restore_note));
+
+    row->path.len = visible_length (r);
+    row->path.data = arena_dup (arena, r->job->after.data, row->path.len);
+    row->text = arena_dup (arena, text, strlen (text));
+    message_tell (row, code, code);
+    message_tell (row, failed, fatal);
+}
+
+/* Refuses the restore for a reason that concerns the current name. */
+static int refuse_name (restore_t *r, const dfs_error_t *why, dfs_error_t *err)
+{
+    char shown[160];
+    size_t len = visible_length (r);
+
+    if (len == 0)
+        return fail (err, why->code, "%s", why->text);
+    return fail (err, why->code, "cannot restore %s: %.300s",
+                 path_escape (r->job->after.data, len, shown, sizeof shown), why->text);
+}
+
+/* --- quotas --- */
+
+static int charge_owner (restore_t *r, uint32_t user, uint64_t bytes, uint64_t files,
+                         dfs_error_t *err)
+{
+    Dfs__RecRestore *state = r->state;
+    usage_t usage;
+    size_t i = 0;
+    int rc = usage_read (r->op->view, user, &usage, err);
+
+    if (rc < 0 || (!usage.quota_bytes && !usage.quota_files))
+        return rc;
+    while (i < state->n_owners && state->owners[i] != user)
+        i += 3;
+    if (i == state->n_owners)
+        state->n_owners += 3;
+    state->owners[i] = user;
+    state->owners[i + 1] += bytes;
+    state->owners[i + 2] += files;
+    return 0;
+}
+
+/* The current directory and the owner of REC grow by BYTES and ENTRIES. */
+static int charge (restore_t *r, const Dfs__RecInode *rec, uint64_t bytes,
+                   uint64_t entries, dfs_error_t *err)
+{
+    uint64_t *sums = &r->state->sums[2 * r->job->n_made];
+    const uint32_t owner = usage_owner (rec);
+
+    sums[0] += bytes;
+    sums[1] += entries;
+    return owner ? charge_owner (r, owner, bytes, entries, err) : 0;
+}
+
+/* Returns 1 unless the pass has met the source file under another name. */
+static int is_first_name (restore_t *r, const side_t *want, dfs_error_t *err)
+{
+    uint64_t copy;
+
+    if (!copied_may_meet (want->rec))
+        return 1;
+    int rc = copied_find (r->op, r->state->key, want->id, &copy, err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    rc = copied_note (r->op, r->state->key, want->id, 0, err);
+    return rc < 0 ? rc : 1;
+}
+
+static uint64_t bytes_of (const side_t *side)
+{
+    return sums_of (side->rec).n[D_BYTES];
+}
+
+/* The removal of one hard link frees its share of the file. */
+static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    const side_t *want = &pair->want, *have = &pair->have;
+    const bool keep = pair->verdict == VERDICT_KEEP;
+    int rc = 0;
+
+    if (!r->op->ns->counters[C_QUOTAS] || (keep && bytes_of (want) == bytes_of (have)))
+        return 0;
+    if (!keep && have->id)
+        rc = charge (r, have->rec, 0 - bytes_of (have) / have->rec->nlink,
+                     have->rec->nlink == 1 ? -1ULL : 0, err);
+    if (rc < 0 || !want->id || (rc = is_first_name (r, want, err)) <= 0)
+        return rc;
+    return keep ? charge (r, have->rec, bytes_of (want) - bytes_of (have), 0, err)
+                : charge (r, want->rec, bytes_of (want), 1, err);
+}
+
+static sums_t growth (uint64_t bytes, uint64_t entries)
+{
+    return (sums_t){.n[D_BYTES] = bytes, .n[D_FILES] = entries};
+}
+
+/* A deleted directory comes back even above its quota, which nobody could raise. */
+static int leave (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err)
+{
+    uint64_t *sums = &r->state->sums[2 * r->job->n_made];
+    const sums_t by = growth (sums[2], sums[3]);
+    dfs_error_t why;
+
+    sums[0] += sums[2];
+    sums[1] += sums[3];
+    if (!dir || flags & LEVEL_DOOMED || quota_check_own (r->op, dir, &by, &why) == 0)
+        return 0;
+    return refuse_name (r, &why, err);
+}
+
+int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err)
+{
+    const Dfs__RecRestore *state = r->state;
+    sums_t by = growth (state->sums[0], state->sums[1]);
+
+    for (size_t i = 0; i < to->rest_len; i++) /* each missing parent is an entry */
+        by.n[D_DIRECTORIES] += to->rest[i] != '/' && (i == 0 || to->rest[i - 1] == '/');
+    int rc = quota_check (r->op, to->parent, 0, &by, err);
+    for (size_t i = 0; rc == 0 && i < state->n_owners; i += 3) {
+        by = growth (state->owners[i + 1], state->owners[i + 2]);
+        rc = usage_check (r->op, (uint32_t)state->owners[i], &by, err);
+    }
+    return rc;
+}
+
+/* --- the pass --- */
+
+static void count_pair (restore_t *r, const pair_t *pair)
+{
+    const bool wanted = pair->want.id && !side_is_directory (&pair->want);
+    const bool present = pair->have.id && !side_is_directory (&pair->have);
+    const bool keep = pair->verdict == VERDICT_KEEP;
+    const bool same =
+        keep && restore_same_content (r, pair) && restore_same_attributes (pair);
+
+    count (r->report, files, wanted);
+    count (r->report, back, wanted && !present);
+    count (r->report, changed, wanted && present && !same);
+    count (r->report, gone, present && !wanted);
+    if (!keep && pair->have.id)
+        set_field (r->state, removes, true);
+}
+
+static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    if (!pair->want.id && !pair->have.id)
+        return 0;
+    int rc = restore_judge (r, pair, err);
+    if (rc < 0)
+        return rc;
+    const bool failed = pair->verdict == VERDICT_FAIL;
+    if (failed || pair->verdict == VERDICT_EXEMPT) {
+        if (failed && pair->top)
+            return refuse_name (r, &pair->why, err);
+        count (r->report, failed, failed);
+        note (r, pair->why.code, pair->why.text, failed);
+        if (failed && !r->state->first_code) {
+            dfs_error_t first;
+            set_field (r->state, first_code, refuse_name (r, &pair->why, &first));
+            r->state->first_text =
+                arena_dup (r->op->scratch, first.text, strlen (first.text));
+        }
+        return 0;
+    }
+    const bool keep = pair->verdict == VERDICT_KEEP;
+    if (keep && (rc = restore_must_protect (r, pair, err)) > 0)
+        note (r, 0, "it becomes private, because its restored content was private",
+              false);
+    count_pair (r, pair);
+    if (rc >= 0)
+        rc = charge_pair (r, pair, err);
+    const uint64_t source = side_is_directory (&pair->want) ? pair->want.id : 0;
+    const uint64_t target = side_is_directory (&pair->have) ? pair->have.id : 0;
+    if (rc < 0 || (!source && !target))
+        return rc;
+    return restore_descend (r, pair, source, target, keep ? 0 : LEVEL_DOOMED, err);
+}
+
+const pass_t restore_check_pass = {visit, leave};

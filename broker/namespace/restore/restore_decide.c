@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Decides what a restore does with one name. It changes nothing. The check pass and the
+ * passes that modify the tree all ask here, so that they agree. */
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/restore/restore_links.h"
+#include "broker/namespace/restore/restore_private.h"
+
+int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_read (&r->then, r->arena, id, &rec, err);
+
+    return rc < 0 ? rc : rc == 0;
+}
+
+bool restore_same_content (const restore_t *r, const pair_t *pair)
+{
+    const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
+
+    return (have->restored && have->restored == r->state->index) ||
+           (pair->want.id == pair->have.id && want->version == have->version) ||
+           (want->root == have->root && want->size == have->size);
+}
+
+bool restore_same_attributes (const pair_t *pair)
+{
+    const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
+
+    return want->mode == have->mode && want->setuid == have->setuid &&
+           want->has_uid == have->has_uid && want->uid == have->uid &&
+           want->has_gid == have->has_gid && want->gid == have->gid &&
+           want->n_xattrs == have->n_xattrs &&
+           (!want->n_xattrs || xattrs_hash (want) == xattrs_hash (have)) &&
+           (side_is_directory (&pair->want) || want->mtime_ns == have->mtime_ns);
+}
+
+int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    if (!pair->private || pair->have.id == ROOT_INODE)
+        return 0;
+    int rc = settings_private (r->op->view, r->arena, pair->have.id, err);
+    return rc < 0 ? rc : rc == 0;
+}
+
+/* Large extended attributes count as further records: they bound an entry's memory. */
+static int read_record (restore_t *r, view_t *view, side_t *side, dfs_error_t *err)
+{
+    int rc = inode_must (view, r->arena, side->id, &side->rec, err);
+
+    if (rc < 0) {
+        side->rec = NULL;
+        return rc;
+    }
+    inode_part_owner (r->op, side->rec);
+    for (size_t i = 0; i < side->rec->n_xattrs; i++)
+        r->op->records += (unsigned)(side->rec->xattrs[i]->value.len + 128) / 512;
+    return 0;
+}
+
+/* Returns 1, with the reason in pair->why, if the current inode is a mirror or a link
+ * to another cluster. */
+static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *acl;
+
+    if (!pair->have.id || pair->top)
+        return 0;
+    if (pair->have.rec->elsewhere && pair->have.id != pair->want.id) {
+        fail (&pair->why, DFS_EELSEWHERE, "it leads to another cluster");
+        return 1;
+    }
+    int rc = side_is_directory (&pair->have)
+                 ? table_read (r->op->view, T_ACL, key, key_id (key, pair->have.id),
+                               &dfs__rec_acl__descriptor, r->arena, &acl, err)
+                 : 0;
+    if (rc <= 0 || !acl->home)
+        return rc < 0 ? rc : 0;
+    fail (&pair->why, DFS_EROFS, "it is a mirror of %.200s", acl->home);
+    return 1;
+}
+
+/* A directory that has moved since the restore point has the permissions of its new
+ * place. A private one needs no check, because it stays private. */
+static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    Dfs__RecInode *latest;
+    uint64_t end, dir = pair->want.id;
+    int right;
+
+    if (r->reads_all || pair->private || pair->flags & LEVEL_HIDDEN)
+        return 0;
+    int rc = settings_owner (r->op->view, &dir, err);
+    if (rc == 0)
+        rc = inode_latest (r->op->view, r->arena, dir, &latest, &end, err);
+    if (rc <= 0 || latest->parent == 0 || latest->parent == pair->source_dir)
+        return rc < 0 ? rc : 0;
+    rc = rights_at (&r->then, r->arena, r->state->user, dir, &right, err);
+    return rc < 0 || right >= DFS__RIGHT__RIGHT_READ ? rc : refuse (err, DFS_EPERM);
+}
+
+static int read_source (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    int rc = 0;
+
+    if (pair->want.id == pair->have.id && pair->have.rec->since <= r->then.at)
+        pair->want.rec = pair->have.rec;
+    else
+        rc = read_record (r, &r->then, &pair->want, err);
+    if (rc < 0 || !side_is_directory (&pair->want))
+        return rc;
+    rc = past_absent (&r->then, r->arena, pair->want.id, err);
+    if (rc == 0)
+        rc = settings_private (r->op->view, r->arena, pair->want.id, err);
+    pair->private = rc > 0;
+    return rc < 0 ? rc : check_moved (r, pair, err);
+}
+
+/* Returns 1 if the current inode stays. That is the source's own inode, or one that has
+ * taken its name since the restore point. A file is not changed through a name outside
+ * the tree, unless the user has named that file. */
+static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    const side_t *want = &pair->want, *have = &pair->have;
+    const bool directory = side_is_directory (want);
+
+    if (!want->id || !have->id || want->type != have->type ||
+        pair->flags & LEVEL_DOOMED)
+        return 0;
+    if (want->id == have->id)
+        return directory || pair->top || have->rec->nlink == 1 ||
+                       (restore_same_content (r, pair) &&
+                        restore_same_attributes (pair))
+                   ? 1
+                   : links_within (r->op->view, r->arena, have->id, have->rec,
+                                   r->job->made[0], LINKS_ALL, err);
+    if (!directory &&
+        (want->type != DFS__FILE_TYPE__FILE_REGULAR || have->rec->nlink > 1 ||
+         (!pair->top && copied_may_meet (want->rec))))
+        return 0;
+    return pair->top || !r->state->in_place ? 1 : restore_is_newer (r, have->id, err);
+}
+
+/* Gives the source the settings of the inode that it will become. */
+static int keep_settings (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    Dfs__RecInode *current = pair->have.rec;
+    uint64_t end;
+    int rc = 1;
+
+    if (!pair->want.id)
+        return 0;
+    if (pair->verdict != VERDICT_KEEP)
+        rc = inode_latest (r->op->view, r->arena, pair->want.id, &current, &end, err);
+    return rc <= 0 || current == pair->want.rec
+               ? (rc < 0 ? rc : 0)
+               : xattrs_keep_settings (r->arena, current, pair->want.rec, err);
+}
+
+/* A file keeps its current policy, so old content is counted under that one. */
+static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    pair_t latest = *pair;
+    uint64_t end;
+
+    if (!pair->want.id || pair->want.rec->extents <= REMAKE_EXTENTS)
+        return 0;
+    if (pair->verdict != VERDICT_KEEP) {
+        latest.have.id = pair->want.id;
+        int rc = r->state->in_place
+                     ? inode_latest (r->op->view, r->arena, pair->want.id,
+                                     &latest.have.rec, &end, err)
+                     : 0;
+        if (rc <= 0)
+            return rc;
+    }
+    return latest.have.rec->policy == pair->want.rec->policy ||
+                   restore_same_content (r, &latest)
+               ? 0
+               : fail (err, DFS_ETOOBIG,
+                       "the old version has another policy, and too many extents to "
+                       "change "
+                       "it; restore it to a new path");
+}
+
+static int judge (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    int rc = pair->have.id ? read_record (r, r->op->view, &pair->have, err) : 0;
+
+    if (rc == 0 && (rc = is_exempt (r, pair, err)) > 0) {
+        pair->verdict = pair->flags & LEVEL_DOOMED ? VERDICT_FAIL : VERDICT_EXEMPT;
+        return 0;
+    }
+    if (rc == 0 && pair->want.id)
+        rc = read_source (r, pair, err);
+    if (rc == 0)
+        rc = is_kept (r, pair, err);
+    if (rc < 0)
+        return rc;
+    pair->verdict = rc ? VERDICT_KEEP : VERDICT_REPLACE;
+    rc = keep_settings (r, pair, err);
+    return rc < 0 ? rc : check_policy (r, pair, err);
+}
+
+int restore_judge (restore_t *r, pair_t *pair, dfs_error_t *err)
+{
+    int rc = judge (r, pair, &pair->why);
+
+    if (rc == DFS_EPRUNED || rc == DFS_EPERM || rc == DFS_ETOOBIG) {
+        pair->verdict = VERDICT_FAIL;
+        return 0;
+    }
+    return rc < 0 ? fail (err, rc, "%s", pair->why.text) : 0;
+}

@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* OpRestore at format level 2. It builds a copy of the tree under no name, and its last
+ * entry swaps the copy in. This code is frozen, because brokers of release 2 apply the
+ * same log. */
+#include "broker/namespace/restore/restore.h"
+
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/content/page.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/job.h"
+#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/restore/restore_links.h"
+#include "msgs/path.h"
+
+enum {
+    STEP_MIN = 256,
+    NAME_RECORDS = 8,   /* that bringing one name back writes, at most */
+    PLACE_RECORDS = 40, /* of names above, and of the job */
+};
+
+typedef struct restore {
+    op_t *op;
+    view_t then;
+    place_t to;
+    Dfs__RecJob *job;
+    arena_t *leaf; /* of a name at a time */
+} restore_t;
+
+/* --- one inode --- */
+
+/* A new inode like SOURCE, whose record was REC; a directory is empty. */
+static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
+                       uint64_t parent, uint64_t *id, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    Dfs__RecInode copy = *rec;
+    int rc = rec->root ? page_share (op, rec->root, 1, err) : 0;
+    if (rc < 0)
+        return rc;
+    *id = op->ns->counters[C_NEXT_INODE]++;
+    copy.nlink = 1;
+    copy.since = copy.version = op->index;
+    copy.ctime_ns = op->time;
+    copy.has_orphan = copy.has_orphan_owner = 0;
+    copy.orphan = false;
+    links_begin (op, &copy, parent);
+    copy.subdirs = 0;
+    copy.has_linked = 0;
+    copy.linked = false;
+    set_field (&copy, origin, source);
+    set_field (&copy, origin_at, r->then.at);
+    rc = inode_add (op, *id, &copy, err);
+    return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
+               ? rc
+               : settings_copy (op, source, *id, err);
+}
+
+/* One more name, in DIR, for file ID, which this restore has made. */
+static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (op->view, op->scratch, id, &rec, err);
+
+    if (rc == 0)
+        rc = links_add (op, id, rec, dir, err);
+    if (rc < 0)
+        return rc;
+    rec->nlink++;
+    return inode_amend (op, id, rec, err);
+}
+
+/* What SOURCE was, for a name in DIR of the new tree: hard links stay links. */
+static int bring_back (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
+                       uint64_t dir, uint64_t *id, dfs_error_t *err)
+{
+    uint64_t root = r->job->root;
+    bool meets = copied_may_meet (rec);
+    int rc = meets ? copied_find (r->op, root, source, id, err) : 0;
+
+    if (rc != 0)
+        return rc < 0 ? rc : link_again (r->op, *id, dir, err);
+    rc = copy_inode (r, source, rec, dir, id, err);
+    return rc < 0 || !meets ? rc : copied_note (r->op, root, source, *id, err);
+}
+
+/* TO, a place whose missing directories are made, is inode ID from here on. */
+static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
+                         dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = make_parents (op, to, err);
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, id, &rec, err);
+    if (rc == 0)
+        rc = type == DFS__FILE_TYPE__FILE_DIRECTORY
+                 ? dirstat_move (op, id, 0, to->parent, err)
+                 : links_move (op, id, rec, 0, to->parent, err);
+    if (rc == 0) {
+        links_begin (op, rec, to->parent);
+        rc = inode_amend (op, id, rec, err);
+    }
+    if (rc < 0 || !to->inode || to->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return rc < 0 ? rc : place_inode (op, to, id, type, err);
+    rc = dentry_replace (op, to->parent, to->name, to->name_len, id, type, err);
+    if (rc == 0)
+        rc = touch_directory (op, to->parent, NULL,
+                              (type == DFS__FILE_TYPE__FILE_DIRECTORY) - 1, err);
+    return rc < 0 ? rc : job_remove_tree (op, to->inode, err);
+}
+
+/* --- a tree --- */
+
+/* The path of what was done last in JOB->after: the directory at hand ends in a slash
+ * when nothing of it was. */
+static size_t last_part (const Dfs__RecJob *job)
+{
+    size_t n = job->after.len;
+    while (n > 0 && job->after.data[n - 1] != '/')
+        n--;
+    return n;
+}
+
+static int set_after (restore_t *r, size_t keep, const void *name, size_t len,
+                      bool down, dfs_error_t *err)
+{
+    ProtobufCBinaryData *after = &r->job->after;
+    if (keep + len + down > PATH_MAX_LEN)
+        return refuse (err, DFS_ENAMETOOLONG);
+    memcpy (after->data + keep, name, len);
+    if (down)
+        after->data[keep + len] = '/';
+    after->len = keep + len + down;
+    r->job->has_after = 1;
+    return 0;
+}
+
+/* A directory more in the one at hand. */
+static int count_subdir (restore_t *r, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_must (r->op->view, r->op->scratch, dir, &rec, err);
+    if (rc < 0 || !rec->has_subdirs)
+        return rc;
+    rec->subdirs++;
+    return inode_amend (r->op, dir, rec, err);
+}
+
+/* The next name of the directory at hand. 1: the tree is there. */
+static int next_name (restore_t *r, dfs_error_t *err)
+{
+    Dfs__RecJob *job = r->job;
+    op_t *op = r->op;
+    size_t depth = job->n_made, part = last_part (job), len;
+    uint64_t dir = job->made[depth - 1], id = 0;
+    past_names_t names;
+    Dfs__RecDentry *dentry;
+    Dfs__RecInode *rec;
+    const void *value;
+    size_t room = op->limit - op->records, max = room;
+    past_names (&names, job->sources[depth - 1], job->after.data + part,
+                job->after.len - part);
+    int rc =
+        past_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry, err);
+    op->records += (unsigned)(room - max); /* no past makes it endless */
+    if (rc < 0)
+        return rc;
+    if (rc == 0) { /* up: the directory is the last thing done there */
+        job->n_made = job->n_sources = depth - 1;
+        job->after.len = part ? part - 1 : 0;
+        return depth == 1;
+    }
+    bool down = rc == 1 && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    uint64_t source = rc == 1 ? dentry->inode : 0;
+    Dfs__FileType type = rc == 1 ? dentry->type : DFS__FILE_TYPE__FILE_NONE;
+    rc = set_after (r, part, names.key + 8, names.len - 8, down, err);
+    if (rc < 0 || !source)
+        return rc;
+    if (down && depth == JOB_DEPTH)
+        return refuse (err, DFS_ENAMETOOLONG);
+    rc = inode_must (&r->then, op->scratch, source, &rec, err);
+    if (rc == 0 && down)
+        rc = past_absent (&r->then, r->leaf, source, err);
+    if (rc == 0)
+        rc = bring_back (r, source, rec, dir, &id, err);
+    if (rc == 0)
+        rc = dentry_add (op, dir, names.key + 8, names.len - 8, id, type, err);
+    if (rc < 0 || !down)
+        return rc;
+    job->sources[depth] = source;
+    job->made[depth] = id;
+    job->n_made = job->n_sources = depth + 1;
+    return count_subdir (r, dir, err);
+}
+
+/* As much of the tree as the entry takes. 1: all of it is there. */
+static int build (restore_t *r, dfs_error_t *err)
+{
+    int rc = 0;
+    r->op->untold = true;
+    while (rc == 0 && r->op->records + NAME_RECORDS + PLACE_RECORDS <= r->op->limit)
+        rc = next_name (r, err);
+    r->op->untold = false;
+    return rc;
+}
+
+static int write_job (restore_t *r, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    set_field (r->job, seen_ns, r->op->time);
+    set_field (r->op->result, goes_on, id);
+    return table_write (r->op, T_JOB, key, key_id (key, id), &r->job->base, PUT_ANY,
+                        err);
+}
+
+int restore_level2_abandon (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    job->kind = DFS__JOB_KIND__JOB_REMOVE_TREE;
+    set_field (job, current, job->root);
+    job->n_made = job->n_sources = 0;
+    job->has_after = job->has_to = 0;
+    return copied_end (op, job->root, err);
+}
+
+/* What was built goes again, bit by bit; who asks is told WHY. */
+static int give_up (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error_t *err)
+{
+    Dfs__RecJob *job = r->job;
+    Dfs__OpResult *result = r->op->result;
+    int rc = restore_level2_abandon (r->op, job, err);
+    if (rc == 0)
+        rc = write_job (r, id, err);
+    set_field (result, code, why->code);
+    result->text = arena_dup (r->op->scratch, why->text, strlen (why->text));
+    result->has_goes_on = result->has_version = result->has_inode = 0;
+    return rc;
+}
+
+/* What was built fits where it goes. */
+static int check_quota (restore_t *r, uint64_t root, dfs_error_t *err)
+{
+    dirstat_t row;
+    sums_t its = {.n[D_DIRECTORIES] = 1};
+    int rc = dirstat_read (r->op->view, root, &row, err);
+
+    for (int i = 0; i < D_SUMS; i++)
+        its.n[i] += row.n[i];
+    return rc < 0 ? rc : quota_check_new (r->op, &r->to, &its, err);
+}
+
+/* Goes on with the tree under job ID (0: it has none yet), and puts it in place. */
+static int go_on (restore_t *r, uint64_t id, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    uint8_t key[KEY_MAX];
+    dfs_error_t why = {0};
+    uint64_t root = r->job->root;
+    int rc = build (r, &why);
+    if (rc == 1 && check_quota (r, root, &why) < 0)
+        rc = why.code;
+    if (op->view->broken)
+        return fail (err, why.code, "%s", why.text);
+    if (rc == 1) {
+        if (id) {
+            op->ns->counters[C_JOBS]--;
+            rc = table_del (op, T_JOB, key, key_id (key, id), err);
+        } else
+            rc = 0;
+        if (rc == 0)
+            rc = copied_end (op, root, err);
+        return rc < 0 ? rc
+                      : put_in_place (op, &r->to, root, DFS__FILE_TYPE__FILE_DIRECTORY,
+                                      err);
+    }
+    if (!id) {
+        rc = rc < 0 ? rc : 0;
+        int added = job_add (op, r->job, err);
+        id = op->result->job;
+        op->result->has_job = 0;
+        if (added < 0)
+            return added;
+    }
+    return rc < 0 ? give_up (r, id, &why, err) : write_job (r, id, err);
+}
+
+static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *from,
+                       const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    Dfs__RecJob *job = r->job = arena_alloc (op->scratch, sizeof *job);
+    int rc = past_absent (&r->then, r->leaf, from->inode, err);
+    if (rc < 0)
+        return rc;
+    dfs__rec_job__init (job);
+    job->kind = DFS__JOB_KIND__JOB_RESTORE;
+    set_field (job, session, op->session);
+    set_field (job, at, r->then.at);
+    job->sources = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->sources);
+    job->made = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->made);
+    job->after.data = arena_alloc (op->scratch, PATH_MAX_LEN + 1);
+    job->to = ask->to;
+    job->has_to = 1;
+    set_field (job, to_base, ask->to_base);
+    job->sources[0] = from->inode;
+    job->n_sources = job->n_made = 1;
+    rc = copy_inode (r, from->inode, rec, 0, &job->made[0], err);
+    set_field (job, root, job->made[0]);
+    set_field (op->result, inode, job->root);
+    return rc < 0 ? rc : go_on (r, 0, err);
+}
+
+/* --- beginning, and going on --- */
+
+/* Finds the point in time and the source inode. */
+static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
+                        Dfs__RecInode **rec, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    uint64_t at = ask->at;
+    if (!at) {
+        last_t last;
+        bool deep =
+            rights_whole (op->view, op->scratch, op->user, DFS__RIGHT__RIGHT_READ);
+        int rc = history_last (op->view, op->scratch, WHERE (ask), 0, deep, &last, err);
+        if (rc == 0 && last.at == 0)
+            rc = fail (err, DFS_EEXIST, "is there; name a moment to go back to");
+        if (rc < 0)
+            return rc;
+        at = last.at;
+        *from = (place_t){.inode = last.dentry->inode, .type = last.dentry->type};
+    }
+    int rc = past_view (op->view, at, op->index - 1, &r->then, err);
+    if (rc == 0 && ask->at)
+        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, from, err);
+    return rc < 0 ? rc : inode_must (&r->then, op->scratch, from->inode, rec, err);
+}
+
+static int find_target (restore_t *r, const where_t *where, bool no_replace,
+                        dfs_error_t *err)
+{
+    int rc = walk (r->op->view, r->op->scratch, where, WALK_PARENTS, &r->to, err);
+    if (rc == 0 && r->to.name_len == 0)
+        rc = fail (err, DFS_EINVAL,
+                   "the root cannot be replaced: restore what was in it, by name");
+    return rc == 0 && r->to.inode && no_replace ? refuse (err, DFS_EEXIST) : rc;
+}
+
+static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    place_t from;
+    Dfs__RecInode *rec;
+    uint64_t id;
+    int rc = find_source (r, ask, &from, &rec, err);
+    if (rc == 0)
+        rc = find_target (r, WHERE_TO (ask), ask->no_replace, err);
+    if (rc < 0)
+        return rc;
+    set_field (op->result, version, op->index);
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return start_tree (r, ask, &from, rec, err);
+    if (rec->type == DFS__FILE_TYPE__FILE_REGULAR && r->to.inode == from.inode)
+        return file_go_back (op, from.inode, rec, err);
+    const sums_t its = sums_of (rec);
+    rc = quota_check_new (op, &r->to, &its, err);
+    if (rc == 0)
+        rc = copy_inode (r, from.inode, rec, 0, &id, err);
+    if (rc == 0)
+        set_field (op->result, inode, id);
+    return rc < 0 ? rc : put_in_place (op, &r->to, id, rec->type, err);
+}
+
+/* What the directories under way had is still kept. */
+static int check_kept (restore_t *r, dfs_error_t *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < r->job->n_sources; i++) {
+        arena_reset (r->leaf);
+        rc = past_absent (&r->then, r->leaf, r->job->sources[i], err);
+    }
+    return rc;
+}
+
+static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    op_t *op = r->op;
+    const uint64_t id = ask->job;
+    uint8_t key[KEY_MAX];
+    int rc = table_read (op->view, T_JOB, key, key_id (key, id),
+                         &dfs__rec_job__descriptor, op->scratch, &r->job, err);
+    if (rc == 0)
+        return fail (err, DFS_ESTALE, "that restore has ended");
+    if (rc < 0)
+        return rc;
+    Dfs__RecJob *job = r->job;
+    if (job->session != op->session || job->kind != DFS__JOB_KIND__JOB_RESTORE)
+        return fail (err, DFS_EINVAL, "no restore of this client");
+    /* The permission check has already covered the target. */
+    if (job->to_base != ask->to_base || job->to.len != ask->to.len ||
+        memcmp (job->to.data, ask->to.data, ask->to.len) != 0)
+        return fail (err, DFS_EINVAL, "that restore goes elsewhere");
+    rc = job_widen (op, job, err);
+    if (rc == 0)
+        rc = past_view (op->view, job->at, op->index - 1, &r->then, err);
+    if (rc < 0)
+        return rc;
+    dfs_error_t why = {0};
+    if (find_target (r, WHERE_TO (ask), ask->no_replace, &why) < 0 ||
+        check_kept (r, &why) < 0)
+        return op->view->broken ? fail (err, why.code, "%s", why.text)
+                                : give_up (r, id, &why, err);
+    set_field (op->result, version, op->index);
+    set_field (op->result, inode, job->root);
+    return go_on (r, id, err);
+}
+
+int restore_level2 (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err)
+{
+    restore_t r = {.op = op, .leaf = op->ns->leaf};
+    if (ask->max_records < STEP_MIN || ask->max_records > ENTRY_RECORDS)
+        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
+                     ENTRY_RECORDS);
+    op->limit = ask->max_records;
+    int rc = ask->job ? step (&r, ask, err) : begin (&r, ask, err);
+    op->limit = ENTRY_RECORDS;
+    return rc;
+}

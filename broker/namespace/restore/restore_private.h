@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state that the files of a restore share during one log entry.
+ *
+ * Each pass walks the source tree (the state at job->at) and the target tree (the
+ * current state) side by side, in name order. The job record holds the position:
+ * job->sources and job->made are the stacks of directories, and job->after is the
+ * relative path of the last name. */
+#ifndef BROKER_NAMESPACE_RESTORE_RESTORE_PRIVATE_H
+#define BROKER_NAMESPACE_RESTORE_RESTORE_PRIVATE_H
+
+#include "broker/namespace/records/dentry.h"
+
+typedef struct restore {
+    op_t *op;
+    view_t then; /* the state at job->at */
+    Dfs__RecJob *job;
+    Dfs__RecRestore *state;     /* job->restore */
+    Dfs__RestoreReport *report; /* state->report; its notes are those of this entry */
+    arena_t *arena;             /* reset for each name */
+    bool reads_all;             /* the user may read every directory */
+    unsigned protected;         /* directories that this entry has made private */
+} restore_t;
+
+/* The flags of a level of the stack. */
+enum level_flags {
+    LEVEL_DOOMED = 1, /* the target directory is to be removed */
+    LEVEL_FRESH = 2,  /* this restore has created the target directory */
+    LEVEL_HIDDEN = 4, /* the source directory is private, or in a private one */
+};
+
+/* One side of a pair. ID is 0 if that tree lacks the name. */
+typedef struct side {
+    uint64_t id;
+    Dfs__FileType type;
+    Dfs__RecInode *rec;
+} side_t;
+
+enum verdict {
+    VERDICT_KEEP,    /* the current inode stays, and gets the content of the source */
+    VERDICT_REPLACE, /* the current inode, if any, goes; the source, if any, comes */
+    VERDICT_EXEMPT,  /* another cluster owns the content, so it stays as it is */
+    VERDICT_FAIL,    /* the name cannot be restored */
+};
+
+/* A name in both trees. */
+typedef struct pair {
+    uint64_t source_dir, dir; /* the parents; 0: there is none */
+    const char *name;
+    size_t len;
+    bool top;       /* this is the path that the user named */
+    unsigned flags; /* of the parents' level */
+    side_t want, have;
+    enum verdict verdict;
+    bool private;    /* the source is a private directory */
+    dfs_error_t why; /* of VERDICT_EXEMPT and VERDICT_FAIL */
+} pair_t;
+
+static inline bool side_is_directory (const side_t *side)
+{
+    return side->id && side->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+}
+
+/* A pass. Its functions return 0 or a negative code. */
+typedef struct pass {
+    /* Handles a name, of which the records and the verdict are not filled in yet. */
+    int (*visit) (restore_t *r, pair_t *pair, dfs_error_t *err);
+    /* May be NULL. The walk has popped the level of the target directory DIR. */
+    int (*leave) (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err);
+} pass_t;
+
+extern const pass_t restore_find_pass, restore_check_pass, restore_remove_pass,
+    restore_add_pass;
+
+/* --- restore_walk.c --- */
+
+/* Makes room in the arrays of the job, which may be new or unpacked. */
+int restore_widen (restore_t *r, dfs_error_t *err);
+/* Starts PASS with the top name. */
+int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err);
+/* Continues PASS until the entry is full. Returns 1 at its end, 0 or a negative code.
+ */
+int restore_walk (restore_t *r, const pass_t *pass, dfs_error_t *err);
+/* Makes the walk enter the directories SOURCE and TARGET of PAIR; either may be 0. */
+int restore_descend (restore_t *r, const pair_t *pair, uint64_t source, uint64_t target,
+                     unsigned flags, dfs_error_t *err);
+/* Fills in the place of the name that the walk has handled or left last. */
+void restore_position (const restore_t *r, pair_t *out);
+
+/* --- restore_decide.c --- */
+
+/* Reads the records of PAIR and decides its verdict. */
+int restore_judge (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* For VERDICT_KEEP: return true if nothing of that kind has to change. */
+bool restore_same_content (const restore_t *r, const pair_t *pair);
+bool restore_same_attributes (const pair_t *pair);
+/* For VERDICT_KEEP: returns 1 if the target directory has to become private. */
+int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Returns 1 if inode ID did not exist at the restore point. */
+int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err);
+
+/* --- the passes --- */
+
+/* Returns the restore point that the find pass has determined, or 0. */
+uint64_t restore_found (const restore_t *r);
+/* After the check pass: checks the quotas above TO, and those of the owners. */
+int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err);
+/* Creates the missing parents of TO. If PATH, the source, is also the target, they come
+ * back from the history with their settings. */
+int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The walk that all passes of a restore share. Each name that it looks at counts as a
+ * record, so that an entry takes a bounded time even if it changes nothing. */
+#include <string.h>
+
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/job.h"
+#include "broker/namespace/restore/restore_private.h"
+#include "msgs/path.h"
+
+enum {
+    NAME_RECORDS = 16, /* that one name writes, apart from a change of policy */
+    NOTES_MAX = 32,    /* in the result of one entry */
+    RUNS_ROOM = 3 * 257,
+};
+
+/* Moves the N items at *ARRAY to an array for ROOM of them. */
+static bool widen (arena_t *arena, uint64_t **array, size_t n, size_t room)
+{
+    uint64_t *wide = n <= room ? arena_zalloc (arena, room * sizeof *wide) : NULL;
+
+    if (wide && n)
+        memcpy (wide, *array, n * sizeof *wide);
+    *array = wide;
+    return wide != NULL;
+}
+
+int restore_widen (restore_t *r, dfs_error_t *err)
+{
+    arena_t *arena = r->op->scratch;
+    Dfs__RecJob *job = r->job;
+    Dfs__RecRestore *state = r->state;
+    const size_t depth = job->n_made, users = r->op->ns->catalog.n_users;
+    uint8_t *after = arena_alloc (arena, PATH_MAX_LEN + 1);
+
+    if (!after || job->after.len > PATH_MAX_LEN || job->n_sources != depth ||
+        state->n_flags != depth || state->n_sums != 2 * (depth + 1) ||
+        !widen (arena, &job->sources, depth, JOB_DEPTH) ||
+        !widen (arena, &job->made, depth, JOB_DEPTH) ||
+        !widen (arena, &state->flags, depth, JOB_DEPTH) ||
+        !widen (arena, &state->sums, state->sums ? state->n_sums : 0,
+                2 * (JOB_DEPTH + 1ULL)) ||
+        !widen (arena, &state->owners, state->n_owners, 3 * users + 3) ||
+        !widen (arena, &state->runs, state->n_runs, RUNS_ROOM))
+        return broken (r->op->view, err, DFS_EDAMAGED, "a job record is malformed",
+                       job->index);
+    if (job->after.len)
+        memcpy (after, job->after.data, job->after.len);
+    job->after.data = after;
+    job->has_after = true;
+    return 0;
+}
+
+static void set_depth (restore_t *r, size_t depth)
+{
+    r->job->n_sources = r->job->n_made = r->state->n_flags = depth;
+    r->state->n_sums = 2 * (depth + 1);
+}
+
+/* Returns the offset of the last name in job->after. */
+static size_t last_part (const Dfs__RecJob *job)
+{
+    size_t n = job->after.len;
+
+    while (n > 0 && job->after.data[n - 1] != '/')
+        n--;
+    return n;
+}
+
+void restore_position (const restore_t *r, pair_t *out)
+{
+    const Dfs__RecJob *job = r->job;
+    const size_t depth = job->n_made, part = last_part (job);
+
+    out->top = depth == 0;
+    out->source_dir = depth ? job->sources[depth - 1] : r->state->source_parent;
+    out->dir = depth ? job->made[depth - 1] : job->to_base;
+    out->flags = depth ? (unsigned)r->state->flags[depth - 1] : 0;
+    out->name = (const char *)(depth ? job->after.data + part : job->to.data);
+    out->len = depth ? job->after.len - part : job->to.len;
+}
+
+int restore_descend (restore_t *r, const pair_t *pair, uint64_t source, uint64_t target,
+                     unsigned flags, dfs_error_t *err)
+{
+    Dfs__RecJob *job = r->job;
+    const size_t depth = job->n_made;
+
+    if (depth == JOB_DEPTH || job->after.len == PATH_MAX_LEN)
+        return refuse (err, DFS_ENAMETOOLONG);
+    if (!pair->top)
+        job->after.data[job->after.len++] = '/';
+    job->sources[depth] = source;
+    job->made[depth] = target;
+    r->state->flags[depth] =
+        flags | (pair->private || pair->flags & LEVEL_HIDDEN ? LEVEL_HIDDEN : 0);
+    r->state->sums[2 * depth + 2] = r->state->sums[2 * depth + 3] = 0;
+    set_depth (r, depth + 1);
+    return 0;
+}
+
+static int ascend (restore_t *r, const pass_t *pass, dfs_error_t *err)
+{
+    const size_t depth = r->job->n_made - 1, part = last_part (r->job);
+
+    r->job->after.len = part ? part - 1 : 0;
+    set_depth (r, depth);
+    return pass->leave ? pass->leave (r, r->job->made[depth],
+                                      (unsigned)r->state->flags[depth], err)
+                       : 0;
+}
+
+static int read_side (restore_t *r, view_t *view, uint64_t dir, const pair_t *pair,
+                      side_t *out, dfs_error_t *err)
+{
+    Dfs__RecDentry *dentry;
+    int rc =
+        dir ? dentry_read (view, r->arena, dir, pair->name, pair->len, &dentry, err)
+            : 0;
+
+    *out = rc > 0 ? (side_t){dentry->inode, dentry->type, NULL} : (side_t){0};
+    return rc < 0 ? rc : 0;
+}
+
+int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err)
+{
+    pair_t pair = {.want = {r->state->source, r->state->source_type, NULL}};
+    int rc = 0;
+
+    r->job->after.len = 0;
+    set_depth (r, 0);
+    arena_reset (r->arena);
+    restore_position (r, &pair);
+    if (pair.len == 0)
+        pair.have = (side_t){r->state->target, DFS__FILE_TYPE__FILE_DIRECTORY, NULL};
+    else
+        rc = read_side (r, r->op->view, pair.dir, &pair, &pair.have, err);
+    return rc < 0 ? rc : pass->visit (r, &pair, err);
+}
+
+/* Advances NAMES to the next current or past name of DIR. Returns 1, 0 or negative. */
+static int next_in (restore_t *r, uint64_t dir, const pair_t *last, past_names_t *names,
+                    dfs_error_t *err)
+{
+    past_names (names, dir, last->name, last->len);
+    return dir ? past_names_step (r->op->view, names, err) : 0;
+}
+
+static bool is_before (const past_names_t *a, const past_names_t *b)
+{
+    int order =
+        memcmp (a->key + 8, b->key + 8, (a->len < b->len ? a->len : b->len) - 8);
+
+    return order < 0 || (order == 0 && a->len < b->len);
+}
+
+/* Moves job->after to the next name of either directory. Returns 1, 0 or negative. */
+static int next_name (restore_t *r, dfs_error_t *err)
+{
+    past_names_t source, target;
+    pair_t last;
+
+    restore_position (r, &last);
+    int a = next_in (r, last.source_dir, &last, &source, err);
+    int b = a < 0 || last.dir == last.source_dir
+                ? 0
+                : next_in (r, last.dir, &last, &target, err);
+    if (a < 0 || b < 0 || (a == 0 && b == 0))
+        return a < 0 ? a : b;
+    const past_names_t *first =
+        b == 0 || (a > 0 && is_before (&source, &target)) ? &source : &target;
+    const size_t part = last_part (r->job), len = first->len - 8;
+    if (part + len > PATH_MAX_LEN)
+        return refuse (err, DFS_ENAMETOOLONG);
+    memcpy (r->job->after.data + part, first->key + 8, len);
+    r->job->after.len = part + len;
+    return 1;
+}
+
+/* The system directory holds access keys, mirror records and unfinished uploads. */
+static bool is_system (const pair_t *pair)
+{
+    return (pair->dir == ROOT_INODE || pair->source_dir == ROOT_INODE) &&
+           pair->len == strlen (PATH_SYSTEM_NAME) &&
+           memcmp (pair->name, PATH_SYSTEM_NAME, pair->len) == 0;
+}
+
+static int visit (restore_t *r, const pass_t *pass, dfs_error_t *err)
+{
+    pair_t pair = {0};
+
+    restore_position (r, &pair);
+    if (is_system (&pair))
+        return 0;
+    int rc = read_side (r, &r->then, pair.source_dir, &pair, &pair.want, err);
+    if (rc == 0)
+        rc = read_side (r, r->op->view, pair.dir, &pair, &pair.have, err);
+    return rc < 0 ? rc : pass->visit (r, &pair, err);
+}
+
+int restore_walk (restore_t *r, const pass_t *pass, dfs_error_t *err)
+{
+    op_t *op = r->op;
+
+    while (r->job->n_made > 0) {
+        if (op->records + NAME_RECORDS > op->limit || r->report->n_notes >= NOTES_MAX)
+            return 0;
+        op->records++;
+        arena_reset (r->arena);
+        int rc = next_name (r, err);
+        if (rc >= 0)
+            rc = rc > 0 ? visit (r, pass, err) : ascend (r, pass, err);
+        if (rc < 0)
+            return rc;
+    }
+    return 1;
+}

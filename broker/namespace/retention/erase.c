@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/retention/erase.h"
+
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/job.h"
+#include "broker/namespace/retention/snapshot.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+/* Where a job is: SOURCES are the directories that it is in, AFTER the path of the name
+ * at hand in each, and MADE how far that name is: */
+enum {
+    NAME_DONE = 0, /* the next one comes */
+    NAME_NOW = 1,  /* what it was went; what it is has a past, too */
+    /* else: what it was until then is still to go */
+    RECORDS = 12, /* that one record of the past writes, at most */
+};
+
+#define MINUTE (60ULL * 1000000000) /* to which old moments are known */
+
+typedef struct erase {
+    op_t *op;
+    Dfs__RecJob *job;
+} erase_t;
+
+/* --- one record --- */
+
+/* Nobody may take what POLICY keeps at least. */
+static bool is_locked (const op_t *op, uint32_t policy, const Dfs__RecPast *rec)
+{
+    const Dfs__Policy *found = catalog_policy (&op->ns->catalog, policy);
+
+    return found && found->lock_ns &&
+           rec->running_ns + found->lock_ns > op->ns->counters[C_RUNNING];
+}
+
+/* Takes ROW out of the queue that it waits in. 1: done; 0: it is locked. */
+static int leave_queue (op_t *op, const past_row_t *row, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+
+    for (size_t i = 0; i < catalog->n_policies; i++) {
+        uint32_t policy = catalog->policies[i]->id;
+        uint8_t key[KEY_MAX];
+        Dfs__RecPast *found;
+        memcpy (put32 (key, policy), row->key, row->len);
+        int rc = table_read (op->view, T_DUE, key, 4 + row->len,
+                             &dfs__rec_past__descriptor, op->ns->leaf, &found, err);
+        if (rc == 0)
+            continue;
+        if (rc < 0)
+            return rc;
+        const Dfs__RecPast rec = *found;
+        if (is_locked (op, policy, &rec) || is_locked (op, rec.other, &rec))
+            return 0;
+        rc = snapshot_locks (op, row, policy, &rec, err);
+        if (rc != 0)
+            return rc < 0 ? rc : 0;
+        rc = past_leave (op, T_DUE, key, 4 + row->len, &rec, err);
+        return rc < 0 ? rc : 1;
+    }
+    return snapshot_forget (op, row, err);
+}
+
+/* The record of KEY that ended with entry END goes, unless it is locked. */
+static int drop (op_t *op, enum table table, const uint8_t *key, size_t len,
+                 uint64_t end, dfs_error_t *err)
+{
+    past_row_t row = {.len = 9 + len};
+
+    put64 (row.key, end);
+    row.key[8] = (uint8_t)table;
+    memcpy (row.key + 9, key, len);
+    int rc = leave_queue (op, &row, err);
+    arena_reset (op->ns->leaf);
+    if (rc > 0)
+        rc = past_drop (op, &row, err);
+    return rc < 0 ? rc : 0;
+}
+
+/* What inode ID was until JOB->at. 1: all of it; 0: the entry has no more room. */
+static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id), len;
+    uint64_t until = e->job->at, end;
+    const void *value;
+
+    while (e->op->records + RECORDS <= e->op->limit) {
+        int rc = past_last (e->op->view, T_PAST_INODE, key, n, until, &value, &len,
+                            &end, err);
+        if (rc <= 0)
+            return rc < 0 ? rc : 1;
+        rc = drop (e->op, T_PAST_INODE, key, n, end, err);
+        if (rc < 0)
+            return rc;
+        e->op->records++; /* one that is locked makes it no longer */
+        until = end - 1;
+    }
+    return 0;
+}
+
+/* --- names --- */
+
+static size_t name_at (const Dfs__RecJob *job)
+{
+    size_t n = job->after.len;
+
+    while (n > 0 && job->after.data[n - 1] != '/')
+        n--;
+    return n;
+}
+
+static void go_down (const erase_t *e, uint64_t dir)
+{
+    Dfs__RecJob *job = e->job;
+
+    job->after.data[job->after.len++] = '/';
+    job->sources[job->n_sources++] = dir;
+    job->made[job->n_made++] = NAME_DONE;
+}
+
+/* The last moment of which something may be gone: what a policy locks was replaced
+ * after the one that is returned. */
+static int gone_until (const erase_t *e, uint32_t policy, uint64_t *at,
+                       dfs_error_t *err)
+{
+    const Dfs__Policy *found = catalog_policy (
+        &e->op->ns->catalog, catalog_base (&e->op->ns->catalog, policy));
+    uint64_t lock = found ? found->lock_ns : 0, index = 0;
+
+    *at = e->job->at < e->op->index ? e->job->at : e->op->index;
+    if (lock == 0)
+        return 0;
+    int rc = lock >= e->op->time
+                 ? 0
+                 : moment_find (e->op->view, e->op->time - lock + MINUTE, e->op->index,
+                                &index, err);
+    *at = index < *at ? index : *at;
+    return rc < 0 ? rc : 0;
+}
+
+/* Of a directory that is there and was gone through, nobody can tell what it had. */
+static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t at = 0;
+    int rc = inode_read (e->op->view, e->op->scratch, id, &rec, err);
+
+    if (rc > 0 && gone_until (e, rec->policy, &at, err) < 0)
+        rc = err->code;
+    if (rc <= 0 || rec->pruned >= at)
+        return rc < 0 ? rc : 0;
+    past_alter (e->op);
+    set_field (rec, pruned, at);
+    return inode_amend (e->op, id, rec, err);
+}
+
+/* The next name of the directory at hand, or up. 1: that was the top. */
+static int next_name (const erase_t *e, dfs_error_t *err)
+{
+    Dfs__RecJob *job = e->job;
+    size_t top = job->n_sources - 1, part = name_at (job);
+    past_names_t names;
+
+    if (top == 0 && job->one_name)
+        return 1;
+    past_names (&names, job->sources[top], job->after.data + part,
+                job->after.len - part);
+    int rc = past_names_step (e->op->view, &names, err);
+    if (rc > 0 && part + names.len - 8 < PATH_MAX_LEN) {
+        memcpy (job->after.data + part, names.key + 8, names.len - 8);
+        job->after.len = part + names.len - 8;
+        job->made[top] = job->at;
+        return 0;
+    }
+    if (rc < 0)
+        return rc;
+    job->n_sources = job->n_made = top;
+    job->after.len = part ? part - 1 : 0;
+    return top == 0;
+}
+
+/* What the name at hand was: the newest first. */
+static int take_past (const erase_t *e, const uint8_t *key, size_t n, uint64_t *at,
+                      dfs_error_t *err)
+{
+    const void *value;
+    size_t len;
+    uint64_t end;
+    Dfs__RecInode *now;
+    int rc =
+        past_last (e->op->view, T_PAST_DENTRY, key, n, *at, &value, &len, &end, err);
+    if (rc <= 0) {
+        *at = NAME_NOW;
+        return rc;
+    }
+    Dfs__RecDentry *dentry =
+        dfs__rec_dentry__unpack (arena_allocator (e->op->scratch), len, value);
+    if (!dentry)
+        return broken (e->op->view, err, DFS_EDAMAGED,
+                       "a directory entry in the history is damaged", end);
+    rc = inode_read (e->op->view, e->op->scratch, dentry->inode, &now, err);
+    bool gone = rc == 0;
+    if (gone) { /* else it is elsewhere, and has its past there */
+        rc = drop_versions (e, dentry->inode, err);
+        if (rc <= 0)
+            return rc;
+    }
+    if (rc < 0)
+        return rc;
+    bool down = gone && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+                e->job->n_sources < JOB_DEPTH && e->job->after.len + 1 < PATH_MAX_LEN;
+    rc = drop (e->op, T_PAST_DENTRY, key, n, end, err);
+    *at = end > 2 ? end - 1 : NAME_NOW;
+    if (rc >= 0 && down)
+        go_down (e, dentry->inode);
+    return rc < 0 ? rc : 0;
+}
+
+/* What it is now stays, without its past. */
+static int take_now (const erase_t *e, const uint8_t *key, size_t n, uint64_t *at,
+                     dfs_error_t *err)
+{
+    Dfs__RecDentry *dentry;
+    int rc = dentry_read (e->op->view, e->op->scratch, get64 (key), key + 8, n - 8,
+                          &dentry, err);
+    if (rc > 0)
+        rc = drop_versions (e, dentry->inode, err);
+    else if (rc == 0) {
+        *at = NAME_DONE;
+        return 0;
+    }
+    if (rc <= 0)
+        return rc;
+    *at = NAME_DONE;
+    if (dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY ||
+        e->job->n_sources >= JOB_DEPTH || e->job->after.len + 1 >= PATH_MAX_LEN)
+        return 0;
+    rc = mark_pruned (e, dentry->inode, err);
+    if (rc == 0)
+        go_down (e, dentry->inode);
+    return rc;
+}
+
+/* A bit more. 1: that is all. */
+static int go_on (const erase_t *e, dfs_error_t *err)
+{
+    Dfs__RecJob *job = e->job;
+    size_t top = job->n_sources - 1, part = name_at (job);
+    uint64_t *at = &job->made[top];
+    uint8_t key[KEY_MAX];
+
+    e->op->records++; /* nothing may be written for long */
+    if (*at == NAME_DONE)
+        return next_name (e, err);
+    size_t n = key_dentry (key, job->sources[top], job->after.data + part,
+                           job->after.len - part);
+    return *at == NAME_NOW ? take_now (e, key, n, at, err)
+                           : take_past (e, key, n, at, err);
+}
+
+/* --- the job --- */
+
+int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    const erase_t e = {op, job};
+    int rc = job_widen (op, job, err);
+    if (rc == 0)
+        rc = snapshot_spare (op, job->index, err);
+
+    while (rc == 0 && op->records + 2 * RECORDS <= op->limit)
+        rc = go_on (&e, err);
+    return rc;
+}
+
+/* Something is known of the name that PLACE has. */
+static int is_known (op_t *op, const place_t *place, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t end;
+    size_t n = key_dentry (key, place->parent, place->name, place->name_len);
+
+    return place->inode ? 1
+                        : past_last (op->view, T_PAST_DENTRY, key, n, UINT64_MAX,
+                                     &value, &len, &end, err);
+}
+
+static int check_lock (op_t *op, uint64_t inode, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    char time[32];
+    int rc = inode_must (op->view, op->scratch, inode, &rec, err);
+    const Dfs__Policy *policy =
+        rc < 0 ? NULL
+               : catalog_policy (
+                     &op->ns->catalog,
+                     catalog_base (&op->ns->catalog, rec->policy ? rec->policy : 1));
+
+    if (policy && policy->lock_ns)
+        return fail (err, DFS_EPERM,
+                     "its past is locked: what was replaced or removed stays for %s",
+                     units_format_duration (time, sizeof time, policy->lock_ns));
+    return rc;
+}
+
+int op_erase (op_t *op, const Dfs__OpErase *ask, dfs_error_t *err)
+{
+    Dfs__RecJob job = DFS__REC_JOB__INIT;
+    place_t place;
+    int rc = walk (op->view, op->scratch, WHERE (ask), 0, &place, err);
+
+    if (rc == 0 && place.name_len) {
+        rc = is_known (op, &place, err);
+        if (rc == 0)
+            return refuse (err, DFS_ENOENT);
+    }
+    if (rc >= 0)
+        rc = check_lock (op, place.inode ? place.inode : place.parent, err);
+    if (rc < 0)
+        return rc;
+    uint64_t source = place.name_len ? place.parent : place.inode;
+    uint64_t at = ask->up_to ? ask->up_to : UINT64_MAX;
+    uint64_t made = place.name_len ? at : NAME_DONE;
+    job.kind = DFS__JOB_KIND__JOB_ERASE;
+    set_field (&job, at, at);
+    job.has_one_name = job.one_name = place.name_len > 0;
+    job.has_after = 1;
+    job.after.data = (uint8_t *)(uintptr_t)place.name;
+    job.after.len = place.name_len;
+    job.sources = &source;
+    job.made = &made;
+    job.n_sources = job.n_made = 1;
+    set_field (op->result, version, op->index);
+    const erase_t e = {op, &job};
+    rc = snapshot_spare (op, 0, err);
+    if (rc == 0 && !place.name_len)
+        rc = mark_pruned (&e, source, err);
+    return rc < 0 ? rc : job_add (op, &job, err);
+}

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/namespace/history/snapshot_table.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/planted.h"
+#include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/job.h"
+#include "broker/namespace/retention/retention.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+enum {
+    SNAPSHOTS_MAX = 10000, /* that somebody made */
+    READERS_MAX = 5000,    /* moments that are kept for who reads */
+    SNAPSHOT_PAGE = 2000,  /* rows in one answer */
+    LOOK_ARENA = 64 * 1024,
+};
+
+#define READER_NS   (3600ULL * 1000000000) /* that one lasts: readers ask again */
+#define READER_MARK '~' /* its name begins with that, and no other's */
+
+/* --- rows --- */
+
+int snapshot_take (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
+                   snapshot_row_t *out, dfs_error_t *err)
+{
+    size_t n = k->mv_size - 8;
+    if (k->mv_size <= 8 || n > NAME_MAX_LEN)
+        return broken (view, err, DFS_EDAMAGED, "a snapshot record is malformed", 0);
+    out->index = get64 (k->mv_data);
+    memcpy (out->name, (const char *)k->mv_data + 8, n);
+    out->name[n] = 0;
+    out->rec =
+        dfs__rec_snapshot__unpack (arena_allocator (arena), v->mv_size, v->mv_data);
+    return out->rec ? 1
+                    : broken (view, err, DFS_EDAMAGED, "a snapshot record is malformed",
+                              out->index);
+}
+
+size_t snapshot_key (uint8_t key[KEY_MAX], uint64_t index, const char *name)
+{
+    return key_dentry (key, index, name, strlen (name));
+}
+
+int snapshot_next (view_t *view, arena_t *arena, uint64_t index, const char *name,
+                   snapshot_row_t *out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+    size_t n = snapshot_key (key, index, name);
+    key[n++] = 0;
+    int rc = table_seek (view, T_SNAPSHOT, key, n, &k, &v, err);
+    return rc <= 0 ? rc : snapshot_take (view, arena, &k, &v, out, err);
+}
+
+bool snapshot_has (const Dfs__RecSnapshot *rec, uint32_t policy)
+{
+    for (size_t i = 0; i < rec->n_policies; i++)
+        if (rec->policies[i] == policy)
+            return true;
+    return rec->n_policies == 0;
+}
+
+static int find_name (view_t *view, arena_t *arena, const char *name,
+                      snapshot_row_t *out, dfs_error_t *err)
+{
+    int rc;
+    out->index = 0;
+    out->name[0] = 0;
+    do {
+        arena_reset (arena);
+        rc = snapshot_next (view, arena, out->index, out->name, out, err);
+    } while (rc > 0 && strcmp (out->name, name) != 0);
+    return rc;
+}
+
+int snapshot_find (view_t *view, arena_t *arena, const char *name, uint64_t *index,
+                   dfs_error_t *err)
+{
+    snapshot_row_t row;
+    int rc = find_name (view, arena, name, &row, err);
+    *index = row.index;
+    return rc;
+}
+
+bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy)
+{
+    snapshot_row_t row = {.index = at};
+    while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
+        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)))
+            return true;
+    return false;
+}
+
+/* --- for who asks for a moment that is gone --- */
+
+void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256])
+{
+    uint64_t best = UINT64_MAX;
+    arena_t *arena = arena_new (LOOK_ARENA);
+    snapshot_row_t row = {.index = 0};
+
+    name[0] = 0;
+    for (int i = 0; i < SNAPSHOTS_MAX + READERS_MAX; i++) {
+        arena_reset (arena);
+        if (snapshot_next (view, arena, row.index, row.name, &row, NULL) <= 0)
+            break;
+        uint64_t far = row.index > at ? row.index - at : at - row.index;
+        if (far >= best && row.index >= at)
+            break; /* they come by index: the rest is farther */
+        if (far >= best)
+            continue; /* of the same moment */
+        if ((policy && !snapshot_has (row.rec, catalog_base (view->catalog, policy))) ||
+            row.rec->reader)
+            continue;
+        best = far;
+        memcpy (name, row.name, sizeof row.name);
+    }
+    arena_destroy (&arena);
+}
+
+/* --- making and removing them --- */
+
+static int check_name (const char *name, dfs_error_t *err)
+{
+    size_t len = strlen (name);
+    bool good = len <= 64 && isalpha ((unsigned char)name[0]);
+    for (size_t i = 0; i < len; i++)
+        good = good && (isalnum ((unsigned char)name[i]) || strchr ("-_.:", name[i]));
+    return good ? 0
+                : fail (err, DFS_EINVAL,
+                        "'%.64s': a snapshot's name begins with a letter, and has up "
+                        "to 64 "
+                        "letters, digits and -_.:",
+                        name);
+}
+
+/* How many there are of who reads (READERS), or of others. They are counted only where
+ * all together are MAX. 0, or negative. */
+static int count (op_t *op, bool readers, size_t max, size_t *n, dfs_error_t *err)
+{
+    MDB_val k, v;
+    *n = 0;
+    if (table_size (op->view, T_SNAPSHOT) < max)
+        return 0;
+    MDB_cursor *cursor = table_cursor (op->view, T_SNAPSHOT, err);
+    if (!cursor)
+        return err->code;
+    while (mdb_cursor_get (cursor, &k, &v, MDB_NEXT) == 0)
+        *n += (((const char *)k.mv_data)[8] == READER_MARK) == readers;
+    mdb_cursor_close (cursor);
+    return 0;
+}
+
+/* Everything that the snapshot is to have is still there. */
+static int check_whole (op_t *op, uint64_t at, const Dfs__OpSnapshot *ask,
+                        dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    view_t then;
+    int rc = past_view (op->view, at, op->index, &then, err);
+    for (size_t i = 0; rc == 0 && i < catalog->n_policies; i++) {
+        uint32_t id = catalog->policies[i]->id;
+        bool wanted = ask->n_policies == 0;
+        for (size_t k = 0; k < ask->n_policies; k++)
+            wanted = wanted || ask->policies[k] == id;
+        if (wanted && !past_is_whole (&then, op->scratch, id))
+            rc = past_gone (&then, id, err);
+    }
+    return rc;
+}
+
+/* For who reads the state after entry AT, of what is still whole. Asked for again, it
+ * lasts longer. */
+static int hold (op_t *op, uint64_t at, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    uint8_t key[KEY_MAX];
+    char name[64];
+    const void *value;
+    size_t n, len;
+    Dfs__RecSnapshot rec = DFS__REC_SNAPSHOT__INIT;
+    view_t then;
+
+    snprintf (name, sizeof name, "%c%016" PRIx64 "-%" PRIu64, READER_MARK, op->session,
+              at);
+    int rc = past_view (op->view, at, op->index, &then, err);
+    if (rc == 0)
+        rc = table_fetch (op->view, T_SNAPSHOT, key, snapshot_key (key, at, name),
+                          &value, &len, err);
+    if (rc == 0 && (rc = count (op, true, READERS_MAX, &n, err)) == 0 &&
+        n >= READERS_MAX)
+        return fail (err, DFS_ETOOBIG, "%d moments are kept for readers", READERS_MAX);
+    if (rc < 0)
+        return rc;
+    rec.policies =
+        arena_alloc (op->scratch, (catalog->n_policies + 1) * sizeof *rec.policies);
+    for (size_t i = 0; rec.policies && i < catalog->n_policies; i++)
+        if (past_is_whole (&then, op->scratch, catalog->policies[i]->id))
+            rec.policies[rec.n_policies++] = catalog->policies[i]->id;
+    if (rec.n_policies == 0)
+        return past_gone (&then, 0, err);
+    rec.time_ns = op->time;
+    set_field (&rec, ends, op->ns->counters[C_RUNNING] + READER_NS);
+    set_field (&rec, reader, true);
+    rec.has_by = op->user != 0;
+    rec.by = op->user;
+    set_field (op->result, version, at);
+    return table_write (op, T_SNAPSHOT, key, snapshot_key (key, at, name), &rec.base,
+                        PUT_ANY, err);
+}
+
+int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    snapshot_row_t row;
+    Dfs__RecSnapshot rec = DFS__REC_SNAPSHOT__INIT;
+    uint64_t at = ask->at ? ask->at : op->index;
+    uint64_t running = op->ns->counters[C_RUNNING];
+    size_t n = 0;
+    at = PLANTED_PAST (PAST_SHORT) ? (uint32_t)at : at;
+    if (ask->reader)
+        return hold (op, at, err);
+    int rc = check_name (ask->name, err);
+    if (rc == 0)
+        rc = find_name (op->view, op->ns->leaf, ask->name, &row, err);
+    if (rc > 0)
+        return fail (err, DFS_EEXIST, "a snapshot with this name is there");
+    if (rc == 0)
+        rc = count (op, false, SNAPSHOTS_MAX, &n, err);
+    if (rc == 0 && n >= SNAPSHOTS_MAX)
+        rc = fail (err, DFS_ETOOBIG, "there are %d snapshots, and no more are kept",
+                   SNAPSHOTS_MAX);
+    for (size_t i = 0; rc == 0 && i < ask->n_policies; i++)
+        if (!catalog_policy (&op->ns->catalog, ask->policies[i]))
+            rc = fail (err, DFS_EINVAL, "no policy %u", ask->policies[i]);
+    if (rc == 0)
+        rc = check_whole (op, at, ask, err);
+    if (rc < 0)
+        return rc;
+    past_alter (op);
+    uint64_t time = moment_time (op->view, at);
+    rec.time_ns = ask->boundary_ns  ? ask->boundary_ns
+                  : ask->at && time ? time
+                                    : op->time;
+    rec.has_rule = rec.rule = ask->has_boundary_ns;
+    rec.n_policies = ask->n_policies;
+    rec.policies = arena_need (op->scratch, ask->n_policies * sizeof *rec.policies + 1);
+    for (size_t i = 0; i < ask->n_policies; i++)
+        rec.policies[i] = catalog_base (&op->ns->catalog, ask->policies[i]);
+    rec.has_ends = ask->for_ns != 0;
+    rec.ends = ask->for_ns ? running + ask->for_ns : 0;
+    rec.has_locked = ask->lock_ns != 0;
+    rec.locked = ask->lock_ns ? running + ask->lock_ns : 0;
+    rec.has_by = op->user != 0;
+    rec.by = op->user;
+    set_field (op->result, version, at);
+    return table_write (op, T_SNAPSHOT, key, snapshot_key (key, at, ask->name),
+                        &rec.base, PUT_NEW, err);
+}
+
+int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    snapshot_row_t row;
+    MDB_val k, v;
+    char until[32];
+    int rc = find_name (op->view, op->ns->leaf, ask->name, &row, err);
+    uint64_t running = op->ns->counters[C_RUNNING];
+    if (rc == 0)
+        return fail (err, DFS_ENOENT, "no such snapshot");
+    if (rc > 0 && row.rec->locked > running)
+        return fail (
+            err, DFS_EPERM, "it is locked for another %s",
+            units_format_duration (until, sizeof until, row.rec->locked - running));
+    past_alter (op);
+    if (rc > 0)
+        rc = table_del (op, T_SNAPSHOT, key, snapshot_key (key, row.index, row.name),
+                        err);
+    if (rc == 0)
+        rc = table_seek (op->view, T_KEPT, key, key_id (key, row.index), &k, &v, err);
+    if (rc <= 0 || get64 (k.mv_data) != row.index || PLANTED_PAST (PAST_TOO_MANY))
+        return rc < 0 ? rc : 0;
+    Dfs__RecJob job = DFS__REC_JOB__INIT;
+    job.kind = DFS__JOB_KIND__JOB_SNAPSHOT;
+    set_field (&job, at, row.index);
+    set_field (&job, after, ((ProtobufCBinaryData){8, key}));
+    return job_add (op, &job, err);
+}
+
+/* --- looking at them --- */
+
+int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *ask, arena_t *arena,
+                         Dfs__SnapshotsReply *out, dfs_error_t *err)
+{
+    uint64_t running = self->counters[C_RUNNING];
+    snapshot_row_t row = {.index = ask->from};
+    int rc = state_begin (self, err);
+    dfs__snapshots_reply__init (out);
+    out->rows = arena_alloc (arena, SNAPSHOT_PAGE * sizeof *out->rows);
+    if (!out->rows || strlen (ask->from_name ? ask->from_name : "") > NAME_MAX_LEN)
+        return refuse (err, DFS_EINVAL);
+    strcpy (row.name, ask->from_name ? ask->from_name : "");
+    while (rc == 0 && out->n_rows < SNAPSHOT_PAGE) {
+        arena_reset (self->leaf);
+        rc = snapshot_next (&self->view, self->leaf, row.index, row.name, &row, err);
+        if (rc <= 0)
+            return rc;
+        rc = 0;
+        if (row.rec->reader)
+            continue;
+        Dfs__SnapshotRow *r = out->rows[out->n_rows++] = arena_alloc (arena, sizeof *r);
+        if (!r)
+            return refuse (err, DFS_ENOMEM);
+        dfs__snapshot_row__init (r);
+        r->name = arena_dup (arena, row.name, strlen (row.name));
+        r->index = row.index;
+        r->time_ns = row.rec->time_ns;
+        r->n_policies = row.rec->n_policies;
+        r->policies =
+            arena_dup (arena, row.rec->policies, r->n_policies * sizeof *r->policies);
+        r->has_rule = r->rule = row.rec->rule;
+        r->has_left_ns = row.rec->has_ends;
+        r->left_ns = row.rec->ends > running ? row.rec->ends - running : 0;
+        r->has_locked_ns = row.rec->locked > running;
+        r->locked_ns = r->has_locked_ns ? row.rec->locked - running : 0;
+        const Dfs__User *user = catalog_user (&self->catalog, row.rec->by);
+        if (user)
+            r->user = arena_dup (arena, user->name, strlen (user->name));
+    }
+    set_field (out, more, rc == 0);
+    return rc;
+}
+
+bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])
+{
+    snapshot_row_t row = {.index = 0};
+    uint64_t running = self->counters[C_RUNNING];
+    if (state_begin (self, NULL) < 0 || table_size (&self->view, T_SNAPSHOT) == 0)
+        return false;
+    for (;;) {
+        arena_reset (self->leaf);
+        if (snapshot_next (&self->view, self->leaf, row.index, row.name, &row, NULL) <=
+            0)
+            return false;
+        const Dfs__RecSnapshot *rec = row.rec;
+        bool over = (rec->has_ends && rec->ends <= running) ||
+                    (rec->rule && rec->n_policies == 1 &&
+                     !rules_keep (&self->catalog, rec->policies[0], rec->time_ns, now));
+        if (over && rec->locked <= running) {
+            strcpy (name, row.name);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Snapshots: log indexes whose state is kept. What history lets go stays in `kept`,
+ * under the newest snapshot that sees it. */
+#ifndef BROKER_NAMESPACE_RETENTION_SNAPSHOT_H
+#define BROKER_NAMESPACE_RETENTION_SNAPSHOT_H
+
+#include "broker/namespace/db/state.h"
+#include "broker/namespace/history/past.h"
+
+int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err);
+int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t *err);
+/* Goes on with what a removed snapshot kept. 1: that is all. */
+int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
+
+/* The past record ROW, which POLICY and REC->other have let go, is kept by a snapshot:
+ * 1; 0 when none sees it. */
+int snapshot_keep (op_t *op, const past_row_t *row, uint32_t policy,
+                   const Dfs__RecPast *rec, dfs_error_t *err);
+/* 1: a locked snapshot sees the past record ROW, which POLICY and REC->other keep. */
+int snapshot_locks (op_t *op, const past_row_t *row, uint32_t policy,
+                    const Dfs__RecPast *rec, dfs_error_t *err);
+/* Takes the past record ROW from the snapshot that keeps it. 1: done; 0: a locked one
+ * sees it, or none keeps it. */
+int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err);
+/* A job that began with entry SINCE (0: it begins now) erases the past: what locked
+ * snapshots see stays, and they are told. */
+int snapshot_spare (op_t *op, uint64_t since, dfs_error_t *err);
+/* The snapshot of index AT that has what is under POLICY was spared by all that was
+ * erased up to entry UNTIL. */
+bool snapshot_spared (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
+                      uint64_t until);
+/* There is a snapshot of index AT that has what is under POLICY. */
+bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy);
+/* The snapshot nearest to index AT that has what is under POLICY (0: any): its NAME, ""
+ * when there is none. */
+void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256]);
+/* 1 with the index of the snapshot NAME, 0, negative. */
+int snapshot_find (view_t *view, arena_t *arena, const char *name, uint64_t *index,
+                   dfs_error_t *err);
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What snapshots keep of what history lets go, and what locked ones keep of what
+ * somebody wants gone. */
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/planted.h"
+#include "broker/namespace/history/snapshot_table.h"
+
+enum { KEEP_RECORDS = 4 }; /* that one past record writes, but for its pages */
+
+/* The newest snapshot, or LOCKED one, that sees a record of POLICY or OTHER from SINCE
+ * until END. 1 with *INDEX, 0, negative. */
+static int sees (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
+                 uint32_t other, bool locked, uint64_t *index, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, end);
+    for (;;) {
+        MDB_val k, v;
+        snapshot_row_t row;
+        int rc = table_before (op->view, T_SNAPSHOT, key, n, &k, &v, err);
+        if (rc <= 0 || get64 (k.mv_data) < since)
+            return rc < 0 ? rc : 0;
+        arena_reset (op->ns->leaf);
+        rc = snapshot_take (op->view, op->ns->leaf, &k, &v, &row, err);
+        if (rc < 0)
+            return rc;
+        *index = row.index;
+        if ((snapshot_has (row.rec, policy) || snapshot_has (row.rec, other)) &&
+            (!locked || row.rec->locked > op->ns->counters[C_RUNNING]))
+            return 1;
+        op->records++; /* nothing is written, but no number makes it endless */
+        n = snapshot_key (key, row.index, row.name);
+    }
+}
+
+/* Since when the record was there that ROW names. */
+static int since_of (op_t *op, const past_row_t *row, uint64_t *since, dfs_error_t *err)
+{
+    enum table table = (enum table)row->key[8];
+    uint64_t end;
+    const void *value;
+    size_t len;
+    arena_t *leaf = op->ns->leaf;
+    int rc = past_last (op->view, table, row->key + 9, row->len - 9, get64 (row->key),
+                        &value, &len, &end, err);
+    arena_reset (leaf);
+    if (rc > 0 && end == get64 (row->key)) {
+        Dfs__RecInode *inode = NULL;
+        Dfs__RecDentry *dentry = NULL;
+        if (table == T_PAST_INODE)
+            inode = dfs__rec_inode__unpack (arena_allocator (leaf), len, value);
+        else
+            dentry = dfs__rec_dentry__unpack (arena_allocator (leaf), len, value);
+        *since = inode ? inode->since : dentry ? dentry->since : 0;
+        if (inode || dentry)
+            return 0;
+    }
+    return rc < 0 ? rc
+                  : broken (op->view, err, DFS_EDAMAGED, "a history record is missing",
+                            get64 (row->key));
+}
+
+int snapshot_keep (op_t *op, const past_row_t *row, uint32_t policy,
+                   const Dfs__RecPast *rec, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t since = 0, index = 0;
+    Dfs__RecPast kept = *rec;
+    if (table_size (op->view, T_SNAPSHOT) == 0 || PLANTED_PAST (PAST_TOO_FEW))
+        return 0;
+    int rc = since_of (op, row, &since, err);
+    if (rc == 0)
+        rc = sees (op, since, get64 (row->key), policy,
+                   rec->has_other ? rec->other : policy, false, &index, err);
+    if (rc <= 0)
+        return rc;
+    set_field (&kept, policy, policy);
+    memcpy (put64 (key, index), row->key, row->len);
+    op->ns->counters[C_KEPT_BYTES] += kept.bytes;
+    rc = table_write (op, T_KEPT, key, 8 + row->len, &kept.base, PUT_ANY, err);
+    return rc < 0 ? rc : 1;
+}
+
+int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    while (op->records + KEEP_RECORDS < op->limit) {
+        size_t n = job->after.len < KEY_MAX ? job->after.len : 0;
+        MDB_val k, v;
+        past_row_t row;
+        memcpy (key, job->after.data, n);
+        int rc = table_seek (op->view, T_KEPT, key, n, &k, &v, err);
+        if (rc <= 0 || get64 (k.mv_data) != job->at)
+            return rc < 0 ? rc : 1;
+        arena_reset (op->ns->item);
+        Dfs__RecPast *rec = dfs__rec_past__unpack (arena_allocator (op->ns->item),
+                                                   v.mv_size, v.mv_data);
+        if (!rec || !past_row ((const uint8_t *)k.mv_data + 8, k.mv_size - 8, &row))
+            return broken (op->view, err, DFS_EDAMAGED,
+                           "a record retained by a snapshot is malformed", job->at);
+        n = k.mv_size;
+        memcpy (key, k.mv_data, n);
+        uint32_t policy = rec->policy, other = rec->has_other ? rec->other : policy;
+        rc = past_leave (op, T_KEPT, key, n, rec, err);
+        if (rc == 0)
+            rc = snapshot_keep (op, &row, policy, rec, err);
+        if (rc == 0) {
+            rc = past_drop (op, &row, err);
+            if (rc == 0)
+                rc = past_raise_whole (op, policy, get64 (row.key), err);
+            if (rc == 0 && other != policy)
+                rc = past_raise_whole (op, other, get64 (row.key), err);
+        }
+        if (rc < 0)
+            return rc;
+        key[n++] = 0; /* one that another of this index keeps is passed over */
+        job->after.data = arena_dup (op->scratch, key, n);
+        job->after.len = n;
+        job->has_after = 1;
+    }
+    return 0;
+}
+
+int snapshot_locks (op_t *op, const past_row_t *row, uint32_t policy,
+                    const Dfs__RecPast *rec, dfs_error_t *err)
+{
+    uint64_t since = 0, index;
+    if (table_size (op->view, T_SNAPSHOT) == 0)
+        return 0;
+    int rc = since_of (op, row, &since, err);
+    return rc < 0 ? rc
+                  : sees (op, since, get64 (row->key), policy,
+                          rec->has_other ? rec->other : policy, true, &index, err);
+}
+
+int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err)
+{
+    snapshot_row_t at = {.index = 0};
+    uint8_t key[KEY_MAX];
+    for (;;) {
+        Dfs__RecPast *found;
+        arena_reset (op->ns->leaf);
+        int rc = snapshot_next (op->view, op->ns->leaf, at.index, at.name, &at, err);
+        if (rc <= 0 || at.index >= get64 (row->key))
+            return rc < 0 ? rc : 0;
+        memcpy (put64 (key, at.index), row->key, row->len);
+        rc = table_read (op->view, T_KEPT, key, 8 + row->len,
+                         &dfs__rec_past__descriptor, op->ns->leaf, &found, err);
+        if (rc == 0)
+            continue;
+        Dfs__RecPast rec = rc > 0 ? *found : (Dfs__RecPast)DFS__REC_PAST__INIT;
+        if (rc > 0)
+            rc = snapshot_locks (op, row, rec.policy, &rec, err);
+        if (rc != 0)
+            return rc < 0 ? rc : 0;
+        rc = past_leave (op, T_KEPT, key, 8 + row->len, &rec, err);
+        return rc < 0 ? rc : 1;
+    }
+}
+
+int snapshot_spare (op_t *op, uint64_t since, dfs_error_t *err)
+{
+    snapshot_row_t row = {.index = 0};
+    uint8_t key[KEY_MAX];
+    while (table_size (op->view, T_SNAPSHOT) > 0) {
+        arena_reset (op->ns->leaf);
+        int rc = snapshot_next (op->view, op->ns->leaf, row.index, row.name, &row, err);
+        if (rc <= 0)
+            return rc;
+        bool spared =
+            row.rec->locked > op->ns->counters[C_RUNNING] && row.rec->spared >= since;
+        uint64_t index = spared ? op->index : 0;
+        if (row.rec->spared == index)
+            continue;
+        row.rec->has_spared = spared;
+        row.rec->spared = index;
+        rc = table_write (op, T_SNAPSHOT, key, snapshot_key (key, row.index, row.name),
+                          &row.rec->base, PUT_ANY, err);
+        if (rc < 0)
+            return rc;
+    }
+    return 0;
+}
+
+bool snapshot_spared (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
+                      uint64_t until)
+{
+    snapshot_row_t row = {.index = at};
+    while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
+        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)) &&
+            row.rec->spared >= until)
+            return true;
+    return false;
+}
