@@ -142,7 +142,7 @@ static void forget_work (core_t *core)
 {
     for (size_t i = PARTS; i-- > LASTING;)
         end_part (core, i);
-    members_forget_work (core);
+    members_reset_work (core);
     memset (core->alarms, 0, sizeof core->alarms);
     memset (core->rang, 0, sizeof core->rang);
     memset (&core->figures, 0, sizeof core->figures);
@@ -192,7 +192,7 @@ static void on_order (core_t *core, const event_t *event)
     const event_order_t *order = &event->u.order;
 
     if (!verify_result (core, order) && !drops_result (core, order))
-        care_result (core, order);
+        repair_result (core, order);
 }
 
 static void on_session_gone (core_t *core, const event_t *event)
@@ -218,14 +218,14 @@ static void on_effect (core_t *core, const reclaim_effect_t *effect)
         chunk = chunks_find (core, &effect->key);
         if (!chunk)
             break;
-        news_add (core, (news_t){.kind = NEWS_CHUNK, .key = effect->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
         if (effect->kind == EFFECT_CONDEMNED)
             uploads_condemned (core, chunk);
         break;
     case EFFECT_DROP:
         verify_dropped (core, &effect->key, effect->worker);
         drops_added (core);
-        news_add (core, (news_t){.kind = NEWS_CHUNK, .key = effect->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
         break;
     case EFFECT_HOLD:
         reclaim_wake (core);
@@ -244,7 +244,7 @@ static void on_effects (core_t *core, const event_t *event)
 
 static void on_proposed (core_t *core, const event_t *event)
 {
-    entries_event (core, event);
+    proposals_result (core, event);
     core_ring (core, TIMER_RECLAIM);
 }
 
@@ -255,7 +255,7 @@ static core_event_f *const hearers[][2] = {
     [EVENT_POLICY] = {on_policy},
     [EVENT_WORKER_HELLO] = {members_hello},
     [EVENT_WORKER_CLOSED] = {members_closed},
-    [EVENT_HEARTBEAT] = {members_heartbeat, steal_beat},
+    [EVENT_HEARTBEAT] = {members_heartbeat, steal_heartbeat},
     [EVENT_PROBE_RESULT] = {members_probe},
     [EVENT_CHANGES] = {changes_event, uploads_proved},
     [EVENT_REFUSED] = {grants_refused},
@@ -273,7 +273,7 @@ static core_event_f *const hearers[][2] = {
     [EVENT_EFFECTS] = {on_effects},
     [EVENT_PROPOSED] = {on_proposed},
     [EVENT_REPAIR_RESUME] = {sweep_resume},
-    [EVENT_REBALANCE] = {balance_now},
+    [EVENT_REBALANCE] = {balance_request},
 };
 
 static void on_event (core_t *core, const event_t *event)
@@ -281,7 +281,7 @@ static void on_event (core_t *core, const event_t *event)
     /* Those begin with the worker's id. */
     if (event->type == EVENT_WORKER_HEARD ||
         (event->type >= EVENT_CHANGES && event->type <= EVENT_YIELDED))
-        members_heard (core, event->u.worker.id);
+        members_seen (core, event->u.worker.id);
     for (size_t i = 0; i < 2 && hearers[event->type][i]; i++)
         hearers[event->type][i](core, event);
 }
@@ -290,7 +290,7 @@ static void on_event (core_t *core, const event_t *event)
 static core_timer_f *const deadlines[] = {
     [TIMER_WORKER] = members_timer,
     [TIMER_GRANT] = grants_timer,
-    [TIMER_ORDER] = care_order_timer,
+    [TIMER_ORDER] = repair_order_timer,
     [TIMER_VERIFY] = verify_timer,
 };
 
@@ -310,20 +310,20 @@ static void on_timer (core_t *core, uint32_t kind, uint64_t id)
 static void tell_of_worker (core_t *core, worker_t *worker, int before)
 {
     if (worker->state != before && !worker_live (worker)) {
-        grants_look_at (core, worker, true);
+        grants_check_worker (core, worker, true);
         verify_worker_down (core, worker);
-        care_batch_lost (core, worker);
+        repair_trim_worker_down (core, worker);
     }
     if (worker_live (worker) && worker->synced)
-        grants_look_at (core, worker, false);
+        grants_check_worker (core, worker, false);
     sweep_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core);
-    care_worker_changed (core, worker);
+    repair_worker_changed (core, worker);
     core_ring (core, TIMER_PLACE);
 }
 
-static void tell_of_change (core_t *core, const news_t *note, const chunk_t *chunk)
+static void tell_of_change (core_t *core, const internal_event_t *note, const chunk_t *chunk)
 {
     if (note->change == CHANGE_GONE && note->synced)
         drops_gone (core, &note->key, note->worker->member.id);
@@ -333,30 +333,30 @@ static void tell_of_change (core_t *core, const news_t *note, const chunk_t *chu
         sweep_check (core, &note->key);
 }
 
-static void tell_of_chunk (core_t *core, const news_t *note)
+static void tell_of_chunk (core_t *core, const internal_event_t *note)
 {
     chunk_t *chunk = chunks_find (core, &note->key);
 
-    if (note->kind == NEWS_CHANGE)
+    if (note->kind == INTERNAL_CHANGE)
         tell_of_change (core, note, chunk);
     if (chunk && chunk->job)
-        care_news (core, chunk, note);
+        repair_chunk_changed (core, chunk, note);
     if (chunk && !list_empty (&chunk->pins))
-        uploads_news (core, chunk);
+        uploads_chunk_changed (core, chunk);
 }
 
 /* Hands out the notes of this step; those that come of it as well. */
 static void hand_out (core_t *core)
 {
     for (size_t i = 0; i < core->n_notes; i++) {
-        const news_t note = core->notes[i];
+        const internal_event_t note = core->notes[i];
 
-        if (note.kind == NEWS_WORKER)
+        if (note.kind == INTERNAL_WORKER)
             tell_of_worker (core, note.worker, note.before);
-        else if (note.kind != NEWS_STUCK)
+        else if (note.kind != INTERNAL_STUCK)
             tell_of_chunk (core, &note);
         else if (chunks_find (core, &note.key))
-            uploads_copy_stuck (core, chunks_find (core, &note.key));
+            uploads_repair_stuck (core, chunks_find (core, &note.key));
     }
     core->n_notes = 0;
 }
@@ -373,33 +373,33 @@ void core_step (core_t *self, const event_t *event, actions_t *actions)
     self->log_index = event->log_index;
     self->clock_off = event->clock_off;
     self->out = actions;
-    members_late (self, late);
+    members_compensate_delay (self, late);
     /* The event first: a sign of life that is here already beats a deadline. */
     on_event (self, event);
     while (timer_heap_pop (self->timers, self->now, &kind, &id))
         on_timer (self, kind, id);
     uploads_expire (self);
     hand_out (self);
-    care_pump (self);
+    repair_dispatch (self);
     hand_out (self);
     drops_flush (self);
-    care_trim (self);
+    repair_trim (self);
     reclaim_flush (self);
     balance_flush (self);
     sweep_flush (self);
-    care_pump (self);
+    repair_dispatch (self);
     hand_out (self);
     place_retry (self);
     place_flush (self);
     grants_flush (self);
-    entries_flush (self);
+    proposals_flush (self);
     members_flush (self);
     self->out = NULL;
 }
 
 bool core_waits (const core_t *self)
 {
-    return changes_wait (self);
+    return changes_pending (self);
 }
 
 uint64_t core_wake (const core_t *self)

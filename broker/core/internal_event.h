@@ -8,24 +8,24 @@
 
 struct worker;
 
-enum news_kind {
-    NEWS_CHANGE, /* WORKER reported a CHANGE of KEY, and the tables know it */
-    NEWS_CHUNK,  /* the copies of KEY count otherwise now */
-    NEWS_STUCK,  /* no further copy of KEY can be made for now */
-    NEWS_WORKER, /* WORKER was in state BEFORE, or has begun to take chunks, or ceased
+enum internal_event_kind {
+    INTERNAL_CHANGE, /* WORKER reported a CHANGE of KEY, and the tables know it */
+    INTERNAL_CHUNK,  /* the copies of KEY count otherwise now */
+    INTERNAL_STUCK,  /* no further copy of KEY can be made for now */
+    INTERNAL_WORKER, /* WORKER was in state BEFORE, or has begun to take chunks, or ceased
                     to,  or is synced */
 };
 
 typedef struct news {
-    enum news_kind kind;
+    enum internal_event_kind kind;
     copykey_t key;
     int change;            /* enum core_change_kind */
     bool synced;           /* WORKER was synced before: this is the present */
     struct worker *worker; /* valid until the step ends */
     int before;
-} news_t;
+} internal_event_t;
 
-static inline void news_add (core_t *core, news_t note)
+static inline void internal_event_add (core_t *core, internal_event_t note)
 {
     ARRAY_ROOM (core->notes, core->cap_notes, core->n_notes);
     core->notes[core->n_notes++] = note;

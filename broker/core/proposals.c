@@ -8,7 +8,7 @@
 /* What one module wants of one kind. */
 typedef struct wish {
     enum core_proposal what;
-    entries_decided_f *decided;
+    proposals_done_f *decided;
     bool wanted;    /* another entry */
     uint64_t token; /* of the one under way; 0: none is */
     size_t sent;    /* rows that it has, the first ones */
@@ -34,7 +34,7 @@ static void end_entries (core_t *core)
 const core_part_t entries_part = {.size = sizeof (entries_t), .end = end_entries};
 
 static wish_t *get_wish (core_t *core, enum core_proposal what,
-                         entries_decided_f *decided)
+                         proposals_done_f *decided)
 {
     entries_t *self = core->entries;
     size_t i = 0;
@@ -50,8 +50,8 @@ static wish_t *get_wish (core_t *core, enum core_proposal what,
     return &self->wishes[i];
 }
 
-void entries_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
-                  entries_decided_f *decided)
+void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
+                  proposals_done_f *decided)
 {
     wish_t *wish = get_wish (core, what, decided);
 
@@ -61,14 +61,14 @@ void entries_add (core_t *core, enum core_proposal what, const core_reclaim_t *r
     wish->rows[wish->n++] = *row;
 }
 
-void entries_hold (core_t *core, const char *why, entries_decided_f *decided)
+void proposals_hold (core_t *core, const char *why, proposals_done_f *decided)
 {
     wish_t *wish = get_wish (core, PROPOSE_HOLD, decided);
 
     snprintf (wish->why, sizeof wish->why, "%s", why);
 }
 
-size_t entries_open (const core_t *core, entries_decided_f *decided)
+size_t proposals_pending (const core_t *core, proposals_done_f *decided)
 {
     const entries_t *self = core->entries;
     size_t n = 0;
@@ -79,7 +79,7 @@ size_t entries_open (const core_t *core, entries_decided_f *decided)
     return n;
 }
 
-void entries_flush (core_t *core)
+void proposals_flush (core_t *core)
 {
     for (size_t i = 0; i < core->entries->n; i++) {
         wish_t *wish = &core->entries->wishes[i];
@@ -99,7 +99,7 @@ void entries_flush (core_t *core)
     }
 }
 
-void entries_event (core_t *core, const event_t *event)
+void proposals_result (core_t *core, const event_t *event)
 {
     const event_proposed_t *proposed = &event->u.proposed;
 

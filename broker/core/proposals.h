@@ -7,20 +7,20 @@
 #include "broker/core/state.h"
 
 /* An entry was applied (DFS_OK), or was not taken: its rows are forgotten. */
-typedef void entries_decided_f (core_t *core, int code);
+typedef void proposals_done_f (core_t *core, int code);
 
 extern const core_part_t entries_part;
 
 /* ROW goes with the next entry of that kind; NULL: there shall be one, if an empty one.
  */
-void entries_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
-                  entries_decided_f *decided);
+void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
+                  proposals_done_f *decided);
 /* Reclaim shall be held, because of WHY (copied). */
-void entries_hold (core_t *core, const char *why, entries_decided_f *decided);
+void proposals_hold (core_t *core, const char *why, proposals_done_f *decided);
 /* Rows, and entries, of which DECIDED has not heard. */
-size_t entries_open (const core_t *core, entries_decided_f *decided);
-core_event_f entries_event;
+size_t proposals_pending (const core_t *core, proposals_done_f *decided);
+core_event_f proposals_result;
 /* Proposes what can be proposed; at the end of each step. */
-void entries_flush (core_t *core);
+void proposals_flush (core_t *core);
 
 #endif

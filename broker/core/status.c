@@ -64,9 +64,9 @@ void core_status (const core_t *core, core_status_t *out)
     out->pins = core->place->pins;
     out->waiting = core->place->waiting;
     out->grants = map_count (core->grants);
-    members_placeable (core, &takers);
+    members_eligible (core, &takers);
     out->takers = takers;
-    care_status (core, out);
+    repair_status (core, out);
     sweep_status (core, out);
     reclaim_status (core, out);
     balance_status (core, out);

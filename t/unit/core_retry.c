@@ -363,7 +363,7 @@ static void test_move_in_use (void **state)
     cluster_place (&c, 1, 1, 1000, 0);
     assert_true (cluster_want (&c, ACTION_PLACED)->u.placed.items[0].have);
     c.core->out = c.actions;
-    care_move (c.core, chunks_get (c.core, &found.key), &found, 1, 3);
+    repair_move (c.core, chunks_get (c.core, &found.key), &found, 1, 3);
     c.core->out = NULL;
     c.looked = 0;
     cluster_pass (&c, 300 * SEC, ALL);
@@ -382,7 +382,7 @@ static void begin_move (play_t *p)
     play (p, 1);
     found = *cluster_know (&p->c, 1, 1000, 1, 2, 1 << 1 | 1 << 2);
     p->c.core->out = p->c.actions;
-    care_move (p->c.core, chunks_get (p->c.core, &found.key), &found, 1, 4);
+    repair_move (p->c.core, chunks_get (p->c.core, &found.key), &found, 1, 4);
     p->c.core->out = NULL;
     cluster_step (&p->c, (event_t){.type = EVENT_TICK});
     play (p, 1);

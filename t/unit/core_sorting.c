@@ -245,13 +245,13 @@ static void test_busy (void **state)
     cluster_know_many (&c, 1, 8, 1000, 3, 1 << 1 | 1 << 2 | 1 << 3);
     cluster_look (&c);
     assert_int_equal (status_of (&c).waiting_moves, 8);
-    assert_int_equal (care_busy (c.core), 0);
+    assert_int_equal (repair_backlog (c.core), 0);
     cluster_know (&c, 11, 1000, 1, 2, 1 << 2);
     cluster_look (&c);
     assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 1);
-    assert_int_equal (care_busy (c.core), 1);
+    assert_int_equal (repair_backlog (c.core), 1);
     cluster_change (&c, 3, CHANGE_STORED, 11, 1000);
-    assert_int_equal (care_busy (c.core), 0);
+    assert_int_equal (repair_backlog (c.core), 0);
     assert_int_equal (status_of (&c).waiting_moves, 8);
     cluster_free (&c);
 }

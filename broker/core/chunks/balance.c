@@ -14,7 +14,7 @@ void balance_begin (core_t *core)
     core_alarm (core, TIMER_BALANCE, self->next);
 }
 
-void balance_now (core_t *core, const event_t *event)
+void balance_request (core_t *core, const event_t *event)
 {
     (void)event;
     core->balance->asked = true;
@@ -82,7 +82,7 @@ static bool clients_busy (const core_t *core)
     if (core->uploading > 0)
         return true;
     for (size_t i = 0; i < n; i++)
-        if (worker_read_from (all[i]))
+        if (worker_serving_reads (all[i]))
             return true;
     return false;
 }
@@ -111,7 +111,7 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     if (self->walk.worker != self->source || !room (core))
         return false; /* another one is the fullest now, or enough is under way */
     if (found->refs == 0 || found->n_copies != found->replicas ||
-        judge_copies (core, found, FOR_GOOD, NULL) != found->n_copies ||
+        health_replicas (core, found, FOR_TRIM, NULL) != found->n_copies ||
         chunks_find (core, &found->key))
         return true;
     target = balance_target (core, found);
@@ -127,8 +127,8 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     if (!self->asked)
         pace (core, found->length);
     self->fruitful = true;
-    care_move (core, chunks_get (core, &found->key), found, self->source, target);
-    balance_judge (core);
+    repair_move (core, chunks_get (core, &found->key), found, self->source, target);
+    balance_pick_source (core);
     return true;
 }
 
@@ -160,7 +160,7 @@ static void look_at_page (core_t *core)
 
     if (self->walk.worker != self->source)
         self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = self->source};
-    if (walk_on (core, &self->walk, WALK_PAGE, &looked, look) != DFS_OK)
+    if (walk_page (core, &self->walk, WALK_PAGE, &looked, look) != DFS_OK)
         end_walk (core);
 }
 
@@ -170,12 +170,12 @@ void balance_flush (core_t *core)
 
     if (!core->leader || !core_rang (core, TIMER_BALANCE))
         return;
-    if (!care_calm (core)) {
+    if (!repair_settled (core)) {
         core_alarm (core, TIMER_BALANCE, core->now + LOOK_ASKED);
         return;
     }
-    balance_count (core);
-    balance_judge (core);
+    balance_measure (core);
+    balance_pick_source (core);
     if (core->now >= self->next)
         look_at_shares (core);
     if (self->active && !self->wait && self->source != 0 && room (core)) {

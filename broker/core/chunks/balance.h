@@ -13,7 +13,7 @@ extern const core_part_t balance_part;
 /* This broker leads. */
 void balance_begin (core_t *core);
 /* An operator asks for it. */
-core_event_f balance_now;
+core_event_f balance_request;
 void balance_flush (core_t *core);
 void balance_status (const core_t *core, core_status_t *out);
 

@@ -21,7 +21,7 @@ static uint64_t planned (const worker_t *worker, int64_t bytes)
     return permille (bytes > 0 ? (uint64_t)bytes : 0, worker->beat.capacity);
 }
 
-void balance_count (core_t *core)
+void balance_measure (core_t *core)
 {
     const core_facts_t *facts = &core->config.facts;
     uint64_t bytes = 0, capacity = 0;
@@ -40,7 +40,7 @@ void balance_count (core_t *core)
     core->figures.fill_mean = permille (bytes, capacity);
 }
 
-void balance_judge (core_t *core)
+void balance_pick_source (core_t *core)
 {
     balance_t *self = core->balance;
     core_status_t *figures = &core->figures;
@@ -96,7 +96,7 @@ uint32_t balance_target (core_t *core, const core_chunk_t *found)
     uint64_t left, best_fill = UINT64_MAX;
     uint32_t best = 0;
     size_t n;
-    worker_t *const *all = members_placeable (core, &n);
+    worker_t *const *all = members_eligible (core, &n);
 
     if (!from)
         return 0;
@@ -106,7 +106,7 @@ uint32_t balance_target (core_t *core, const core_chunk_t *found)
         uint32_t id = all[i]->member.id;
 
         if (!takes_part (all[i]) || (then > left && !PLANTED (BUG_BALANCE_EVER)) ||
-            then >= best_fill || judge_on (core, found, FOR_ANY, id) ||
+            then >= best_fill || health_has_replica (core, found, FOR_ANY, id) ||
             nearness (core, found, all[i], from->member.id) >
                 nearness (core, found, from, from->member.id))
             continue;

@@ -43,9 +43,9 @@ typedef struct balance {
 } balance_t;
 
 /* What each worker holds now. */
-void balance_count (core_t *core);
+void balance_measure (core_t *core);
 /* The worker farthest from the mean, and the one from which the next copies go. */
-void balance_judge (core_t *core);
+void balance_pick_source (core_t *core);
 /* The emptiest worker that may have FOUND instead of the source: no nearer to the other
  * copies, and not fuller than the source afterwards; 0 none. */
 uint32_t balance_target (core_t *core, const core_chunk_t *found);

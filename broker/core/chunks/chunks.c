@@ -15,7 +15,7 @@ chunk_t *chunks_find (const core_t *core, const copykey_t *key)
     return map_find (core->chunks, copykey_hash (key), key);
 }
 
-int chunks_look (core_t *core, const copykey_t *key, core_chunk_t *out)
+int chunks_lookup (core_t *core, const copykey_t *key, core_chunk_t *out)
 {
     chunk_t *chunk = chunks_find (core, key);
     int code = facts_chunk (core, key, out);

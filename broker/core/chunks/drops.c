@@ -86,7 +86,7 @@ static void decided (core_t *core, int code)
 
 static void add_done (core_t *core, const reclaim_row_t *row)
 {
-    entries_add (
+    proposals_add (
         core, PROPOSE_DROPPED,
         &(core_reclaim_t){.key = row->key, .worker = row->worker, .limit = row->limit},
         decided);
@@ -94,7 +94,7 @@ static void add_done (core_t *core, const reclaim_row_t *row)
 
 size_t drops_count (const core_t *core)
 {
-    size_t cursor = 0, n = entries_open (core, decided);
+    size_t cursor = 0, n = proposals_pending (core, decided);
     const drop_order_t *order;
 
     while ((order = map_next (core->drops->orders, &cursor)))
@@ -168,8 +168,8 @@ void drops_worker_changed (core_t *core, worker_t *worker)
         fail_order (core, order);
     if (worker->state == WORKER_REMOVED ||
         (worker_live (worker) && worker->synced &&
-         (worker->passed_over || core->drops->strangers))) {
-        worker->passed_over = false;
+         (worker->drops_skipped || core->drops->strangers))) {
+        worker->drops_skipped = false;
         drops_wake (core);
     }
 }
@@ -232,8 +232,8 @@ static bool is_last (core_t *core, const reclaim_row_t *row)
     core_chunk_t found;
 
     return facts_chunk (core, &row->key, &found) != DFS_OK ||
-           (found.refs > 0 && judge_copies (core, &found, FOR_HAVE, NULL) <=
-                                  judge_on (core, &found, FOR_HAVE, row->worker));
+           (found.refs > 0 && health_replicas (core, &found, FOR_HAVE, NULL) <=
+                                  health_has_replica (core, &found, FOR_HAVE, row->worker));
 }
 
 static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *found)
@@ -244,7 +244,7 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     (void)found;
     /* A worker that is no member any more has nothing that counts. */
     if (!worker && members_all_synced (core)) {
-        if (entries_open (core, decided) < DONE_MOST)
+        if (proposals_pending (core, decided) < DONE_MOST)
             add_done (core, row);
         else
             walk_again (core, core->now + 1);
@@ -253,7 +253,7 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     if (!worker)
         self->strangers = true;
     else if (!worker_live (worker) || !worker->synced)
-        worker->passed_over = true;
+        worker->drops_skipped = true;
     else if (row->trim && is_last (core, row))
         self->held++;
     else if (row->trim || !self->stopped)
@@ -282,7 +282,7 @@ static void look_at_page (core_t *core)
 
     self->waits = false;
     self->stopped = facts_held (core, NULL);
-    code = walk_on (core, &self->walk, WALK_PAGE, &looked, look);
+    code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
     if (code == WALK_END)
         end_walk (core);
     if (code == WALK_END || self->waits)
@@ -305,7 +305,7 @@ static void begin_walk (core_t *core)
             core_alarm (core, TIMER_DROPS, self->again);
         return;
     }
-    if (map_count (self->orders) > 0 || entries_open (core, decided) > 0)
+    if (map_count (self->orders) > 0 || proposals_pending (core, decided) > 0)
         return;
     self->walking = true;
     self->walk.begun = self->strangers = false;

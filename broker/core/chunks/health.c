@@ -17,8 +17,8 @@ static const struct {
                     .unproven = true,
                     .unsynced = true,
                     .leaving = true},
-    [FOR_STAY] = {.silent = true, .unproven = true, .unsynced = true},
-    [FOR_GOOD] = {0},
+    [FOR_KEEP] = {.silent = true, .unproven = true, .unsynced = true},
+    [FOR_TRIM] = {0},
     [FOR_ANY] = {true, true, true, true, true},
 };
 
@@ -31,10 +31,10 @@ static bool counts (const worker_t *worker, enum purpose purpose)
     return (up || (counted[purpose].silent &&
                    (worker->was_live || counted[purpose].unproven))) &&
            (worker->synced || counted[purpose].unsynced || PLANTED (BUG_STALE)) &&
-           (!worker_leaves (worker) || counted[purpose].leaving);
+           (!worker_evacuating (worker) || counted[purpose].leaving);
 }
 
-uint32_t judge_copies (const core_t *core, const core_chunk_t *found,
+uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
                        enum purpose purpose, worker_t *out[CORE_COPIES])
 {
     uint32_t n = 0;
@@ -54,11 +54,11 @@ uint32_t judge_copies (const core_t *core, const core_chunk_t *found,
     return n;
 }
 
-bool judge_on (const core_t *core, const core_chunk_t *found, enum purpose purpose,
+bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
                uint32_t worker)
 {
     worker_t *workers[CORE_COPIES];
-    uint32_t n = judge_copies (core, found, purpose, workers);
+    uint32_t n = health_replicas (core, found, purpose, workers);
 
     for (uint32_t i = 0; i < n; i++)
         if (workers[i]->member.id == worker)
@@ -66,7 +66,7 @@ bool judge_on (const core_t *core, const core_chunk_t *found, enum purpose purpo
     return false;
 }
 
-bool judge_differs (const core_chunk_t *found, uint64_t length)
+bool health_length_differs (const core_chunk_t *found, uint64_t length)
 {
     return (found->refs > 0 || found->n_copies > 0) && found->length > 0 &&
            found->length != length;
@@ -74,7 +74,7 @@ bool judge_differs (const core_chunk_t *found, uint64_t length)
 
 /* --- where copies stand --- */
 
-uint32_t judge_domains (worker_t *const *workers, uint32_t n, uint32_t level)
+uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t level)
 {
     uint32_t distinct = 0;
 
@@ -95,15 +95,15 @@ uint32_t judge_domains (worker_t *const *workers, uint32_t n, uint32_t level)
 /* Copies should stand in as many domains of each level as there are. One more copy may
  * mend a level where they do not, if some domain of it takes chunks. */
 static void look_at_domains (core_t *core, worker_t *const *workers, uint32_t n,
-                             verdict_t *verdict)
+                             chunk_health_t *verdict)
 {
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++) {
-        uint32_t have = judge_domains (workers, n, level);
+        uint32_t have = health_count_domains (workers, n, level);
 
         if (have >= verdict->want || have >= members_domains (core, level))
             continue;
         verdict->crowded |= 1U << level;
-        if (members_taking (core, level) > have)
+        if (members_eligible_domains (core, level) > have)
             verdict->apart = level + 1;
     }
 }
@@ -115,18 +115,18 @@ static uint32_t most (uint32_t a, uint32_t b)
     return a > b ? a : b;
 }
 
-verdict_t judge (core_t *core, const core_chunk_t *found, const claim_t *claim)
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found, const claim_t *claim)
 {
     worker_t *stay[CORE_COPIES];
-    uint32_t present = judge_copies (core, found, FOR_REPAIR, NULL);
-    uint32_t n_stay = judge_copies (core, found, FOR_STAY, stay);
-    verdict_t verdict = {.want = found->refs > 0 ? found->replicas : 0,
-                         .live = judge_copies (core, found, FOR_HAVE, NULL)};
+    uint32_t present = health_replicas (core, found, FOR_REPAIR, NULL);
+    uint32_t n_stay = health_replicas (core, found, FOR_KEEP, stay);
+    chunk_health_t verdict = {.want = found->refs > 0 ? found->replicas : 0,
+                         .live = health_replicas (core, found, FOR_HAVE, NULL)};
 
     verdict.repair = present < verdict.want;
     /* While some are made what is not certain is made up for as well. */
     if (n_stay < verdict.want)
-        verdict.missing = verdict.want - judge_copies (core, found, FOR_GOOD, NULL);
+        verdict.missing = verdict.want - health_replicas (core, found, FOR_TRIM, NULL);
     if (verdict.live < claim->waited) {
         verdict.urgent = true;
         verdict.missing = most (verdict.missing, claim->waited - verdict.live);
@@ -136,7 +136,7 @@ verdict_t judge (core_t *core, const core_chunk_t *found, const claim_t *claim)
         verdict.missing = most (verdict.missing, claim->promised - verdict.live);
     }
     if (verdict.missing > 0) {
-        verdict.next = verdict.live > 0 ? NEXT_COPY
+        verdict.next = verdict.live > 0 ? NEXT_REPLICATE
                        : present > 0    ? NEXT_WAIT
                                         : NEXT_LOST;
         return verdict;
@@ -145,16 +145,16 @@ verdict_t judge (core_t *core, const core_chunk_t *found, const claim_t *claim)
         return verdict;
     look_at_domains (core, stay, n_stay, &verdict);
     if (n_stay + PLANTED (BUG_TRIM_ONE_TOO_MANY) > verdict.want) {
-        verdict.next = NEXT_DROP; /* first: what is left stands better then */
+        verdict.next = NEXT_TRIM; /* first: what is left stands better then */
         verdict.apart = 0;
     } else if (verdict.apart > 0) {
-        verdict.next = NEXT_COPY;
+        verdict.next = NEXT_REPLICATE;
         verdict.missing = 1;
     }
     return verdict;
 }
 
-enum next judge_condemned (const core_t *core, const core_chunk_t *found,
+enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
                            uint64_t index)
 {
     enum next next = found->n_dropped > 0 ? NEXT_WAIT : NEXT_FORGET;
@@ -163,7 +163,7 @@ enum next judge_condemned (const core_t *core, const core_chunk_t *found,
         if (!members_find (core, found->copies[i].worker) || found->copies[i].damaged)
             continue;
         if (found->copies[i].birth < index)
-            return NEXT_EMPTY;
+            return NEXT_PURGE;
         if (next == NEXT_FORGET)
             next = NEXT_CONDEMN;
     }

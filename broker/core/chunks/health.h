@@ -13,22 +13,22 @@ enum purpose {
     FOR_HAVE,   /* a client need not send it */
     FOR_COMMIT, /* it is durable as far as anybody knows */
     FOR_REPAIR, /* no other has to be made instead */
-    FOR_STAY,   /* likewise, and it shall stay where it is */
-    FOR_GOOD,   /* others may go because of it */
+    FOR_KEEP,   /* likewise, and it shall stay where it is */
+    FOR_TRIM,   /* others may go because of it */
     FOR_ANY,    /* its worker shall get no second one */
 };
 
 /* The copies of FOUND that count for PURPOSE; returns their number. OUT (may be NULL)
  * gets their workers. */
-uint32_t judge_copies (const core_t *core, const core_chunk_t *found,
+uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
                        enum purpose purpose, worker_t *out[CORE_COPIES]);
 /* The copy on WORKER counts for PURPOSE. */
-bool judge_on (const core_t *core, const core_chunk_t *found, enum purpose purpose,
+bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
                uint32_t worker);
 /* Domains of LEVEL that the N workers stand in. */
-uint32_t judge_domains (worker_t *const *workers, uint32_t n, uint32_t level);
+uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t level);
 /* FOUND is known to have another length. */
-bool judge_differs (const core_chunk_t *found, uint64_t length);
+bool health_length_differs (const core_chunk_t *found, uint64_t length);
 
 /* What uploads want of a chunk beside the files that refer to it. */
 typedef struct claim {
@@ -38,12 +38,12 @@ typedef struct claim {
 
 enum next {
     NEXT_NOTHING,
-    NEXT_COPY, /* MISSING copies are to be made */
-    NEXT_DROP, /* there are more copies than are wanted */
+    NEXT_REPLICATE, /* MISSING copies are to be made */
+    NEXT_TRIM, /* there are more copies than are wanted */
     NEXT_WAIT, /* all copies are on workers that may be back at any moment */
     NEXT_LOST, /* no copy is left that may come back */
     /* Nothing refers to it any more: */
-    NEXT_EMPTY,   /* its copies go */
+    NEXT_PURGE,   /* its copies go */
     NEXT_CONDEMN, /* there are copies that were made since: they are condemned, too */
     NEXT_FORGET,  /* no copy is left, and its record goes */
 };
@@ -59,12 +59,12 @@ typedef struct verdict {
                          components of its location with any other */
     uint32_t crowded; /* levels, as bits, at which copies share a domain though there
                          are others */
-} verdict_t;
+} chunk_health_t;
 
-verdict_t judge (core_t *core, const core_chunk_t *found, const claim_t *claim);
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found, const claim_t *claim);
 /* The same of a chunk that was condemned at INDEX, and whose grace is over; NEXT_WAIT:
  * all its copies are dropped, and that is not confirmed. */
-enum next judge_condemned (const core_t *core, const core_chunk_t *found,
+enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
                            uint64_t index);
 
 #endif

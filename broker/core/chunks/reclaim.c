@@ -86,7 +86,7 @@ static void decided (core_t *core, int code)
 
 static void add_row (core_t *core, enum core_proposal what, core_reclaim_t row)
 {
-    entries_add (core, what, &row, decided);
+    proposals_add (core, what, &row, decided);
 }
 
 /* --- a round --- */
@@ -96,7 +96,7 @@ static bool in_use (const core_t *core, const copykey_t *key)
 {
     const chunk_t *chunk = chunks_find (core, key);
 
-    return chunk && (!list_empty (&chunk->pins) || care_copies (chunk));
+    return chunk && (!list_empty (&chunk->pins) || repair_in_flight (chunk));
 }
 
 /* The copies of FOUND that were condemned at INDEX go, where their workers are there;
@@ -135,7 +135,7 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
         return false;
     }
     switch (in_use (core, &row->key) ? NEXT_NOTHING
-            : found                  ? judge_condemned (core, found, row->index)
+            : found                  ? health_classify_marked (core, found, row->index)
                                      : NEXT_CONDEMN) {
     case NEXT_NOTHING:
         break;
@@ -170,7 +170,7 @@ static bool look_at_page (core_t *core)
 
     if (self->resting)
         return false;
-    code = walk_on (core, &self->walk, WALK_PAGE, &looked, look);
+    code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
     if (code < 0)
         give_up (core);
     else if (self->walk.list == LIST_FREE && code == WALK_END)
@@ -225,7 +225,7 @@ void reclaim_begin (core_t *core)
 
     self->since = core->now;
     core_ring (core, TIMER_RECLAIM);
-    unknown_begin (core);
+    reclaim_unknown_begin (core);
 }
 
 void reclaim_status (const core_t *core, core_status_t *out)
@@ -258,7 +258,7 @@ void reclaim_flush (core_t *core)
 
     if (!core->leader || !core_rang (core, TIMER_RECLAIM))
         return;
-    if (entries_open (core, decided) > 0 || facts_held (core, &forgiven) ||
+    if (proposals_pending (core, decided) > 0 || facts_held (core, &forgiven) ||
         !may_act (core))
         return;
     if (self->resting && core->now >= self->next) {
@@ -267,9 +267,9 @@ void reclaim_flush (core_t *core)
     }
     core_alarm (core, TIMER_RECLAIM, self->next);
     if (!look_at_abandoned (core) && !look_at_page (core)) {
-        core_alarm (core, TIMER_RECLAIM, unknown_go (core, forgiven));
+        core_alarm (core, TIMER_RECLAIM, reclaim_unknown_step (core, forgiven));
         return;
     }
-    if (entries_open (core, decided) == 0)
+    if (proposals_pending (core, decided) == 0)
         core_alarm (core, TIMER_RECLAIM, core->now + 1);
 }

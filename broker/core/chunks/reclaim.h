@@ -29,9 +29,9 @@ void reclaim_status (const core_t *core, core_status_t *out);
  * not know, left over from uploads that nobody remembers. A few are condemned; many
  * mean that the namespace is not what it was, and hold reclaim. */
 extern const core_part_t unknown_part;
-void unknown_begin (core_t *core);
+void reclaim_unknown_begin (core_t *core);
 /* The next step, when it is time; returns when that is. Copies born up to FORGIVEN were
  * accepted by an operator. */
-uint64_t unknown_go (core_t *core, uint64_t forgiven);
+uint64_t reclaim_unknown_step (core_t *core, uint64_t forgiven);
 
 #endif

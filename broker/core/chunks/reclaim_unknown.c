@@ -30,7 +30,7 @@ typedef struct unknown {
 
 const core_part_t unknown_part = {.size = sizeof (unknown_t)};
 
-void unknown_begin (core_t *core)
+void reclaim_unknown_begin (core_t *core)
 {
     core->unknown->new_at = core->now;
 }
@@ -82,7 +82,7 @@ static void hold (core_t *core, const char *name)
         snprintf (text, sizeof text, "%llu of %llu copies on %.40s are unknown",
                   (unsigned long long)self->doubtful, (unsigned long long)self->looked,
                   name);
-    entries_hold (core, text, decided);
+    proposals_hold (core, text, decided);
     if (self->future > 0)
         core_log (core, LOG_WARN, "reclaim_held",
                   "why=\"%s has %llu replicas that are newer than the metadata\"", name,
@@ -106,7 +106,7 @@ static void end_worker (core_t *core)
         return;
     }
     for (size_t i = 0; i < self->n_items; i++)
-        entries_add (core, PROPOSE_CONDEMN, &self->items[i], decided);
+        proposals_add (core, PROPOSE_CONDEMN, &self->items[i], decided);
     begin_worker (core, next_worker (core, self->walk.worker));
 }
 
@@ -138,7 +138,7 @@ static void look_at_page (core_t *core)
 {
     unknown_t *self = core->unknown;
     size_t looked;
-    int code = walk_on (core, &self->walk, WALK_PAGE, &looked, look);
+    int code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
 
     self->next = core->now + PAUSE;
     if (code < 0)
@@ -165,15 +165,15 @@ static void mark (core_t *core)
 
     self->old_index = self->new_index;
     self->new_at = core->now;
-    entries_add (core, PROPOSE_FORGET, NULL, marked);
+    proposals_add (core, PROPOSE_FORGET, NULL, marked);
 }
 
-uint64_t unknown_go (core_t *core, uint64_t forgiven)
+uint64_t reclaim_unknown_step (core_t *core, uint64_t forgiven)
 {
     unknown_t *self = core->unknown;
 
     self->forgiven = forgiven;
-    if (entries_open (core, decided) + entries_open (core, marked) > 0)
+    if (proposals_pending (core, decided) + proposals_pending (core, marked) > 0)
         return UINT64_MAX;
     if (core->now >= self->new_at + core->config.upload_timeout_ns) {
         mark (core);

@@ -15,16 +15,16 @@
 static void end_care (core_t *core)
 {
     for (int i = 0; i < QUEUES; i++)
-        LIST_EACH (care_job_t, job, &core->care->queues[i], node)
+        LIST_EACH (repair_job_t, job, &core->care->queues[i], node)
             free (job);
 }
 
-const core_part_t care_part = {.size = sizeof (care_t), .end = end_care};
+const core_part_t care_part = {.size = sizeof (repair_t), .end = end_care};
 const core_part_t copying_part = {.drop = free};
 
 /* --- jobs --- */
 
-static void set_lost (core_t *core, care_job_t *job, bool lost)
+static void set_lost (core_t *core, repair_job_t *job, bool lost)
 {
     if (job->lost == lost)
         return;
@@ -34,13 +34,13 @@ static void set_lost (core_t *core, care_job_t *job, bool lost)
     core->figures.lost_changes++;
 }
 
-void care_enqueue (core_t *core, care_job_t *job, enum queue queue)
+void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     if (!list_empty (&job->node)) {
         list_remove (&job->node);
-        care_count (core, job, false);
+        repair_account (core, job, false);
     }
     if (job->candidate)
         job->candidate->job = NULL;
@@ -51,15 +51,15 @@ void care_enqueue (core_t *core, care_job_t *job, enum queue queue)
     job->queue = queue;
     job->round = self->rounds[queue];
     list_push (&self->queues[queue], &job->node);
-    care_count (core, job, true);
+    repair_account (core, job, true);
     if (queue < QUEUE_SERVED)
         core_ring (core, TIMER_CARE);
 }
 
 /* VERDICT is what JOB is about from now on; keeps the counts. */
-static void set_verdict (core_t *core, care_job_t *job, verdict_t verdict)
+static void set_verdict (core_t *core, repair_job_t *job, chunk_health_t verdict)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     bool move = !verdict.repair && verdict.missing > 0 && verdict.want > 0;
 
     core->figures.under_replicated += verdict.repair;
@@ -82,39 +82,39 @@ static void plan (core_t *core, uint32_t id, int64_t bytes)
 }
 
 /* JOB brings no copy to its target, or has. */
-static void end_target (core_t *core, care_job_t *job)
+static void end_target (core_t *core, repair_job_t *job)
 {
     if (job->target > 0)
         plan (core, job->target, -(int64_t)job->length);
     job->target = 0;
 }
 
-void care_judge (core_t *core, care_job_t *job, const core_chunk_t *found)
+void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
-    verdict_t verdict = judge (core, found, &job->chunk->claim);
+    chunk_health_t verdict = health_classify (core, found, &job->chunk->claim);
 
     /* A move is no necessity: it is given up for anything else, or when it fails. */
     if (verdict.next != NEXT_NOTHING || verdict.live == 0 || job->failures > 0 ||
-        judge_on (core, found, FOR_ANY, job->target) ||
+        health_has_replica (core, found, FOR_ANY, job->target) ||
         !members_find (core, job->target))
         end_target (core, job);
     if (job->target > 0) {
-        verdict.next = NEXT_COPY;
+        verdict.next = NEXT_REPLICATE;
         verdict.missing = 1;
     }
     set_verdict (core, job, verdict);
-    care_leaves (core, job, found);
+    repair_count_draining (core, job, found);
 }
 
-void care_free (core_t *core, care_job_t *job)
+void repair_free_job (core_t *core, repair_job_t *job)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     chunk_t *chunk = job->chunk;
 
     list_remove (&job->node);
-    care_count (core, job, false);
-    set_verdict (core, job, (verdict_t){0});
-    care_leaves (core, job, NULL);
+    repair_account (core, job, false);
+    set_verdict (core, job, (chunk_health_t){0});
+    repair_count_draining (core, job, NULL);
     set_lost (core, job, false);
     self->jobs--;
     self->bytes_queued -= job->length;
@@ -129,12 +129,12 @@ void care_free (core_t *core, care_job_t *job)
         core_ring (core, TIMER_BALANCE);
     }
     if (!list_empty (&chunk->pins))
-        news_add (core, (news_t){.kind = NEWS_CHUNK, .key = chunk->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
     free (job);
     chunks_release (core, chunk);
 }
 
-static enum queue class_of (const verdict_t *verdict)
+static enum queue class_of (const chunk_health_t *verdict)
 {
     if (verdict->urgent)
         return QUEUE_URGENT;
@@ -143,9 +143,9 @@ static enum queue class_of (const verdict_t *verdict)
     return verdict->live <= 1 ? QUEUE_ONE : verdict->live == 2 ? QUEUE_TWO : QUEUE_MORE;
 }
 
-static care_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
+static repair_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
 {
-    care_job_t *job = chunk->job;
+    repair_job_t *job = chunk->job;
 
     if (job)
         return job;
@@ -157,21 +157,21 @@ static care_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
     return job;
 }
 
-void care_look (core_t *core, chunk_t *chunk, const core_chunk_t *found)
+void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found)
 {
-    care_job_t *job = get_job (core, chunk, found->length);
+    repair_job_t *job = get_job (core, chunk, found->length);
 
-    care_judge (core, job, found);
-    if (job->verdict.next == NEXT_DROP && job->n_orders == 0)
-        care_exceed (core, job);
+    repair_classify (core, job, found);
+    if (job->verdict.next == NEXT_TRIM && job->n_orders == 0)
+        repair_queue_trim (core, job);
     else
-        care_enqueue (core, job, QUEUE_RECHECK);
+        repair_enqueue (core, job, QUEUE_RECHECK);
 }
 
-void care_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
+void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
                 uint32_t source, uint32_t target)
 {
-    care_job_t *job = get_job (core, chunk, found->length);
+    repair_job_t *job = get_job (core, chunk, found->length);
 
     job->source = source;
     job->target = target;
@@ -179,40 +179,40 @@ void care_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
     plan (core, target, (int64_t)job->length);
     core->figures.rebalance_moves++;
     core->figures.rebalance_bytes += job->length;
-    care_look (core, chunk, found);
+    repair_schedule (core, chunk, found);
 }
 
-void care_wait_in (core_t *core, care_job_t *job, enum queue queue)
+void repair_delay (core_t *core, repair_job_t *job, enum queue queue)
 {
     job->retry_at = core->now + (queue == QUEUE_FAILED   ? FAILED_LATER
-                                 : queue == QUEUE_EXCESS ? core->config.trim_delay_ns
-                                 : queue == QUEUE_EXCESS_NOW ? 0
+                                 : queue == QUEUE_SURPLUS ? core->config.trim_delay_ns
+                                 : queue == QUEUE_SURPLUS_NOW ? 0
                                                              : STUCK_LATER);
-    if (PLANTED (BUG_STUCK) && queue < QUEUE_EXCESS_NOW)
+    if (PLANTED (BUG_STUCK) && queue < QUEUE_SURPLUS_NOW)
         job->retry_at += 1000000 * SEC;
-    care_enqueue (core, job, queue);
-    if (queue >= QUEUE_EXCESS_NOW)
+    repair_enqueue (core, job, queue);
+    if (queue >= QUEUE_SURPLUS_NOW)
         core_ring (core, TIMER_TRIM);
     else
         core_alarm (core, TIMER_CARE, job->retry_at);
 }
 
-void care_get_stuck (core_t *core, care_job_t *job)
+void repair_mark_stuck (core_t *core, repair_job_t *job)
 {
-    care_wait_in (core, job, QUEUE_STUCK);
+    repair_delay (core, job, QUEUE_STUCK);
     if (!list_empty (&job->chunk->pins))
-        news_add (core, (news_t){.kind = NEWS_STUCK, .key = job->chunk->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_STUCK, .key = job->chunk->key});
 }
 
 /* Jobs whose waiting is over go back to be sorted; false when there are more. */
 static bool revive (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     size_t n = 0;
 
     for (int q = QUEUE_FAILED; q <= QUEUE_LOST; q++)
         while (!list_empty (&self->queues[q])) {
-            care_job_t *job = LIST_OF (self->queues[q].next, care_job_t, node);
+            repair_job_t *job = LIST_OF (self->queues[q].next, repair_job_t, node);
             bool worker = job->round != self->rounds[q];
             if (!worker && job->retry_at > core->now) {
                 core_alarm (core, TIMER_CARE, job->retry_at);
@@ -220,7 +220,7 @@ static bool revive (core_t *core)
             }
             if (n++ >= PUMP_MOST)
                 return false;
-            care_enqueue (core, job, QUEUE_RECHECK);
+            repair_enqueue (core, job, QUEUE_RECHECK);
         }
     return true;
 }
@@ -230,25 +230,25 @@ static bool revive (core_t *core)
 enum started { STARTED, BUSY, SETTLED, ENDED };
 
 /* There is no target for JOB now. */
-static enum started find_none (core_t *core, care_job_t *job, const placement_t *ask)
+static enum started find_none (core_t *core, repair_job_t *job, const placement_t *ask)
 {
     if (ask->starved)
         return BUSY;
     /* Nobody needs a copy that only stands better. */
     if ((job->target > 0 || job->verdict.apart > 0) && job->n_orders == 0) {
-        care_free (core, job);
+        repair_free_job (core, job);
         return ENDED;
     }
     if (job->n_orders == 0) {
-        job->stuck = ask->full             ? STUCK_ROOM
-                     : job->verdict.repair ? STUCK_FEW
+        job->stuck = ask->full             ? STUCK_NO_SPACE
+                     : job->verdict.repair ? STUCK_NO_WORKER
                                            : STUCK_MOVE;
-        care_get_stuck (core, job);
+        repair_mark_stuck (core, job);
     }
     return SETTLED;
 }
 
-static enum started start_one (core_t *core, care_job_t *job, const core_chunk_t *found)
+static enum started start_one (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
     worker_t *holders[CORE_COPIES];
     uint32_t taken[CORE_COPIES + GRANT_TARGETS];
@@ -272,64 +272,64 @@ static enum started start_one (core_t *core, care_job_t *job, const core_chunk_t
     if (yield)
         limit = (limit + 3) / 4;
     ask.busy_to = limit;
-    ask.n_taken = judge_copies (core, found, FOR_ANY, holders);
+    ask.n_taken = health_replicas (core, found, FOR_ANY, holders);
     for (size_t i = 0; i < ask.n_taken; i++)
         taken[i] = holders[i]->member.id;
-    LIST_EACH (copy_order_t, order, &job->orders, in_job)
+    LIST_EACH (repair_order_t, order, &job->orders, in_job)
         if (ask.n_taken < CORE_COPIES + GRANT_TARGETS)
             taken[ask.n_taken++] = order->target;
     /* Whether there is any, before the work of looking for a target. */
-    if (!care_pick_source (core, job, found, NULL, limit, &busy))
+    if (!repair_pick_source (core, job, found, NULL, limit, &busy))
         return busy ? BUSY : SETTLED;
     placement_choose (core, &ask);
     if (ask.n_chosen == 0)
         return find_none (core, job, &ask);
     target = ask.chosen[0];
-    source = care_pick_source (core, job, found, target, limit, &busy);
+    source = repair_pick_source (core, job, found, target, limit, &busy);
     if (target->copying_bytes > 0 &&
-        target->copying_bytes + ask.credit > care_room (core, job, source, target))
+        target->copying_bytes + ask.credit > repair_window (core, job, source, target))
         return BUSY;
-    if (!care_bandwidth (core, found->length))
+    if (!repair_use_bandwidth (core, found->length))
         return BUSY;
-    care_send_order (core, job, source, target, ask.credit);
+    repair_send_order (core, job, source, target, ask.credit);
     return STARTED;
 }
 
 /* No copy can be read now. */
-static void wait_for_copies (core_t *core, care_job_t *job)
+static void wait_for_copies (core_t *core, repair_job_t *job)
 {
     /* A lost chunk is checked again too, because its files may have been deleted. */
-    care_wait_in (core, job, job->verdict.next == NEXT_WAIT ? QUEUE_UNSURE : QUEUE_LOST);
+    repair_delay (core, job, job->verdict.next == NEXT_WAIT ? QUEUE_UNCERTAIN : QUEUE_LOST);
     /* Where only uploads wanted it, their clients send it again. */
     if (!job->verdict.repair && job->verdict.next == NEXT_LOST)
-        care_free (core, job);
+        repair_free_job (core, job);
     else if (!list_empty (&job->chunk->pins))
-        news_add (core, (news_t){.kind = NEWS_CHUNK, .key = job->chunk->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
 }
 
 /* Judges JOB; it leaves the queue it is in, except when it has to wait its turn. */
-static enum started look (core_t *core, care_job_t *job)
+static enum started look (core_t *core, repair_job_t *job)
 {
-    const verdict_t *verdict = &job->verdict;
+    const chunk_health_t *verdict = &job->verdict;
     core_chunk_t found;
 
-    if (chunks_look (core, &job->chunk->key, &found) != DFS_OK) {
-        care_wait_in (core, job, QUEUE_FAILED);
+    if (chunks_lookup (core, &job->chunk->key, &found) != DFS_OK) {
+        repair_delay (core, job, QUEUE_FAILED);
         return SETTLED;
     }
-    care_judge (core, job, &found);
-    if (job->n_orders == 0 && verdict->next == NEXT_DROP) {
-        care_exceed (core, job);
+    repair_classify (core, job, &found);
+    if (job->n_orders == 0 && verdict->next == NEXT_TRIM) {
+        repair_queue_trim (core, job);
         return SETTLED;
     }
     if (job->n_orders == 0 && (verdict->missing == 0 ||
-                               (verdict->apart > 0 && job->failures >= FAILED_OFTEN))) {
-        care_free (core, job);
+                               (verdict->apart > 0 && job->failures >= FAILURES_MAX))) {
+        repair_free_job (core, job);
         return SETTLED;
     }
     if (job->n_orders >= verdict->missing ||
         (verdict->live == 0 && job->n_orders > 0)) {
-        care_enqueue (core, job, QUEUE_RUNNING);
+        repair_enqueue (core, job, QUEUE_RUNNING);
         return SETTLED;
     }
     if (verdict->live == 0) {
@@ -337,7 +337,7 @@ static enum started look (core_t *core, care_job_t *job)
         return SETTLED;
     }
     if (job->queue != class_of (verdict)) {
-        care_enqueue (core, job, class_of (verdict));
+        repair_enqueue (core, job, class_of (verdict));
         return SETTLED;
     }
     while (job->n_orders < verdict->missing) {
@@ -349,9 +349,9 @@ static enum started look (core_t *core, care_job_t *job)
             break;
     }
     if (job->n_orders > 0)
-        care_enqueue (core, job, QUEUE_RUNNING);
+        repair_enqueue (core, job, QUEUE_RUNNING);
     else if (job->queue < QUEUE_SERVED)
-        care_wait_in (core, job, QUEUE_STUCK);
+        repair_delay (core, job, QUEUE_STUCK);
     return STARTED;
 }
 
@@ -359,24 +359,24 @@ static enum started look (core_t *core, care_job_t *job)
  */
 static void forget_excess (core_t *core, enum queue which)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     list_t *queue = &self->queues[which], *node = queue->prev;
 
     for (size_t looked = 0; self->counts[which] > core->config.max_repairs &&
                             node != queue && looked < PUMP_MOST;
          looked++) {
-        care_job_t *job = LIST_OF (node, care_job_t, node);
+        repair_job_t *job = LIST_OF (node, repair_job_t, node);
 
         node = node->prev;
         if (job->n_orders > 0 || !list_empty (&job->chunk->pins))
             continue;
-        care_free (core, job);
+        repair_free_job (core, job);
         self->tally.forgotten++;
     }
 }
 
 /* Until then nothing of queue Q is begun; a time that has passed: now it is. */
-static uint64_t held_until (const care_t *self, int q)
+static uint64_t held_until (const repair_t *self, int q)
 {
     if (q < QUEUE_ONE)
         return 0;
@@ -384,9 +384,9 @@ static uint64_t held_until (const care_t *self, int q)
                                                                   : self->hold_until;
 }
 
-void care_pump (core_t *core)
+void repair_dispatch (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     size_t looked = 0;
 
     if (!core->leader || !core_rang (core, TIMER_CARE))
@@ -394,7 +394,7 @@ void care_pump (core_t *core)
     if (!revive (core))
         core_alarm (core, TIMER_CARE, core->now + 1);
     forget_excess (core, QUEUE_STUCK);
-    forget_excess (core, QUEUE_UNSURE);
+    forget_excess (core, QUEUE_UNCERTAIN);
     forget_excess (core, QUEUE_LOST);
     for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++) {
         list_t *queue = &self->queues[q];
@@ -405,7 +405,7 @@ void care_pump (core_t *core)
             break;
         }
         while (!list_empty (queue)) {
-            care_job_t *job = LIST_OF (queue->next, care_job_t, node);
+            repair_job_t *job = LIST_OF (queue->next, repair_job_t, node);
 
             if (looked++ >= PUMP_MOST) {
                 core_alarm (core, TIMER_CARE, core->now + 1);
@@ -414,7 +414,7 @@ void care_pump (core_t *core)
             if (look (core, job) != BUSY)
                 continue;
             /* To the end: others may have free workers. */
-            care_enqueue (core, job, q);
+            repair_enqueue (core, job, q);
             if (++failures < PUMP_BUSY && failures < self->counts[q])
                 continue;
             core_alarm (core, TIMER_CARE, core->now + PUMP_LATER);
@@ -424,13 +424,13 @@ void care_pump (core_t *core)
     core->rang[TIMER_CARE] = false;
 }
 
-void care_hold (core_t *core, uint64_t until)
+void repair_hold (core_t *core, uint64_t until)
 {
     core->care->hold_until = until;
     core_ring (core, TIMER_CARE);
 }
 
-void care_await (core_t *core, uint64_t until)
+void repair_defer (core_t *core, uint64_t until)
 {
     if (until == core->care->await_until)
         return;

@@ -11,7 +11,7 @@
 
 /* --- orders --- */
 
-void care_end_order (core_t *core, copy_order_t *order)
+void repair_end_order (core_t *core, repair_order_t *order)
 {
     worker_t *source = members_find (core, order->source);
     worker_t *target = members_find (core, order->target);
@@ -23,7 +23,7 @@ void care_end_order (core_t *core, copy_order_t *order)
     if (target) {
         target->copying_to--;
         target->copying_bytes -= order->credit;
-        credit_give (target, order->credit);
+        credit_release (target, order->credit);
     }
     map_remove (core->copying, order->id);
     free (order);
@@ -32,16 +32,16 @@ void care_end_order (core_t *core, copy_order_t *order)
 }
 
 /* Others than WORKER are tried first for a while. */
-static void blame (care_job_t *job, uint32_t worker)
+static void blame (repair_job_t *job, uint32_t worker)
 {
     if (!is_among (worker, job->bad, BAD_WORKERS))
         job->bad[job->next_bad++ % BAD_WORKERS] = worker;
 }
 
 /* One of the two could not do it, or they do not reach each other. */
-static void fail_order (core_t *core, copy_order_t *order, bool source, bool target)
+static void fail_order (core_t *core, repair_order_t *order, bool source, bool target)
 {
-    care_job_t *job = order->job;
+    repair_job_t *job = order->job;
 
     if (source)
         blame (job, order->source);
@@ -49,16 +49,16 @@ static void fail_order (core_t *core, copy_order_t *order, bool source, bool tar
         blame (job, order->target);
     job->failures++;
     core->figures.repair_failed++;
-    care_end_order (core, order);
-    if (job->failures < FAILED_OFTEN)
-        care_wait_in (core, job, QUEUE_FAILED);
+    repair_end_order (core, order);
+    if (job->failures < FAILURES_MAX)
+        repair_delay (core, job, QUEUE_FAILED);
     else
-        care_get_stuck (core, job);
+        repair_mark_stuck (core, job);
 }
 
 static void count_progress (core_t *core, uint64_t bytes)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     uint64_t passed = core->now - self->rate_at;
 
     self->tally.made++;
@@ -76,10 +76,10 @@ static void count_progress (core_t *core, uint64_t bytes)
     self->rate_at = core->now;
 }
 
-void care_send_order (core_t *core, care_job_t *job, worker_t *source, worker_t *target,
+void repair_send_order (core_t *core, repair_job_t *job, worker_t *source, worker_t *target,
                       uint64_t credit)
 {
-    copy_order_t *order = memory_zalloc (sizeof *order);
+    repair_order_t *order = memory_zalloc (sizeof *order);
     action_t *action = actions_add (core->out, ACTION_REPLICATE);
     action_replicate_t *replicate = &action->u.replicate;
     uint64_t wait = ORDER_WAIT + job->length * SEC / ORDER_RATE;
@@ -95,7 +95,7 @@ void care_send_order (core_t *core, care_job_t *job, worker_t *source, worker_t 
     source->copying_from++;
     target->copying_to++;
     target->copying_bytes += credit;
-    credit_take (target, credit);
+    credit_acquire (target, credit);
     map_put (core->copying, order->id, order);
     core_timer (core, core->now + wait, TIMER_ORDER, order->id);
 
@@ -115,36 +115,36 @@ void care_send_order (core_t *core, care_job_t *job, worker_t *source, worker_t 
 
 /* --- what happens to orders --- */
 
-void care_news (core_t *core, chunk_t *chunk, const news_t *note)
+void repair_chunk_changed (core_t *core, chunk_t *chunk, const internal_event_t *note)
 {
-    care_job_t *job = chunk->job;
-    bool stored = note->kind == NEWS_CHANGE &&
+    repair_job_t *job = chunk->job;
+    bool stored = note->kind == INTERNAL_CHANGE &&
                   (note->change == CHANGE_STORED || note->change == CHANGE_RENEWED);
 
-    LIST_EACH (copy_order_t, order, &job->orders, in_job) {
+    LIST_EACH (repair_order_t, order, &job->orders, in_job) {
         if (!stored || order->target != note->worker->member.id)
             continue;
         count_progress (core, job->length);
         job->failures = 0;
-        care_end_order (core, order);
+        repair_end_order (core, order);
     }
-    care_enqueue (core, job, QUEUE_RECHECK);
+    repair_enqueue (core, job, QUEUE_RECHECK);
 }
 
-void care_refused (core_t *core, chunk_t *chunk, uint32_t worker)
+void repair_refused (core_t *core, chunk_t *chunk, uint32_t worker)
 {
-    care_job_t *job = chunk->job;
+    repair_job_t *job = chunk->job;
 
     if (!job)
         return;
-    LIST_EACH (copy_order_t, order, &job->orders, in_job)
+    LIST_EACH (repair_order_t, order, &job->orders, in_job)
         if (order->target == worker)
             fail_order (core, order, false, true);
 }
 
-bool care_result (core_t *core, const event_order_t *event)
+bool repair_result (core_t *core, const event_order_t *event)
 {
-    copy_order_t *order = map_get (core->copying, event->order);
+    repair_order_t *order = map_get (core->copying, event->order);
 
     if (!order || order->source != event->worker)
         return order != NULL;
@@ -159,9 +159,9 @@ bool care_result (core_t *core, const event_order_t *event)
     return true;
 }
 
-void care_order_timer (core_t *core, uint64_t id)
+void repair_order_timer (core_t *core, uint64_t id)
 {
-    copy_order_t *order = map_get (core->copying, id);
+    repair_order_t *order = map_get (core->copying, id);
 
     if (order)
         fail_order (core, order, true, true);

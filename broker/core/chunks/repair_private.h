@@ -8,10 +8,10 @@
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/placement.h"
 
-#define FAILED_OFTEN 8 /* then it waits as long as a stuck one */
+#define FAILURES_MAX 8 /* then it waits as long as a stuck one */
 /* So many failures, and how far away a target is does not count any more. */
 #define BAD_WORKERS 4
-#define LEAVES      4   /* drained workers that one chunk is counted for */
+#define DRAINING_MAX      4   /* drained workers that one chunk is counted for */
 #define BATCH       128 /* chunks of which a copy goes at once */
 
 /* Queues in the order in which they are served. */
@@ -26,12 +26,12 @@ enum queue {
     QUEUE_RUNNING = QUEUE_SERVED,
     QUEUE_FAILED, /* waits FAILED_LATER */
     QUEUE_STUCK, /* no source or no target for now; waits for a worker or STUCK_LATER */
-    QUEUE_UNSURE, /* its last copies are where nothing was heard of lately */
+    QUEUE_UNCERTAIN, /* its last copies are where nothing was heard of lately */
     QUEUE_LOST,   /* no copy on any worker that is not dead */
     /* More copies than are wanted: of a move, one goes at once; else it waits for
      * trim_delay. Then the others are hashed. */
-    QUEUE_EXCESS_NOW,
-    QUEUE_EXCESS,
+    QUEUE_SURPLUS_NOW,
+    QUEUE_SURPLUS,
     QUEUE_BATCH,
     QUEUES,
 };
@@ -39,14 +39,14 @@ enum queue {
 /* Why a job is in QUEUE_STUCK, as far as an operator can do something about it. */
 enum stuck {
     STUCK_OTHER,
-    STUCK_FEW,  /* no worker is left that takes new copies and has none yet */
+    STUCK_NO_WORKER,  /* no worker is left that takes new copies and has none yet */
     STUCK_MOVE, /* the same, but it has enough copies */
-    STUCK_ROOM, /* there are such, and none has enough room */
+    STUCK_NO_SPACE, /* there are such, and none has enough room */
 };
 
-typedef struct care_job {
+typedef struct repair_job {
     chunk_t *chunk;
-    verdict_t verdict; /* at the last look */
+    chunk_health_t verdict; /* at the last look */
     bool move;         /* files have enough copies, at the wrong places */
     uint32_t source;   /* to even workers out its copy goes; 0: that is not wanted */
     uint32_t target;   /* and one is made there first; 0: no more */
@@ -57,7 +57,7 @@ typedef struct care_job {
     list_t node;
     list_t orders;
     uint32_t n_orders;
-    uint32_t leaves[LEAVES]; /* drained workers with a copy: counted there */
+    uint32_t leaves[DRAINING_MAX]; /* drained workers with a copy: counted there */
     uint32_t n_leaves;
     bool idle;       /* counted in idle_repairs, if it is one */
     uint64_t length; /* counted as queued */
@@ -67,11 +67,11 @@ typedef struct care_job {
     uint32_t bad[BAD_WORKERS];   /* that failed lately */
     uint32_t next_bad;           /* slot of the next one */
     struct candidate *candidate; /* QUEUE_BATCH */
-} care_job_t;
+} repair_job_t;
 
 /* A chunk in the batch. */
 typedef struct candidate {
-    care_job_t *job; /* NULL: something happened to it, it stays as it is */
+    repair_job_t *job; /* NULL: something happened to it, it stays as it is */
     copykey_t key;
     uint64_t length;
     uint32_t victim;               /* its worker */
@@ -80,14 +80,14 @@ typedef struct candidate {
     uint32_t n;
 } candidate_t;
 
-typedef struct copy_order {
+typedef struct repair_order {
     uint64_t id;
-    care_job_t *job;
+    repair_job_t *job;
     uint32_t source;
     uint32_t target;
     uint64_t credit;
     list_t in_job;
-} copy_order_t;
+} repair_order_t;
 
 struct care {
     list_t queues[QUEUES];
@@ -96,7 +96,7 @@ struct care {
     size_t idle_repairs; /* of chunks short of copies: nothing can be done for them */
     uint64_t bytes_queued;
     uint64_t bytes_idle; /* of those, of jobs that nothing can be done for */
-    care_tally_t tally;
+    repair_totals_t tally;
     uint64_t hold_until;
     uint64_t await_until;
     /* Changes of workers that may help jobs of each queue: those that were put there
@@ -117,35 +117,35 @@ struct care {
 };
 
 /* At the end of QUEUE. */
-void care_enqueue (core_t *core, care_job_t *job, enum queue queue);
+void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue);
 /* Brings the verdict of JOB up to FOUND. */
-void care_judge (core_t *core, care_job_t *job, const core_chunk_t *found);
+void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found);
 /* Ends JOB, which has no orders in the air. */
-void care_free (core_t *core, care_job_t *job);
+void repair_free_job (core_t *core, repair_job_t *job);
 /* JOB's chunk has more copies than it needs. */
-void care_exceed (core_t *core, care_job_t *job);
+void repair_queue_trim (core_t *core, repair_job_t *job);
 /* QUEUE is FAILED, STUCK, UNSURE or of an excess: each has one length of waiting, so it
  * is in order. */
-void care_wait_in (core_t *core, care_job_t *job, enum queue queue);
+void repair_delay (core_t *core, repair_job_t *job, enum queue queue);
 /* It waits in QUEUE_STUCK; uploads may have to do with fewer copies. */
-void care_get_stuck (core_t *core, care_job_t *job);
+void repair_mark_stuck (core_t *core, repair_job_t *job);
 /* JOB came to its queue (COMES) or leaves it: keeps the counts. */
-void care_count (core_t *core, care_job_t *job, bool comes);
+void repair_account (core_t *core, repair_job_t *job, bool comes);
 /* Counts JOB for the drained workers that have a copy by FOUND; NULL: for nobody. */
-void care_leaves (core_t *core, care_job_t *job, const core_chunk_t *found);
-void care_send_order (core_t *core, care_job_t *job, worker_t *source, worker_t *target,
+void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t *found);
+void repair_send_order (core_t *core, repair_job_t *job, worker_t *source, worker_t *target,
                       uint64_t credit);
-void care_end_order (core_t *core, copy_order_t *order);
+void repair_end_order (core_t *core, repair_order_t *order);
 
 /* repair_source.c. The live holder with the least to do, and near TARGET (NULL: not known
  * yet); *BUSY when all have as much as they may. */
-worker_t *care_pick_source (core_t *core, const care_job_t *job,
+worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
                             const core_chunk_t *found, const worker_t *target,
                             uint32_t limit, bool *busy);
 /* Bytes that may be on their way to TARGET at once, beside clients. */
-uint64_t care_room (const core_t *core, const care_job_t *job, worker_t *source,
+uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,
                     worker_t *target);
 /* Bytes that may be sent now under the configured bandwidth. */
-bool care_bandwidth (core_t *core, uint64_t bytes);
+bool repair_use_bandwidth (core_t *core, uint64_t bytes);
 
 #endif

@@ -6,19 +6,19 @@
 #define OPEN_DOUBLES 4          /* times, a second each, when they have gone */
 
 /* What the bytes of one more copy have to wait for at SOURCE, and the way to TARGET. */
-static uint64_t cost (const care_job_t *job, const worker_t *source,
+static uint64_t cost (const repair_job_t *job, const worker_t *source,
                       const worker_t *target)
 {
-    return worker_sending (source) + source->copying_from * job->length +
+    return worker_read_backlog (source) + source->copying_from * job->length +
            (target ? domains_distance (&source->path, &target->path) : 0);
 }
 
-worker_t *care_pick_source (core_t *core, const care_job_t *job,
+worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
                             const core_chunk_t *found, const worker_t *target,
                             uint32_t limit, bool *busy)
 {
     worker_t *holders[CORE_COPIES], *best = NULL;
-    uint32_t n = judge_copies (core, found, FOR_READ, holders);
+    uint32_t n = health_replicas (core, found, FOR_READ, holders);
     uint64_t best_cost = 0;
     bool best_bad = true;
 
@@ -47,7 +47,7 @@ static uint64_t beside_readers (const core_t *core, worker_t *worker)
 {
     uint64_t doubled;
 
-    if (worker_read_from (worker))
+    if (worker_serving_reads (worker))
         worker->read_at = core->now;
     if (worker->read_at == 0)
         return UINT64_MAX;
@@ -55,7 +55,7 @@ static uint64_t beside_readers (const core_t *core, worker_t *worker)
     return doubled > OPEN_DOUBLES ? UINT64_MAX : BUSY_BYTES << doubled;
 }
 
-uint64_t care_room (const core_t *core, const care_job_t *job, worker_t *source,
+uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,
                     worker_t *target)
 {
     uint64_t from = beside_readers (core, source);
@@ -68,9 +68,9 @@ uint64_t care_room (const core_t *core, const care_job_t *job, worker_t *source,
     return from < to ? from : to;
 }
 
-bool care_bandwidth (core_t *core, uint64_t bytes)
+bool repair_use_bandwidth (core_t *core, uint64_t bytes)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     uint64_t most = core->config.repair_bandwidth;
     uint64_t passed = core->now - self->tokens_at;
 

@@ -11,25 +11,25 @@
 #define BATCH_BYTES (256 * MIB) /* hashed by each worker at most */
 #define LOOK_LATER  (500 * MS)  /* while the cluster has something better to do */
 
-void care_exceed (core_t *core, care_job_t *job)
+void repair_queue_trim (core_t *core, repair_job_t *job)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
-    if (job->queue >= QUEUE_EXCESS_NOW)
+    if (job->queue >= QUEUE_SURPLUS_NOW)
         return; /* it has its turn */
     if (job->source > 0)
-        care_wait_in (core, job, QUEUE_EXCESS_NOW);
-    else if (self->counts[QUEUE_EXCESS] < EXCESS_MAX)
-        care_wait_in (core, job, QUEUE_EXCESS);
+        repair_delay (core, job, QUEUE_SURPLUS_NOW);
+    else if (self->counts[QUEUE_SURPLUS] < EXCESS_MAX)
+        repair_delay (core, job, QUEUE_SURPLUS);
     else
-        care_free (core, job);
+        repair_free_job (core, job);
 }
 
-size_t care_excess (const core_t *core)
+size_t repair_surplus (const core_t *core)
 {
     const size_t *counts = core->care->counts;
 
-    return counts[QUEUE_EXCESS_NOW] + counts[QUEUE_EXCESS] + counts[QUEUE_BATCH];
+    return counts[QUEUE_SURPLUS_NOW] + counts[QUEUE_SURPLUS] + counts[QUEUE_BATCH];
 }
 
 /* --- which copy may go --- */
@@ -44,13 +44,13 @@ static uint32_t spread (worker_t *const *workers, uint32_t n, uint32_t left_out)
         if (i != left_out)
             others[n_others++] = workers[i];
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
-        sum += judge_domains (others, n_others, level);
+        sum += health_count_domains (others, n_others, level);
     return sum;
 }
 
 /* In millionths, without the copies that go with this batch: its next ones shall not
  * all be of the same worker. */
-static uint64_t fill (const care_t *self, const worker_t *worker)
+static uint64_t fill (const repair_t *self, const worker_t *worker)
 {
     uint64_t used = worker->beat.used, leaves = 0;
     uint64_t capacity = worker->beat.capacity >> 10;
@@ -64,7 +64,7 @@ static uint64_t fill (const care_t *self, const worker_t *worker)
 
 /* The copy without which the others stand best: of equals that of SOURCE, else that of
  * the fullest worker. */
-static uint32_t choose_victim (const care_t *self, worker_t *const *workers, uint32_t n,
+static uint32_t choose_victim (const repair_t *self, worker_t *const *workers, uint32_t n,
                                uint32_t source)
 {
     uint32_t best = 0, best_spread = 0;
@@ -87,31 +87,31 @@ static uint32_t choose_victim (const care_t *self, worker_t *const *workers, uin
 /* --- the batch --- */
 
 /* Only surplus copies that are there to stay are enough for one of them to go. */
-static bool is_enough (uint32_t copies, const care_job_t *job)
+static bool is_enough (uint32_t copies, const repair_job_t *job)
 {
     return copies + PLANTED (BUG_TRIM_ONE_TOO_MANY) >= job->verdict.want;
 }
 
 /* JOB goes with the batch, or back to where it belongs; false when the batch has no
  * room for it. */
-static bool take (core_t *core, care_job_t *job)
+static bool take (core_t *core, repair_job_t *job)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     candidate_t *candidate = &self->batch[self->n_batch];
     worker_t *good[CORE_COPIES];
     core_chunk_t found;
     uint32_t n = 0, victim;
 
-    if (chunks_look (core, &job->chunk->key, &found) == DFS_OK) {
-        care_judge (core, job, &found);
-        if (job->verdict.next != NEXT_DROP) {
-            care_enqueue (core, job, QUEUE_RECHECK);
+    if (chunks_lookup (core, &job->chunk->key, &found) == DFS_OK) {
+        repair_classify (core, job, &found);
+        if (job->verdict.next != NEXT_TRIM) {
+            repair_enqueue (core, job, QUEUE_RECHECK);
             return true;
         }
-        n = judge_copies (core, &found, FOR_GOOD, good);
+        n = health_replicas (core, &found, FOR_TRIM, good);
     }
     if (n == 0 || !is_enough (n - 1, job) || !list_empty (&job->chunk->pins)) {
-        care_wait_in (core, job, QUEUE_EXCESS);
+        repair_delay (core, job, QUEUE_SURPLUS);
         return true;
     }
     if (self->batch_bytes > 0 && self->batch_bytes + found.length > BATCH_BYTES)
@@ -127,7 +127,7 @@ static bool take (core_t *core, care_job_t *job)
     for (uint32_t i = 0; i < n; i++)
         if (i != victim)
             candidate->keepers[candidate->n++] = good[i]->member.id;
-    care_enqueue (core, job, QUEUE_BATCH);
+    repair_enqueue (core, job, QUEUE_BATCH);
     job->candidate = candidate;
     self->batch_bytes += found.length;
     self->n_batch++;
@@ -136,7 +136,7 @@ static bool take (core_t *core, care_job_t *job)
 
 static void hashed (core_t *core, const core_verified_t *rows)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     for (size_t i = 0; i < self->n_batch; i++) {
         candidate_t *candidate = &self->batch[i];
@@ -153,7 +153,7 @@ static void hashed (core_t *core, const core_verified_t *rows)
 
 static void order_hashing (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     core_verified_t *rows;
     size_t n = 0;
 
@@ -166,18 +166,18 @@ static void order_hashing (core_t *core)
             rows[n++] = (core_verified_t){.key = self->batch[i].key,
                                           .worker = self->batch[i].keepers[k]};
     self->hashing = true;
-    verify_copies (core, rows, n, hashed);
+    verify_replicas (core, rows, n, hashed);
 }
 
 static void begin_batch (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
     size_t looked = 0;
 
     self->batch_bytes = 0;
-    for (int q = QUEUE_EXCESS_NOW; q <= QUEUE_EXCESS; q++)
+    for (int q = QUEUE_SURPLUS_NOW; q <= QUEUE_SURPLUS; q++)
         while (looked < BATCH && !list_empty (&self->queues[q])) {
-            care_job_t *job = LIST_OF (self->queues[q].next, care_job_t, node);
+            repair_job_t *job = LIST_OF (self->queues[q].next, repair_job_t, node);
 
             if (job->retry_at > core->now)
                 core_alarm (core, TIMER_TRIM, job->retry_at);
@@ -193,24 +193,24 @@ static void begin_batch (core_t *core)
 
 static void end_batch (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     for (size_t i = 0; i < self->n_batch; i++)
         if (self->batch[i].job)
-            care_wait_in (core, self->batch[i].job, QUEUE_EXCESS);
+            repair_delay (core, self->batch[i].job, QUEUE_SURPLUS);
     self->n_batch = 0;
     core_ring (core, TIMER_TRIM);
 }
 
-void care_batch_lost (core_t *core, const worker_t *worker)
+void repair_trim_worker_down (core_t *core, const worker_t *worker)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     /* It may come back with another disk. */
     for (size_t i = 0; i < self->n_batch; i++)
         for (uint32_t k = 0; k < self->batch[i].n; k++)
             if (self->batch[i].job && self->batch[i].keepers[k] == worker->member.id)
-                care_wait_in (core, self->batch[i].job, QUEUE_EXCESS);
+                repair_delay (core, self->batch[i].job, QUEUE_SURPLUS);
     core_ring (core, TIMER_TRIM);
 }
 
@@ -220,14 +220,14 @@ static bool may_go (core_t *core, const candidate_t *candidate, core_reclaim_t *
     core_chunk_t found;
 
     if (!candidate->job || !list_empty (&candidate->job->chunk->pins) ||
-        chunks_look (core, &candidate->key, &found) != DFS_OK)
+        chunks_lookup (core, &candidate->key, &found) != DFS_OK)
         return false;
     *out = (core_reclaim_t){.key = candidate->key,
                             .worker = candidate->victim,
                             .limit = candidate->birth + 1,
                             .trim = true};
     for (uint32_t k = 0; k < candidate->n; k++)
-        if (judge_on (core, &found, FOR_GOOD, candidate->keepers[k]) ||
+        if (health_has_replica (core, &found, FOR_TRIM, candidate->keepers[k]) ||
             PLANTED (BUG_TRIM_UNHASHED))
             out->keep[out->n_keep++] = candidate->keepers[k];
     return is_enough (out->n_keep, candidate->job);
@@ -236,7 +236,7 @@ static bool may_go (core_t *core, const candidate_t *candidate, core_reclaim_t *
 /* The entry passes over what does not hold any more when it is applied. */
 static void decided (core_t *core, int code)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     (void)code;
     for (size_t i = 0; i < self->n_batch; i++) {
@@ -244,26 +244,26 @@ static void decided (core_t *core, int code)
         core_chunk_t found;
 
         if (facts_chunk (core, &candidate->key, &found) != DFS_OK ||
-            judge_on (core, &found, FOR_ANY, candidate->victim))
+            health_has_replica (core, &found, FOR_ANY, candidate->victim))
             continue;
         self->tally.trimmed++;
         if (!candidate->job)
             continue;
         core->figures.rebalance_moved += candidate->job->source == candidate->victim;
-        care_enqueue (core, candidate->job, QUEUE_RECHECK);
+        repair_enqueue (core, candidate->job, QUEUE_RECHECK);
     }
     end_batch (core);
 }
 
-void care_trim (core_t *core)
+void repair_trim (core_t *core)
 {
-    care_t *self = core->care;
+    repair_t *self = core->care;
 
     if (!core->leader || !core_rang (core, TIMER_TRIM) || self->hashing ||
-        entries_open (core, decided) > 0)
+        proposals_pending (core, decided) > 0)
         return;
-    if (self->n_batch == 0 && care_excess (core) > 0) {
-        if (care_calm (core))
+    if (self->n_batch == 0 && repair_surplus (core) > 0) {
+        if (repair_settled (core))
             begin_batch (core);
         else
             core_alarm (core, TIMER_TRIM, core->now + LOOK_LATER);
@@ -274,9 +274,9 @@ void care_trim (core_t *core)
         core_reclaim_t row;
 
         if (may_go (core, &self->batch[i], &row))
-            entries_add (core, PROPOSE_DROP, &row, decided);
+            proposals_add (core, PROPOSE_DROP, &row, decided);
     }
-    if (entries_open (core, decided) > 0)
+    if (proposals_pending (core, decided) > 0)
         return;
     end_batch (core);
     core_alarm (core, TIMER_TRIM, core->now + 1);

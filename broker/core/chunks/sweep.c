@@ -49,7 +49,7 @@ typedef struct sweep {
     uint64_t took;       /* the last one */
     uint64_t pass_at;    /* the next one, though nothing happened */
     uint64_t recount_at; /* 0: not for what has changed */
-    care_tally_t then;   /* when the last one began */
+    repair_totals_t then;   /* when the last one began */
 } sweep_t;
 
 static void end_sweeps (core_t *core)
@@ -66,21 +66,21 @@ static void look (core_t *core, const core_chunk_t *found)
     static const claim_t none = {0};
     sweep_t *self = core->sweep;
     chunk_t *chunk = chunks_find (core, &found->key);
-    verdict_t verdict = judge (core, found, chunk ? &chunk->claim : &none);
+    chunk_health_t verdict = health_classify (core, found, chunk ? &chunk->claim : &none);
 
     if (self->sweeping_all) {
-        self->tally.surplus += verdict.next == NEXT_DROP;
+        self->tally.surplus += verdict.next == NEXT_TRIM;
         for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
             self->tally.crowded[level] += verdict.crowded >> level & 1;
     }
-    if ((chunk && chunk->job) || verdict.next == NEXT_DROP) {
-        care_look (core, chunks_get (core, &found->key), found);
+    if ((chunk && chunk->job) || verdict.next == NEXT_TRIM) {
+        repair_schedule (core, chunks_get (core, &found->key), found);
     } else if (verdict.missing > 0) {
         /* What has one copy, or none, is taken on however much there is to do. */
-        if (care_load (core) >= CARE_FULL && (verdict.live > 1 || !verdict.repair))
+        if (repair_load (core) >= REPAIR_LOAD_FULL && (verdict.live > 1 || !verdict.repair))
             self->again = true;
         else
-            care_look (core, chunks_get (core, &found->key), found);
+            repair_schedule (core, chunks_get (core, &found->key), found);
     }
 }
 
@@ -115,7 +115,7 @@ static void look_at_checks (core_t *core)
     self->n_checks -= n;
     memmove (self->checks, self->checks + n, self->n_checks * sizeof *self->checks);
     for (size_t i = 0; i < n; i++)
-        if (chunks_look (core, &keys[i], &found) == DFS_OK)
+        if (chunks_lookup (core, &keys[i], &found) == DFS_OK)
             look (core, &found);
         else
             self->all_wanted = true;
@@ -161,7 +161,7 @@ static size_t look_at_page (core_t *core, size_t max)
 {
     sweep_t *self = core->sweep;
     size_t looked;
-    int code = walk_on (core, &self->walk, max, &looked, look_at_row);
+    int code = walk_page (core, &self->walk, max, &looked, look_at_row);
 
     if (code == WALK_END)
         end_sweep (core, true);
@@ -211,7 +211,7 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
     sweep_t *self = core->sweep;
 
     self->changes = true;
-    care_await (core, members_awaited (core));
+    repair_defer (core, members_restart_deadline (core));
     if (!worker->member.draining)
         worker->drain_scanned = false;
     /* Surplus and crowded copies are counted anew. */
@@ -236,7 +236,7 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
 static bool domains_short (core_t *core)
 {
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
-        if (members_domains (core, level) > members_taking (core, level))
+        if (members_domains (core, level) > members_eligible_domains (core, level))
             return true;
     return false;
 }
@@ -269,11 +269,11 @@ static bool count_is_old (core_t *core)
 {
     const sweep_t *self = core->sweep;
 
-    if (!self->known || self->sweeping_all || !care_quiet (core))
+    if (!self->known || self->sweeping_all || !repair_idle (core))
         return false;
-    if (care_tally (core).trimmed != self->then.trimmed && care_excess (core) == 0)
+    if (repair_totals (core).trimmed != self->then.trimmed && repair_surplus (core) == 0)
         return true;
-    if (care_tally (core).made == self->then.made)
+    if (repair_totals (core).made == self->then.made)
         return false;
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
         if (core->figures.crowded[level] > 0)
@@ -287,11 +287,11 @@ static bool left_out (core_t *core)
 {
     const sweep_t *self = core->sweep;
 
-    if (!self->again || self->sweeping_all || care_load (core) >= CARE_HALF)
+    if (!self->again || self->sweeping_all || repair_load (core) >= REPAIR_LOAD_HALF)
         return false;
-    if (care_tally (core).made == self->then.made)
+    if (repair_totals (core).made == self->then.made)
         recount (core, FOUND_AGAIN);
-    return care_tally (core).made != self->then.made;
+    return repair_totals (core).made != self->then.made;
 }
 
 /* A sweep is under way, or begins now; false when nothing is to be looked at, or has to
@@ -316,12 +316,12 @@ static bool begin_sweep (core_t *core)
         self->all_wanted = self->again = false;
         self->sweeping_all = true;
         self->tally = (pass_tally_t){0};
-        self->then = care_tally (core);
+        self->then = repair_totals (core);
         self->began = core->now;
         self->recount_at = 0;
     }
     self->started = true;
-    return care_load (core) < CARE_OVERFULL;
+    return repair_load (core) < REPAIR_LOAD_OVERFULL;
 }
 
 /* --- hold --- */
@@ -334,7 +334,7 @@ static void look_at_hold (core_t *core)
     uint64_t since = core->now > window ? core->now - window : 0;
     size_t gone, all;
 
-    members_vanished (core, since > self->deaths_after ? since : self->deaths_after + 1,
+    members_failed_domains (core, since > self->deaths_after ? since : self->deaths_after + 1,
                       &gone, &all);
     if (gone <= 1 || gone * 3 <= all)
         return;
@@ -342,7 +342,7 @@ static void look_at_hold (core_t *core)
         core_log (core, LOG_WARN, "repair_held", "vanished=%zu domains=%zu", gone, all);
     self->held = true;
     self->held_until = core->now + core->config.repair_hold_ns;
-    care_hold (core, self->held_until);
+    repair_hold (core, self->held_until);
 }
 
 /* The vanished ones are back: the hold has no reason any more. */
@@ -351,11 +351,11 @@ static void look_at_return (core_t *core)
     sweep_t *self = core->sweep;
     size_t gone, all;
 
-    members_vanished (core, self->deaths_after + 1, &gone, &all);
+    members_failed_domains (core, self->deaths_after + 1, &gone, &all);
     if (gone > 1 && gone * 3 > all)
         return;
     self->held = false;
-    care_hold (core, 0);
+    repair_hold (core, 0);
 }
 
 void sweep_resume (core_t *core, const event_t *event)
@@ -363,7 +363,7 @@ void sweep_resume (core_t *core, const event_t *event)
     (void)event;
     core->sweep->held = false;
     core->sweep->deaths_after = core->now;
-    care_hold (core, 0);
+    repair_hold (core, 0);
 }
 
 static void flush_hold (core_t *core)
@@ -411,7 +411,7 @@ void sweep_flush (core_t *core)
     core->any_lost = false;
     if (count_is_old (core))
         recount (core, RECOUNT_AFTER);
-    if (care_tally (core).forgotten != self->then.forgotten)
+    if (repair_totals (core).forgotten != self->then.forgotten)
         recount (core, FOUND_AGAIN);
     if (self->recount_at > 0 && core->now >= self->recount_at && self->known) {
         self->recount_at = 0;

@@ -20,7 +20,7 @@ typedef struct verification {
     uint64_t seq;
     uint32_t chunks;
     bool peek;
-    verify_ended_f *ended; /* NULL: a client asked */
+    verify_done_f *ended; /* NULL: a client asked */
     uint64_t deadline;
     size_t waiting; /* results */
     core_verified_t *results;
@@ -108,7 +108,7 @@ static bool is_unsure (const core_t *core, const verification_t *whole)
         const worker_t *worker = members_find (core, whole->results[i].worker);
 
         if (whole->results[i].code == DFS_EUNAVAIL && worker &&
-            worker_unsure (worker) && core->now < worker->since + CLIENT_WAIT)
+            worker_uncertain (worker) && core->now < worker->since + CLIENT_WAIT)
             return true;
     }
     return false;
@@ -201,7 +201,7 @@ static void add_copies (core_t *core, verification_t *whole, const core_chunk_t 
 {
     /* The copies that it shall have are on live workers: what is known to be bad, or is
      * on a dead worker, has been made good. */
-    uint32_t good = judge_copies (core, chunk, FOR_READ, NULL);
+    uint32_t good = health_replicas (core, chunk, FOR_READ, NULL);
     bool enough = good > 0 && good >= chunk->replicas;
     size_t rows = 0;
 
@@ -236,7 +236,7 @@ void verify_event (core_t *core, const event_t *event)
     }
     for (size_t i = 0; i < ask->n; i++) {
         core_chunk_t found;
-        int code = chunks_look (core, &ask->keys[i], &found);
+        int code = chunks_lookup (core, &ask->keys[i], &found);
 
         if (code == DFS_OK)
             add_copies (core, whole, &found);
@@ -251,8 +251,8 @@ void verify_event (core_t *core, const event_t *event)
     send_orders (core, whole, whole->peek ? PEEK_WAIT : CLIENT_WAIT);
 }
 
-void verify_copies (core_t *core, const core_verified_t *rows, size_t n,
-                    verify_ended_f *ended)
+void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
+                    verify_done_f *ended)
 {
     verification_t *whole = memory_zalloc (sizeof *whole);
 

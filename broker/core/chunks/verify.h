@@ -12,11 +12,11 @@ extern const core_part_t verify_part; /* verification_t by id */
 core_event_f verify_event;
 
 /* ROWS are those that were asked for, in the same order. */
-typedef void (verify_ended_f) (core_t *core, const core_verified_t *rows);
+typedef void (verify_done_f) (core_t *core, const core_verified_t *rows);
 /* Has the copies hashed that the N ROWS name (by key and worker; they are copied). It
  * takes as long as anything comes. */
-void verify_copies (core_t *core, const core_verified_t *rows, size_t n,
-                    verify_ended_f *ended);
+void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
+                    verify_done_f *ended);
 
 /* True when the order was one of ours. */
 bool verify_result (core_t *core, const event_order_t *event);

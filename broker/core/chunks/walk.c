@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "broker/core/chunks/walk.h"
 
-int walk_on (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
-             walk_look_f *look)
+int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
+             walk_visit_f *look)
 {
     const core_facts_t *facts = &core->config.facts;
     bool keys_only = walk->list == LIST_FREE || walk->list == LIST_DROPS;
@@ -13,7 +13,7 @@ int walk_on (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
     *looked = 0;
     for (int i = 0; i < n; i++) {
         core_chunk_t found;
-        int code = keys_only ? DFS_OK : chunks_look (core, &rows[i].key, &found);
+        int code = keys_only ? DFS_OK : chunks_lookup (core, &rows[i].key, &found);
 
         if (code != DFS_OK)
             return code;

@@ -150,7 +150,7 @@ static void apply (core_t *core, worker_t *worker, store_state_t *store,
 
     settle (core, worker, store, said, code, mark);
     for (size_t i = 0; code == DFS_OK && i < said->n; i++)
-        news_add (core, (news_t){.kind = NEWS_CHANGE,
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHANGE,
                                  .key = said->items[i].key,
                                  .change = said->items[i].kind,
                                  .synced = synced,
@@ -174,7 +174,7 @@ void changes_reset (core_t *core, const worker_t *worker, store_state_t *store)
 
 /* --- for later --- */
 
-bool changes_wait (const core_t *core)
+bool changes_pending (const core_t *core)
 {
     return !list_empty (&core->changes->later);
 }
@@ -217,7 +217,7 @@ void changes_idle (core_t *core, const event_t *event)
     }
 }
 
-void changes_forget (core_t *core, const worker_t *worker)
+void changes_discard (core_t *core, const worker_t *worker)
 {
     if (worker->later > 0)
         LIST_EACH (waiting_t, waiting, &core->changes->later, node)
@@ -275,7 +275,7 @@ static bool take_page (core_t *core, worker_t *worker, store_state_t *store,
     if (page == 0) {
         store->counted = changes->counted;
         store->stored = 0;
-        store->given = CHANGES_FIRST;
+        store->given = CHANGES_INITIAL_PAGES;
     }
     return true;
 }

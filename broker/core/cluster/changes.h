@@ -7,7 +7,7 @@
 
 #include "broker/core/cluster/members.h"
 
-#define CHANGES_FIRST 1 /* pages of a listing that are taken before one is stored */
+#define CHANGES_INITIAL_PAGES 1 /* pages of a listing that are taken before one is stored */
 
 extern const core_part_t changes_part;
 /* Storage knows nothing of STORE: it starts from nothing. */
@@ -15,9 +15,9 @@ void changes_reset (core_t *core, const worker_t *worker, store_state_t *store);
 core_event_f changes_event;
 /* Pages of listings wait for a time when nothing else needs the tables; one is stored.
  */
-bool changes_wait (const core_t *core);
+bool changes_pending (const core_t *core);
 core_event_f changes_idle;
 /* What WORKER said on another connection, and waits, is not wanted any more. */
-void changes_forget (core_t *core, const worker_t *worker);
+void changes_discard (core_t *core, const worker_t *worker);
 
 #endif

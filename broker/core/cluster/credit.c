@@ -29,7 +29,7 @@ uint64_t credit_session_cap (const core_t *core, size_t active)
 {
     size_t workers;
 
-    members_placeable (core, &workers);
+    members_eligible (core, &workers);
     return core->config.ingest_window * (workers > 0 ? workers : 1) /
            (active > 0 ? active : 1);
 }
@@ -45,12 +45,12 @@ bool credit_fits (const core_t *core, const worker_t *worker, enum credit_class 
     return worker->granted + bytes + kept <= config->ingest_window;
 }
 
-void credit_take (worker_t *worker, uint64_t bytes)
+void credit_acquire (worker_t *worker, uint64_t bytes)
 {
     worker->granted += bytes;
 }
 
-void credit_give (worker_t *worker, uint64_t bytes)
+void credit_release (worker_t *worker, uint64_t bytes)
 {
     assert (worker->granted >= bytes);
     worker->granted -= bytes;

@@ -19,7 +19,7 @@ uint64_t credit_session_cap (const core_t *core, size_t active);
 /* BYTES more fit into WORKER's window in CLASS. */
 bool credit_fits (const core_t *core, const worker_t *worker, enum credit_class class,
                   uint64_t bytes);
-void credit_take (worker_t *worker, uint64_t bytes);
-void credit_give (worker_t *worker, uint64_t bytes);
+void credit_acquire (worker_t *worker, uint64_t bytes);
+void credit_release (worker_t *worker, uint64_t bytes);
 
 #endif

@@ -7,7 +7,7 @@
 
 /* A failure domain is a whole location path. It vanished when every worker in it is
  * dead and the last one died after SINCE, in this term. Called on deaths only. */
-void members_vanished (const core_t *core, uint64_t since, size_t *gone, size_t *all)
+void members_failed_domains (const core_t *core, uint64_t since, size_t *gone, size_t *all)
 {
     enum { QUIET = 1, LATE, ALIVE };
     const members_t *self = core->members;
@@ -46,7 +46,7 @@ uint32_t members_domains (core_t *core, uint32_t level)
     return self->staying.levels[level];
 }
 
-uint32_t members_taking (const core_t *core, uint32_t level)
+uint32_t members_eligible_domains (const core_t *core, uint32_t level)
 {
     return core->members->taking.levels[level];
 }
@@ -88,12 +88,12 @@ void members_role (core_t *core)
     }
     core->members->announce = true;
     core->members->directory_changed |= core->leader;
-    members_news (core);
+    members_schedule_announce (core);
 }
 
-void members_news (core_t *core)
+void members_schedule_announce (core_t *core)
 {
-    core->members->news_at = core->now;
+    core->members->changed_at = core->now;
     core_alarm (core, TIMER_ANNOUNCE, core->now + core->config.heartbeat_ns);
 }
 
@@ -105,7 +105,7 @@ static void announce_again (core_t *core)
 
     self->announce = true;
     self->directory_changed |= self->states_changed;
-    if (core->now > self->news_at + CALM_AFTER)
+    if (core->now > self->changed_at + CALM_AFTER)
         interval *= CALM_BEATS;
     core_alarm (core, TIMER_ANNOUNCE, core->now + interval);
 }
@@ -114,7 +114,7 @@ void members_flush (core_t *core)
 {
     members_t *self = core->members;
 
-    members_bury (self);
+    members_free_removed (self);
     if (core_rang (core, TIMER_ANNOUNCE))
         announce_again (core);
     if (self->directory_changed) {

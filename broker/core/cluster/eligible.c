@@ -19,11 +19,11 @@ static int order_paths (const domain_path_t *a, const domain_path_t *b, uint32_t
 static size_t position (const members_t *self, const domain_path_t *path,
                         uint32_t depth, uint32_t id)
 {
-    size_t low = 0, high = self->n_placeable;
+    size_t low = 0, high = self->n_eligible;
 
     while (low < high) {
         size_t middle = (low + high) / 2;
-        const worker_t *worker = self->placeable[middle];
+        const worker_t *worker = self->eligible[middle];
         int order = order_paths (&worker->path, path, depth);
 
         if (order < 0 || (order == 0 && worker->member.id < id))
@@ -34,39 +34,39 @@ static size_t position (const members_t *self, const domain_path_t *path,
     return low;
 }
 
-void takers_add (core_t *core, worker_t *worker)
+void eligible_add (core_t *core, worker_t *worker)
 {
     members_t *self = core->members;
     size_t at = position (self, &worker->path, DOMAIN_DEPTH, worker->member.id);
 
-    ARRAY_ROOM (self->placeable, self->cap_placeable, self->n_placeable);
-    memmove (self->placeable + at + 1, self->placeable + at,
-             (self->n_placeable - at) * sizeof (worker_t *));
-    self->placeable[at] = worker;
-    self->n_placeable++;
-    worker->placeable = true;
+    ARRAY_ROOM (self->eligible, self->cap_eligible, self->n_eligible);
+    memmove (self->eligible + at + 1, self->eligible + at,
+             (self->n_eligible - at) * sizeof (worker_t *));
+    self->eligible[at] = worker;
+    self->n_eligible++;
+    worker->eligible = true;
     domains_count (&self->taking, &worker->path, 1);
 }
 
-void takers_remove (core_t *core, worker_t *worker)
+void eligible_remove (core_t *core, worker_t *worker)
 {
     members_t *self = core->members;
     size_t at = position (self, &worker->path, DOMAIN_DEPTH, worker->member.id);
 
-    self->n_placeable--;
-    memmove (self->placeable + at, self->placeable + at + 1,
-             (self->n_placeable - at) * sizeof (worker_t *));
-    worker->placeable = false;
+    self->n_eligible--;
+    memmove (self->eligible + at, self->eligible + at + 1,
+             (self->n_eligible - at) * sizeof (worker_t *));
+    worker->eligible = false;
     domains_count (&self->taking, &worker->path, -1);
 }
 
-worker_t *const *members_placeable (const core_t *core, size_t *n)
+worker_t *const *members_eligible (const core_t *core, size_t *n)
 {
-    *n = core->members->n_placeable;
-    return core->members->placeable;
+    *n = core->members->n_eligible;
+    return core->members->eligible;
 }
 
-size_t members_run (const core_t *core, const domain_path_t *path, uint32_t level,
+size_t members_eligible_range (const core_t *core, const domain_path_t *path, uint32_t level,
                     size_t *n)
 {
     *n = domains_size (&core->members->taking, path->nodes[level]);

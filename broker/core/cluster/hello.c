@@ -100,7 +100,7 @@ static void welcome (core_t *core, worker_t *worker)
     for (size_t i = 0; i < worker->n_stores; i++) {
         store_state_t *store = &worker->stores[i];
 
-        marks[i].pages = store->given = CHANGES_FIRST;
+        marks[i].pages = store->given = CHANGES_INITIAL_PAGES;
         store->mark = store->sent = marks[i].seq;
         store->known = true;
         /* The store was set back: what is known is another past, and only a listing
@@ -148,10 +148,10 @@ void members_hello (core_t *core, const event_t *event)
     worker->beat.capacity = worker->beat.used = worker->beat.chunks = 0;
     take_stores (core, worker, hello);
     worker->heard = core->now;
-    worker->said_hello = true;
+    worker->has_hello = true;
     worker->synced = false;
 
-    changes_forget (core, worker);
+    changes_discard (core, worker);
     welcome (core, worker);
     members_set_timer (core, worker);
 }

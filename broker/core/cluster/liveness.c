@@ -93,17 +93,17 @@ void members_set_timer (core_t *core, worker_t *worker)
 static void await_nobody (members_t *self)
 {
     for (size_t i = 0; i < self->n_all; i++)
-        self->all[i]->back_by = 0;
+        self->all[i]->restart_deadline = 0;
 }
 
-uint64_t members_awaited (const core_t *core)
+uint64_t members_restart_deadline (const core_t *core)
 {
     const members_t *self = core->members;
     uint64_t until = 0;
 
     for (size_t i = 0; i < self->n_all; i++)
-        if (self->all[i]->state == WORKER_DEAD && self->all[i]->back_by > until)
-            until = self->all[i]->back_by;
+        if (self->all[i]->state == WORKER_DEAD && self->all[i]->restart_deadline > until)
+            until = self->all[i]->restart_deadline;
     return until > core->now ? until : 0;
 }
 
@@ -122,13 +122,13 @@ void members_set_state (core_t *core, worker_t *worker, int state)
     worker->since = core->now;
     worker->was_live =
         worker_live (worker) ||
-        (worker->was_live && worker_unsure (worker) && before != WORKER_DEAD);
+        (worker->was_live && worker_uncertain (worker) && before != WORKER_DEAD);
     self->directory++;
     self->states_changed = true;
-    members_news (core);
+    members_schedule_announce (core);
     if (before == WORKER_DEAD || state == WORKER_DEAD)
         self->announce = true;
-    if (state == WORKER_DEAD && worker->back_by <= core->now)
+    if (state == WORKER_DEAD && worker->restart_deadline <= core->now)
         await_nobody (self);
     core_log (core, state == WORKER_DEAD ? LOG_WARN : LOG_INFO, "worker_state",
               "node=%s state=%s before=%s", worker->member.name,
@@ -139,7 +139,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
         worker->flap_at = core->now;
         worker->flaps++;
     } else if (worker_live (worker)) {
-        worker->back_by = 0;
+        worker->restart_deadline = 0;
         worker->long_dead = false;
         worker->probe = 0;
         if (worker->flaps > FLAP_FREE) {
@@ -153,9 +153,9 @@ void members_set_state (core_t *core, worker_t *worker, int state)
                       worker->member.name, worker->flaps);
         }
     }
-    members_update_placeable (core, worker);
+    members_update_eligible (core, worker);
     members_set_timer (core, worker);
-    members_tell (core, worker, before);
+    members_notify (core, worker, before);
 }
 
 void members_send_probe (core_t *core, worker_t *worker)
@@ -180,8 +180,8 @@ void members_timer (core_t *core, uint64_t id)
     if (!worker || worker->timer > core->now)
         return;
     worker->timer = 0;
-    if (members_update_placeable (core, worker))
-        members_tell (core, worker, worker->state);
+    if (members_update_eligible (core, worker))
+        members_notify (core, worker, worker->state);
     if (core->now >= silent_at (core, worker))
         members_set_state (core, worker,
                            worker_live (worker) ? WORKER_SUSPECT : WORKER_DEAD);
@@ -192,7 +192,7 @@ void members_timer (core_t *core, uint64_t id)
 
 /* While nobody listened nobody was silent: what was said meanwhile is about to be read.
  * Not again and again: a broker that is always late still finds out who is dead. */
-void members_late (core_t *core, uint64_t late)
+void members_compensate_delay (core_t *core, uint64_t late)
 {
     const members_t *self = core->members;
 
@@ -251,7 +251,7 @@ static void heard (core_t *core, worker_t *worker)
     worker_check_synced (core, worker);
 }
 
-void members_heard (core_t *core, uint32_t id)
+void members_seen (core_t *core, uint32_t id)
 {
     worker_t *worker = members_find (core, id);
 
@@ -276,16 +276,16 @@ void members_heartbeat (core_t *core, const event_t *event)
     worker->beat.n_stores = 0;
     if (worker->beat.interval_ns > core->config.heartbeat_timeout_ns)
         worker->beat.interval_ns = core->config.heartbeat_timeout_ns;
-    worker->back_by = 0;
+    worker->restart_deadline = 0;
     if (beat->away_ns > 0) {
         uint64_t away = beat->away_ns < AWAY_MOST ? beat->away_ns : AWAY_MOST;
 
-        worker->back_by = core->now + away;
+        worker->restart_deadline = core->now + away;
         core_log (core, LOG_INFO, "worker_stops", "node=%s back_within=%llus",
                   worker->member.name, (unsigned long long)(away / SEC));
     }
     worker->has_beat = true;
-    if (worker_read_from (worker))
+    if (worker_serving_reads (worker))
         worker->read_at = core->now;
     worker->ordered = 0;
     for (size_t i = 0; i < beat->n_stores && beat->stores; i++) {
@@ -296,5 +296,5 @@ void members_heartbeat (core_t *core, const event_t *event)
             store->store.last_seq = said->last_seq;
     }
     heard (core, worker);
-    members_condition (core, worker, beat->condition);
+    members_set_condition (core, worker, beat->condition);
 }

@@ -13,9 +13,9 @@
 #define BEHIND_AGO (60 * SEC) /* without anything of it that could be used */
 #define SLOW_MOST  (30 * SEC) /* a disk that takes no writes for longer is not slow */
 
-void members_tell (core_t *core, worker_t *worker, int before)
+void members_notify (core_t *core, worker_t *worker, int before)
 {
-    news_add (core, (news_t){.kind = NEWS_WORKER, .worker = worker, .before = before});
+    internal_event_add (core, (internal_event_t){.kind = INTERNAL_WORKER, .worker = worker, .before = before});
 }
 
 static void begin_members (core_t *core)
@@ -28,12 +28,12 @@ static void end_members (core_t *core)
 {
     members_t *self = core->members;
 
-    members_bury (self);
+    members_free_removed (self);
     domains_clear (&self->taking);
     domains_clear (&self->staying);
     map_destroy (&self->by_id, free);
     free (self->all);
-    free (self->placeable);
+    free (self->eligible);
 }
 
 const core_part_t members_part = {
@@ -64,19 +64,19 @@ bool worker_live (const worker_t *worker)
     return worker->state == WORKER_UP || worker->state == WORKER_DRAINING;
 }
 
-bool worker_unsure (const worker_t *worker)
+bool worker_uncertain (const worker_t *worker)
 {
     return worker->state == WORKER_SUSPECT || worker->state == WORKER_JOINING;
 }
 
-bool worker_leaves (const worker_t *worker)
+bool worker_evacuating (const worker_t *worker)
 {
     return worker->member.draining || worker->beat.condition == CONDITION_FAILING;
 }
 
 bool worker_caught_up (const worker_t *worker)
 {
-    if (!worker->said_hello)
+    if (!worker->has_hello)
         return false;
     for (size_t i = 0; i < worker->n_stores; i++) {
         const store_state_t *store = &worker->stores[i];
@@ -93,7 +93,7 @@ void worker_check_synced (core_t *core, worker_t *worker)
     if (worker->synced || !worker->welcomed || !worker_caught_up (worker))
         return;
     worker->synced = worker->synced_in_term = true;
-    members_tell (core, worker, worker->state);
+    members_notify (core, worker, worker->state);
 }
 
 /* What it announced and has not reported yet may be that copies are gone. */
@@ -161,21 +161,21 @@ bool members_caught_up (const core_t *core)
     return self->n_all > 0;
 }
 
-uint64_t worker_free (const worker_t *worker)
+uint64_t worker_free_space (const worker_t *worker)
 {
     uint64_t used = worker->beat.used + worker->granted;
 
     return worker->beat.capacity > used ? worker->beat.capacity - used : 0;
 }
 
-uint64_t worker_sending (const worker_t *worker)
+uint64_t worker_read_backlog (const worker_t *worker)
 {
     return worker->beat.stream_queued + worker->ordered;
 }
 
-bool worker_read_from (const worker_t *worker)
+bool worker_serving_reads (const worker_t *worker)
 {
-    return worker_sending (worker) >= READING;
+    return worker_read_backlog (worker) >= READING;
 }
 
 worker_t *const *members_all (const core_t *core, size_t *n)
@@ -189,13 +189,13 @@ size_t members_in_state (const core_t *core, enum worker_state state)
     return core->members->in_state[state];
 }
 
-size_t members_unsure (const core_t *core)
+size_t members_uncertain (const core_t *core)
 {
     return core->members->in_state[WORKER_SUSPECT] +
            core->members->in_state[WORKER_JOINING];
 }
 
-bool members_silent (const core_t *core)
+bool members_dead_but_connected (const core_t *core)
 {
     const members_t *self = core->members;
 
@@ -205,10 +205,10 @@ bool members_silent (const core_t *core)
     return false;
 }
 
-bool members_pardon (core_t *core)
+bool members_end_damping (core_t *core)
 {
     const members_t *self = core->members;
-    size_t before = self->n_placeable;
+    size_t before = self->n_eligible;
 
     for (size_t i = 0; i < self->n_all && self->n_damped > 0; i++) {
         worker_t *worker = self->all[i];
@@ -216,13 +216,13 @@ bool members_pardon (core_t *core)
         if (!worker->damped)
             continue;
         worker->damped_until = core->now;
-        if (members_update_placeable (core, worker))
-            members_tell (core, worker, worker->state);
+        if (members_update_eligible (core, worker))
+            members_notify (core, worker, worker->state);
     }
-    return self->n_placeable > before;
+    return self->n_eligible > before;
 }
 
-uint64_t members_soon (const core_t *core)
+uint64_t members_slow_disk_deadline (const core_t *core)
 {
     const members_t *self = core->members;
     uint64_t soon = 0;
@@ -238,9 +238,9 @@ uint64_t members_soon (const core_t *core)
     return soon;
 }
 
-size_t members_drained (const core_t *core)
+size_t members_draining (const core_t *core)
 {
-    return core->members->n_drained;
+    return core->members->n_draining;
 }
 
 /* --- who takes new chunks --- */
@@ -276,7 +276,7 @@ uint32_t members_full (const core_t *core)
     return n;
 }
 
-bool members_update_placeable (core_t *core, worker_t *worker)
+bool members_update_eligible (core_t *core, worker_t *worker)
 {
     members_t *self = core->members;
     bool should = takes_new (core, worker);
@@ -285,28 +285,28 @@ bool members_update_placeable (core_t *core, worker_t *worker)
     self->n_damped += damped;
     self->n_damped -= worker->damped;
     worker->damped = damped;
-    if (worker->placeable == should)
+    if (worker->eligible == should)
         return false;
     if (should)
-        takers_add (core, worker);
+        eligible_add (core, worker);
     else
-        takers_remove (core, worker);
+        eligible_remove (core, worker);
     return true;
 }
 
 void members_set_location (core_t *core, worker_t *worker)
 {
-    bool takes = worker->placeable;
+    bool takes = worker->eligible;
 
     core->members->stale = true;
     if (takes)
-        takers_remove (core, worker);
+        eligible_remove (core, worker);
     worker->path = domains_path (worker->member.location);
     if (takes)
-        takers_add (core, worker);
+        eligible_add (core, worker);
 }
 
-void members_condition (core_t *core, worker_t *worker, int condition)
+void members_set_condition (core_t *core, worker_t *worker, int condition)
 {
     /* What gets no new chunks for want of room is full, whatever it still takes. */
     if (condition == CONDITION_OK && worker->beat.capacity > 0 && !has_space (worker))
@@ -317,11 +317,11 @@ void members_condition (core_t *core, worker_t *worker, int condition)
         worker->condition_since = core->now;
     }
     worker->condition = condition;
-    if (members_update_placeable (core, worker))
-        members_tell (core, worker, worker->state);
+    if (members_update_eligible (core, worker))
+        members_notify (core, worker, worker->state);
 }
 
-void members_forget_work (core_t *core)
+void members_reset_work (core_t *core)
 {
     const members_t *self = core->members;
 
@@ -367,7 +367,7 @@ static void remove_worker (core_t *core, worker_t *worker)
     }
     members_set_state (core, worker, WORKER_REMOVED);
     self->in_state[WORKER_REMOVED]--;
-    self->n_drained -= worker->member.draining;
+    self->n_draining -= worker->member.draining;
     map_remove (self->by_id, id);
     for (size_t i = 0; i < self->n_all; i++)
         if (self->all[i] == worker) {
@@ -378,7 +378,7 @@ static void remove_worker (core_t *core, worker_t *worker)
     self->removed = worker;
 }
 
-void members_bury (members_t *self)
+void members_free_removed (members_t *self)
 {
     while (self->removed) {
         worker_t *worker = self->removed;
@@ -403,7 +403,7 @@ void members_member (core_t *core, const event_t *event)
     worker_t *worker = members_find (core, member->id);
     core_member_t next = *member;
 
-    members_news (core); /* of the tables: the level may be another one */
+    members_schedule_announce (core); /* of the tables: the level may be another one */
     if (member->removed && !worker)
         return;
     /* What the running process says of its address is younger than the record. */
@@ -427,8 +427,8 @@ void members_member (core_t *core, const event_t *event)
     if (!worker)
         worker = add_worker (core, member);
     else
-        core->members->n_drained -= worker->member.draining;
-    core->members->n_drained += next.draining;
+        core->members->n_draining -= worker->member.draining;
+    core->members->n_draining += next.draining;
     worker->member = next;
     members_set_location (core, worker);
     if (worker->state == WORKER_DRAINING && !member->draining)

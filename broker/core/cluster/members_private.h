@@ -13,12 +13,12 @@ typedef struct members {
     size_t n_all;
     size_t cap_all;
     worker_t *removed;    /* in this step: others let go of them before it ends */
-    worker_t **placeable; /* in order of where they stand (eligible.c) */
-    size_t n_placeable;
-    size_t cap_placeable;
+    worker_t **eligible; /* in order of where they stand (eligible.c) */
+    size_t n_eligible;
+    size_t cap_eligible;
     size_t in_state[WORKER_REMOVED + 1];
     size_t n_damped;  /* up, and get nothing new for a while */
-    size_t n_drained; /* are to be emptied */
+    size_t n_draining; /* are to be emptied */
     uint64_t directory;
     bool directory_changed; /* an address: sent at once, others send there */
     bool states_changed;    /* only states: sent with the next announcement */
@@ -28,26 +28,26 @@ typedef struct members {
     bool stale;        /* ...that is to be counted anew */
     uint64_t round_at; /* when those that are well are looked at next */
     uint64_t announcement;
-    uint64_t news_at; /* a role or a worker's state changed */
+    uint64_t changed_at; /* a role or a worker's state changed */
 } members_t;
 
 void members_set_state (core_t *core, worker_t *worker, int state);
 /* Something to be announced with the next heartbeat's interval, and a few times more.
  */
-void members_news (core_t *core);
-/* A NEWS_WORKER. */
-void members_tell (core_t *core, worker_t *worker, int before);
-void members_bury (members_t *self);
+void members_schedule_announce (core_t *core);
+/* A INTERNAL_WORKER. */
+void members_notify (core_t *core, worker_t *worker, int before);
+void members_free_removed (members_t *self);
 /* Looks at the worker again when its state may have to change. */
 void members_set_timer (core_t *core, worker_t *worker);
 /* Probes its ingest port now. */
 void members_send_probe (core_t *core, worker_t *worker);
 /* True when it has begun or ceased to take new chunks. */
-bool members_update_placeable (core_t *core, worker_t *worker);
+bool members_update_eligible (core_t *core, worker_t *worker);
 /* eligible.c: WORKER takes new chunks from now on, or no more. Its path is what it was.
  */
-void takers_add (core_t *core, worker_t *worker);
-void takers_remove (core_t *core, worker_t *worker);
+void eligible_add (core_t *core, worker_t *worker);
+void eligible_remove (core_t *core, worker_t *worker);
 /* LOCATION of its member record is new. The domains count those that take new chunks:
  * a path never changes but here. */
 void members_set_location (core_t *core, worker_t *worker);

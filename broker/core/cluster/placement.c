@@ -16,7 +16,7 @@ typedef struct best {
 
 static uint64_t weight (const worker_t *worker)
 {
-    uint64_t room = (worker_free (worker) >> 20) + 1;
+    uint64_t room = (worker_free_space (worker) >> 20) + 1;
     uint32_t busy = worker->beat.disk_permille < 900 ? worker->beat.disk_permille : 900;
 
     if (room > 1U << 24)
@@ -73,7 +73,7 @@ static bool suits (const search_t *search, const worker_t *worker, bool avoid)
             return false;
     if (avoid && is_among (id, ask->avoid, ask->n_avoid))
         return false;
-    if (worker_free (worker) < ask->length) {
+    if (worker_free_space (worker) < ask->length) {
         ask->full = true;
         return false;
     }
@@ -113,7 +113,7 @@ static void find_runs (const core_t *core, const search_t *search, uint32_t leve
         run_t run = {0};
 
         if (path->depth > level)
-            run.first = members_run (core, path, level, &run.n);
+            run.first = members_eligible_range (core, path, level, &run.n);
         while (at > 0 && out->of[at - 1].first > run.first)
             at--;
         if (run.n == 0 || (at > 0 && out->of[at - 1].first == run.first))
@@ -162,7 +162,7 @@ static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
 {
     placement_t *ask = search->ask;
     size_t n;
-    worker_t *const *workers = members_placeable (core, &n);
+    worker_t *const *workers = members_eligible (core, &n);
     best_t best = {0}, poor = {0};
 
     *exists = false;
@@ -203,7 +203,7 @@ void placement_choose (core_t *core, placement_t *ask)
     for (size_t i = 0; i < ask->n_taken && search.n_near < CORE_COPIES; i++) {
         const worker_t *worker = members_find (core, ask->taken[i]);
 
-        if (worker && worker->state != WORKER_DEAD && !worker_leaves (worker))
+        if (worker && worker->state != WORKER_DEAD && !worker_evacuating (worker))
             search.near[search.n_near++] = worker;
     }
     while (ask->n_chosen < ask->n) {

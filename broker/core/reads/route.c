@@ -11,7 +11,7 @@
 static uint64_t cost (const core_session_t *session, const worker_t *worker)
 {
     /* Without a place of the client all are equally far. */
-    return worker_sending (worker) +
+    return worker_read_backlog (worker) +
            (session->path.depth > 0 ? domains_distance (&session->path, &worker->path)
                                     : 0);
 }
@@ -20,7 +20,7 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
                       const event_piece_t *piece, const core_chunk_t *chunk, int *code)
 {
     worker_t *holders[CORE_COPIES], *best = NULL;
-    uint32_t n = judge_copies (core, chunk, FOR_READ, holders);
+    uint32_t n = health_replicas (core, chunk, FOR_READ, holders);
     uint64_t best_cost = 0, ties = 0;
 
     for (uint32_t i = 0; i < n; i++) {
@@ -39,8 +39,8 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
     /* A chunk is lost only if no member has a replica. A dead worker may return, and a
      * worker that is not synced may have a replica that this broker does not know. */
     if (!best)
-        *code = judge_copies (core, chunk, FOR_ANY, NULL) > 0 ||
-                        members_unsure (core) > 0 || !members_caught_up (core)
+        *code = health_replicas (core, chunk, FOR_ANY, NULL) > 0 ||
+                        members_uncertain (core) > 0 || !members_caught_up (core)
                     ? DFS_EUNAVAIL
                     : DFS_ELOST;
     return best;

@@ -22,6 +22,6 @@ void route_session_gone (core_t *core, core_session_t *session);
  * The busy one gives back what it has not begun, the last first; each piece goes to the
  * least busy holder of its chunk, once, and its client hears who sends it now. */
 extern const core_part_t steal_part;
-core_event_f steal_beat, steal_yielded;
+core_event_f steal_heartbeat, steal_yielded;
 
 #endif

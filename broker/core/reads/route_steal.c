@@ -14,7 +14,7 @@ typedef struct steal {
 
 const core_part_t steal_part = {.size = sizeof (steal_t)};
 
-void steal_beat (core_t *core, const event_t *event)
+void steal_heartbeat (core_t *core, const event_t *event)
 {
     uint32_t id = event->u.heartbeat.worker;
     steal_t *self = core->steal;

@@ -9,14 +9,14 @@ static int count_copies (core_t *core, const copykey_t *key, uint64_t length,
 {
     const chunk_t *chunk = chunks_find (core, key);
     core_chunk_t found;
-    int code = chunks_look (core, key, &found);
+    int code = chunks_lookup (core, key, &found);
 
     if (code != DFS_OK)
         return code;
-    *copies = judge_copies (core, &found, FOR_COMMIT, NULL);
+    *copies = health_replicas (core, &found, FOR_COMMIT, NULL);
     if (PLANTED (BUG_DISK_KEPT) && chunk && chunk->claim.promised > *copies)
         *copies = chunk->claim.promised;
-    return length > 0 && judge_differs (&found, length) ? DFS_EINVAL : DFS_OK;
+    return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;
 }
 
 void core_commit (core_t *core, core_commit_t *ask)

@@ -38,7 +38,7 @@ const core_part_t grants_part = {.drop = free};
 
 /* --- giving and taking back --- */
 
-void grants_give (core_t *core, pin_t *pin, core_session_t *session,
+void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
                   const placement_t *chosen, core_placed_t *answer)
 {
     grant_given_t *given =
@@ -68,7 +68,7 @@ void grants_give (core_t *core, pin_t *pin, core_session_t *session,
 
         slot->grant = given;
         slot->worker = worker->member.id;
-        credit_take (worker, given->credit);
+        credit_acquire (worker, given->credit);
         list_push (&worker->slots, &slot->in_worker);
         grant->targets[i] = slot->worker;
     }
@@ -78,7 +78,7 @@ void grants_give (core_t *core, pin_t *pin, core_session_t *session,
     pin->state = PIN_SENT;
     session->outstanding += given->credit;
     session->n_grants++;
-    place_busy (core, session);
+    place_update_active (core, session);
     map_put (core->grants, given->id, given);
     core_timer (core, given->deadline, TIMER_GRANT, given->id);
 }
@@ -92,7 +92,7 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
         return;
     slot->state = state;
     if (worker)
-        credit_give (worker, slot->grant->credit);
+        credit_release (worker, slot->grant->credit);
     core_ring (core, TIMER_PLACE);
 }
 
@@ -111,7 +111,7 @@ void grants_end (core_t *core, pin_t *pin)
     if (session) {
         session->outstanding -= given->credit;
         session->n_grants--;
-        place_busy (core, session);
+        place_update_active (core, session);
         core_ring (core, TIMER_PLACE);
     }
     map_remove (core->grants, given->id);
@@ -151,7 +151,7 @@ void grants_flush (core_t *core)
     }
 }
 
-void grants_give_up (core_t *core, pin_t *pin, int code)
+void grants_fail (core_t *core, pin_t *pin, int code)
 {
     tell (core, pin, 0, code);
     uploads_unpin (core, pin);
@@ -179,30 +179,30 @@ static uint32_t waiting (core_t *core, grant_given_t *given, const core_chunk_t 
         grant_slot_t *slot = &given->slots[i];
 
         if (slot->state == SLOT_WAITING &&
-            judge_on (core, found, FOR_ANY, slot->worker))
+            health_has_replica (core, found, FOR_ANY, slot->worker))
             settle (core, slot, SLOT_STORED);
         n += slot->state == SLOT_WAITING;
     }
     return n;
 }
 
-void grants_look (core_t *core, pin_t *pin, const core_chunk_t *found)
+void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found)
 {
     chunk_t *chunk = pin->chunk;
     uint32_t live;
 
-    if (pin->state != PIN_SENT && pin->state != PIN_MENDING)
+    if (pin->state != PIN_SENT && pin->state != PIN_REPLICATING)
         return;
     if (pin->prove && !pin->proved) {
         if (pin->state != PIN_SENT || pin->grant->slots[0].state == SLOT_LOST)
-            grants_give_up (core, pin, DFS_EAGAIN);
+            grants_fail (core, pin, DFS_EAGAIN);
         return;
     }
-    if (judge_differs (found, pin->length)) {
-        grants_give_up (core, pin, DFS_EINVAL);
+    if (health_length_differs (found, pin->length)) {
+        grants_fail (core, pin, DFS_EINVAL);
         return;
     }
-    live = judge_copies (core, found, FOR_HAVE, NULL);
+    live = health_replicas (core, found, FOR_HAVE, NULL);
     if (live >= pin->promise && live > 0) {
         durable (core, pin, live);
         return;
@@ -210,15 +210,15 @@ void grants_look (core_t *core, pin_t *pin, const core_chunk_t *found)
     if (pin->state == PIN_SENT && waiting (core, pin->grant, found) > 0)
         return;
     if (live == 0) {
-        grants_give_up (core, pin, DFS_EAGAIN);
+        grants_fail (core, pin, DFS_EAGAIN);
         return;
     }
     if (pin->state == PIN_SENT) {
         grants_end (core, pin);
-        pin->state = PIN_MENDING;
+        pin->state = PIN_REPLICATING;
     }
-    if (uploads_claim (core, chunk) || !chunk->job)
-        care_look (core, chunk, found);
+    if (uploads_update_claim (core, chunk) || !chunk->job)
+        repair_schedule (core, chunk, found);
 }
 
 /* What cannot be looked up has no copy as far as anybody can tell. */
@@ -226,9 +226,9 @@ static void look_again (core_t *core, pin_t *pin)
 {
     core_chunk_t found;
 
-    if (chunks_look (core, &pin->chunk->key, &found) != DFS_OK)
+    if (chunks_lookup (core, &pin->chunk->key, &found) != DFS_OK)
         found = (core_chunk_t){.key = pin->chunk->key};
-    grants_look (core, pin, &found);
+    grants_check (core, pin, &found);
 }
 
 /* Target I does not get the chunk, and so nobody behind it in the chain. */
@@ -238,7 +238,7 @@ static void lose (core_t *core, grant_given_t *given, uint32_t i)
         settle (core, &given->slots[i], SLOT_LOST);
 }
 
-void grants_look_at (core_t *core, worker_t *worker, bool lost)
+void grants_check_worker (core_t *core, worker_t *worker, bool lost)
 {
     list_t all = {0};
 
@@ -281,7 +281,7 @@ void grants_progress (core_t *core, const event_t *event)
 {
     const event_progress_t *progress = &event->u.progress;
     upload_t *upload = uploads_find (core, progress->session, progress->upload);
-    pin_t *pin = upload ? uploads_pin (core, upload, &progress->key) : NULL;
+    pin_t *pin = upload ? uploads_find_pin (core, upload, &progress->key) : NULL;
 
     /* A late message may make no grant live for ever: bytes have to move. */
     if (!pin || !pin->grant || progress->consumed <= pin->grant->consumed)
@@ -322,7 +322,7 @@ static void refused_pin (core_t *core, pin_t *pin, const event_refused_t *event)
             given->slots[i].state != SLOT_WAITING)
             continue;
         if (i == 0 && sender_is_wrong (event->code)) {
-            grants_give_up (core, pin, pin->prove ? DFS_EDAMAGED : event->code);
+            grants_fail (core, pin, pin->prove ? DFS_EDAMAGED : event->code);
             return;
         }
         lose (core, given, i);
@@ -342,13 +342,13 @@ void grants_refused (core_t *core, const event_t *event)
     chunk->held++;
     if (condition_of (refused->code) != CONDITION_OK &&
         worker->condition == CONDITION_OK)
-        members_condition (core, worker, condition_of (refused->code));
+        members_set_condition (core, worker, condition_of (refused->code));
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
         if ((refused->session == 0 || pin->upload->session == refused->session) &&
             (refused->upload == 0 || pin->upload->id == refused->upload))
             refused_pin (core, pin, refused);
     }
-    care_refused (core, chunk, refused->worker);
+    repair_refused (core, chunk, refused->worker);
     chunk->held--;
     chunks_release (core, chunk);
 }

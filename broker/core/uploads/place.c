@@ -111,9 +111,9 @@ static void flush_request (core_t *core, place_request_t *request)
         for (uint32_t k = 0; k < grant->n_targets; k++) {
             worker_t *worker = members_find (core, grant->targets[k]);
 
-            if (!worker || worker->named_in == answer)
+            if (!worker || worker->last_reply == answer)
                 continue;
-            worker->named_in = answer;
+            worker->last_reply = answer;
             workers[n++] = (core_address_t){worker->member, worker->state};
         }
     }
@@ -180,7 +180,7 @@ static void add_holders (core_t *core, const core_chunk_t *found, placement_t *a
                          uint32_t replicas, uint32_t *live)
 {
     worker_t *holders[CORE_COPIES], *chosen[GRANT_TARGETS];
-    uint32_t n_holders = judge_copies (core, found, FOR_HAVE, holders);
+    uint32_t n_holders = health_replicas (core, found, FOR_HAVE, holders);
     size_t n = 0;
 
     for (uint32_t i = 0; i < n_holders && n < replicas && n < GRANT_TARGETS; i++)
@@ -201,7 +201,7 @@ static int look_up (core_t *core, pin_t *pin, core_chunk_t *found)
     if (pin->nowhere)
         *found = (core_chunk_t){.key = pin->chunk->key};
     else
-        code = chunks_look (core, &pin->chunk->key, found);
+        code = chunks_lookup (core, &pin->chunk->key, found);
     pin->nowhere = code == DFS_OK && !found->recorded && found->n_copies == 0;
     return code;
 }
@@ -234,19 +234,19 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     };
     int code = look_up (core, pin, &found);
 
-    if (code == DFS_OK && !pin->prove && judge_differs (&found, pin->length))
+    if (code == DFS_OK && !pin->prove && health_length_differs (&found, pin->length))
         code = DFS_EINVAL;
     if (code != DFS_OK) {
         refuse (core, pin, code == DFS_EINVAL ? code : DFS_EUNAVAIL);
         return true;
     }
-    live = judge_copies (core, &found, FOR_HAVE, NULL);
+    live = health_replicas (core, &found, FOR_HAVE, NULL);
     if (live >= policy->replicas && !pin->prove) {
         have (core, pin, live);
         return true;
     }
     /* What a worker had before it came back is about to be reported. */
-    if (patient && !pin->prove && judge_copies (core, &found, FOR_READ, NULL) > live)
+    if (patient && !pin->prove && health_replicas (core, &found, FOR_READ, NULL) > live)
         return wait (core, pin, session, true);
     if (pin->look && (live == 0 || pin->prove)) {
         refuse (core, pin, DFS_ENOENT);
@@ -255,7 +255,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (session->n_grants > 0 &&
         session->outstanding + ask.credit > credit_session_cap (core, active))
         return wait (core, pin, session, false);
-    ask.n_taken = judge_copies (core, &found, FOR_ANY, holders);
+    ask.n_taken = health_replicas (core, &found, FOR_ANY, holders);
     for (size_t i = 0; i < ask.n_taken; i++)
         taken[i] = holders[i]->member.id;
     ask.n = live < policy->replicas ? policy->replicas - live : 0;
@@ -267,14 +267,14 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     total = live + (uint32_t)ask.n_chosen;
     if (total < policy->replicas) {
         /* Better a copy on one that comes and goes than none. */
-        if (members_pardon (core))
+        if (members_end_damping (core))
             return place_try (core, pin, session);
-        if (patient && members_unsure (core) > 0)
+        if (patient && members_uncertain (core) > 0)
             return wait (core, pin, session, true);
         if (!policy_enough (core, policy, total)) {
-            uint64_t soon = members_soon (core);
+            uint64_t soon = members_slow_disk_deadline (core);
 
-            if (patient && members_silent (core))
+            if (patient && members_dead_but_connected (core))
                 return wait (core, pin, session, true);
             if (soon > 0) {
                 core_alarm (core, TIMER_PLACE, soon);
@@ -293,7 +293,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     }
     order_targets (session, &ask);
     pin->promise = total;
-    grants_give (core, pin, session, &ask, answer (core, pin));
+    grants_issue (core, pin, session, &ask, answer (core, pin));
     return true;
 }
 
@@ -320,7 +320,7 @@ static void try_or_wait (core_t *core, pin_t *pin)
 static pin_t *start_item (core_t *core, place_request_t *request, upload_t *upload,
                           const event_place_item_t *item, const event_place_t *event)
 {
-    pin_t *pin = uploads_pin (core, upload, &item->key);
+    pin_t *pin = uploads_find_pin (core, upload, &item->key);
 
     if (item->length == 0 || item->length > CHUNK_MAX) {
         add_answer (core, request, &item->key)->code = DFS_EINVAL;
@@ -357,7 +357,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
 static void decide (core_t *core, place_request_t *request, const copykey_t *key)
 {
     upload_t *upload = uploads_find (core, request->session, request->upload);
-    pin_t *pin = upload ? uploads_pin (core, upload, key) : NULL;
+    pin_t *pin = upload ? uploads_find_pin (core, upload, key) : NULL;
 
     if (pin && pin->request == request && pin->state == PIN_NEW)
         try_or_wait (core, pin);

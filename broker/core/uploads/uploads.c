@@ -87,7 +87,7 @@ static void unpin_all (core_t *core, upload_t *upload, bool keep)
 {
     upload->held = true; /* its last pin does not free it */
     LIST_EACH (pin_t, pin, &upload->pins, in_upload) {
-        if (keep && (pin->state == PIN_DURABLE || pin->state == PIN_MENDING))
+        if (keep && (pin->state == PIN_DURABLE || pin->state == PIN_REPLICATING))
             continue;
         reclaim_abandoned (core, &pin->chunk->key, pin->state != PIN_DURABLE);
         uploads_unpin (core, pin);
@@ -130,7 +130,7 @@ void uploads_expire (core_t *core)
 
 /* --- pins --- */
 
-pin_t *uploads_pin (const core_t *core, const upload_t *upload, const copykey_t *key)
+pin_t *uploads_find_pin (const core_t *core, const upload_t *upload, const copykey_t *key)
 {
     chunk_t *chunk = chunks_find (core, key);
 
@@ -182,7 +182,7 @@ void uploads_unpin (core_t *core, pin_t *pin)
     list_remove (&pin->in_upload);
     list_remove (&pin->in_chunk);
     free (pin);
-    uploads_claim (core, chunk);
+    uploads_update_claim (core, chunk);
     chunks_release (core, chunk);
     uploads_release (core, upload);
 }
@@ -193,16 +193,16 @@ void uploads_pin_durable (core_t *core, pin_t *pin)
     pin->state = PIN_DURABLE;
     list_remove (&pin->queue);
     list_push (&core->place->durable, &pin->queue);
-    uploads_claim (core, pin->chunk);
+    uploads_update_claim (core, pin->chunk);
 }
 
-bool uploads_claim (core_t *core, chunk_t *chunk)
+bool uploads_update_claim (core_t *core, chunk_t *chunk)
 {
     claim_t before = chunk->claim;
 
     chunk->claim = (claim_t){0};
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
-        uint32_t *claim = pin->state == PIN_MENDING   ? &chunk->claim.waited
+        uint32_t *claim = pin->state == PIN_REPLICATING   ? &chunk->claim.waited
                           : pin->state == PIN_DURABLE ? &chunk->claim.promised
                                                       : NULL;
 
@@ -210,7 +210,7 @@ bool uploads_claim (core_t *core, chunk_t *chunk)
             *claim = pin->promise;
     }
     if (chunk->job && chunk->claim.waited < before.waited)
-        news_add (core, (news_t){.kind = NEWS_CHUNK, .key = chunk->key});
+        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
     return chunk->claim.waited > before.waited;
 }
 
@@ -229,7 +229,7 @@ void uploads_proved (core_t *core, const event_t *event)
                 news = pin->proved = true;
         }
         if (news)
-            uploads_news (core, chunk);
+            uploads_chunk_changed (core, chunk);
     }
 }
 
@@ -262,8 +262,8 @@ static void check_committed (core_t *core, const chunk_t *chunk)
     static const claim_t none = {0};
     core_chunk_t found;
 
-    if (chunks_look (core, &chunk->key, &found) != DFS_OK ||
-        judge (core, &found, &none).next != NEXT_NOTHING)
+    if (chunks_lookup (core, &chunk->key, &found) != DFS_OK ||
+        health_classify (core, &found, &none).next != NEXT_NOTHING)
         sweep_check (core, &chunk->key);
 }
 
@@ -307,16 +307,16 @@ void uploads_session_gone (core_t *core, core_session_t *session)
     list_remove (&session->told);
 }
 
-void uploads_news (core_t *core, chunk_t *chunk)
+void uploads_chunk_changed (core_t *core, chunk_t *chunk)
 {
     core_chunk_t found;
 
-    if (chunks_look (core, &chunk->key, &found) != DFS_OK)
+    if (chunks_lookup (core, &chunk->key, &found) != DFS_OK)
         return;
     chunk->held++;
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
         pin->nowhere = false;
-        grants_look (core, pin, &found);
+        grants_check (core, pin, &found);
     }
     chunk->held--;
     chunks_release (core, chunk);
@@ -327,31 +327,31 @@ void uploads_condemned (core_t *core, chunk_t *chunk)
     /* What was answered as durable is found at the commit. */
     chunk->held++;
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
-        if (pin->state == PIN_SENT || pin->state == PIN_MENDING)
-            grants_give_up (core, pin, DFS_EAGAIN);
+        if (pin->state == PIN_SENT || pin->state == PIN_REPLICATING)
+            grants_fail (core, pin, DFS_EAGAIN);
     }
     chunk->held--;
     chunks_release (core, chunk);
 }
 
-void uploads_copy_stuck (core_t *core, chunk_t *chunk)
+void uploads_repair_stuck (core_t *core, chunk_t *chunk)
 {
     core_chunk_t found;
     uint32_t live;
 
-    if (chunks_look (core, &chunk->key, &found) != DFS_OK)
+    if (chunks_lookup (core, &chunk->key, &found) != DFS_OK)
         return;
-    live = judge_copies (core, &found, FOR_HAVE, NULL);
+    live = health_replicas (core, &found, FOR_HAVE, NULL);
     chunk->held++;
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
-        if (pin->state != PIN_MENDING || live >= pin->promise)
+        if (pin->state != PIN_REPLICATING || live >= pin->promise)
             continue;
         if (policy_enough (core, uploads_policy (core, pin), live)) {
             pin->promise = live;
-            grants_look (core, pin, &found);
-        } else if (members_unsure (core) == 0) {
+            grants_check (core, pin, &found);
+        } else if (members_uncertain (core) == 0) {
             /* Nobody will come: the client hears so when it places it again. */
-            grants_give_up (core, pin, DFS_EAGAIN);
+            grants_fail (core, pin, DFS_EAGAIN);
         }
     }
     chunk->held--;

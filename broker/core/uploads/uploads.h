@@ -25,7 +25,7 @@ enum pin_state {
     PIN_NEW,
     PIN_WAITING, /* waits for credit or workers */
     PIN_SENT,    /* the client has a grant */
-    PIN_MENDING, /* some copies are durable, the others are made from them */
+    PIN_REPLICATING, /* some copies are durable, the others are made from them */
     PIN_DURABLE,
 };
 
@@ -71,7 +71,7 @@ upload_t *uploads_get (core_t *core, core_session_t *session, uint64_t id,
 upload_t *uploads_find (const core_t *core, uint64_t session, uint64_t id);
 /* Frees it when nothing is pinned. */
 void uploads_release (core_t *core, upload_t *upload);
-pin_t *uploads_pin (const core_t *core, const upload_t *upload, const copykey_t *key);
+pin_t *uploads_find_pin (const core_t *core, const upload_t *upload, const copykey_t *key);
 /* A new pin; NULL when there are too many that cannot be forgotten. */
 pin_t *uploads_pin_new (core_t *core, upload_t *upload, const copykey_t *key,
                         uint64_t length);
@@ -82,7 +82,7 @@ void uploads_pin_durable (core_t *core, pin_t *pin);
 /* Policy of a pin's upload; the default's when it has gone. */
 const core_policy_t *uploads_policy (const core_t *core, const pin_t *pin);
 /* What the pins of CHUNK want of it; true when that is more than before. */
-bool uploads_claim (core_t *core, chunk_t *chunk);
+bool uploads_update_claim (core_t *core, chunk_t *chunk);
 /* SESSION itself has sent the chunk, and not committed it yet. */
 bool uploads_sent (const core_t *core, uint64_t session, const copykey_t *key);
 
@@ -93,11 +93,11 @@ void uploads_session_gone (core_t *core, core_session_t *session);
 /* Ends those whose time is over. */
 void uploads_expire (core_t *core);
 /* The copies of CHUNK count otherwise: looks at each of its pins. */
-void uploads_news (core_t *core, chunk_t *chunk);
+void uploads_chunk_changed (core_t *core, chunk_t *chunk);
 /* CHUNK was condemned: what is sent under a grant of before does not count. */
 void uploads_condemned (core_t *core, chunk_t *chunk);
 /* There is no place for a further copy of CHUNK: fewer copies may have to do. */
-void uploads_copy_stuck (core_t *core, chunk_t *chunk);
+void uploads_repair_stuck (core_t *core, chunk_t *chunk);
 
 /* --- grants.c: which workers were to get a chunk, what of their credit is taken, when
  * it counts as lost; and what follows: durable, mended worker to worker, or to be
@@ -106,20 +106,20 @@ void uploads_copy_stuck (core_t *core, chunk_t *chunk);
 extern const core_part_t grants_part; /* those that are out, by id */
 
 /* Gives PIN a grant for the chosen targets and fills the answer. */
-void grants_give (core_t *core, pin_t *pin, core_session_t *session,
+void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
                   const placement_t *chosen, core_placed_t *answer);
 /* Takes back what PIN has (if it has): credit returns. */
 void grants_end (core_t *core, pin_t *pin);
 /* The copies of PIN's chunk count otherwise, by what FOUND says of it. May free it. */
-void grants_look (core_t *core, pin_t *pin, const core_chunk_t *found);
+void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found);
 /* The client has to place PIN's chunk again; frees the pin. */
-void grants_give_up (core_t *core, pin_t *pin, int code);
+void grants_fail (core_t *core, pin_t *pin, int code);
 
 core_event_f grants_refused, grants_progress;
 core_timer_f grants_timer;
 /* Looks at what WORKER was to get. It is synced, and may have had it at its hello; or
  * it is not live any more, and what it has not stored is LOST. */
-void grants_look_at (core_t *core, worker_t *worker, bool lost);
+void grants_check_worker (core_t *core, worker_t *worker, bool lost);
 /* Sends the Durables of this step, one message per session. */
 void grants_flush (core_t *core);
 
@@ -146,6 +146,6 @@ void wait_queue_remove (core_t *core, pin_t *pin);
 /* Tries waiting items if credit came back or a worker changed. */
 void place_retry (core_t *core);
 /* The session uploads or has stopped: keeps the number of active ones. */
-void place_busy (core_t *core, core_session_t *session);
+void place_update_active (core_t *core, core_session_t *session);
 
 #endif

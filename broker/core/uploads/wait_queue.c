@@ -7,7 +7,7 @@
 #define RETRY_MOST     512 /* answers of one round */
 #define RETRY_LATER    (5 * MS)
 
-void place_busy (core_t *core, core_session_t *session)
+void place_update_active (core_t *core, core_session_t *session)
 {
     bool busy = session->n_waiting > 0 || session->n_grants > 0;
 
@@ -29,7 +29,7 @@ void wait_queue_remove (core_t *core, pin_t *pin)
         session->n_waiting--;
         if (session->n_waiting == 0)
             list_remove (&session->ring);
-        place_busy (core, session);
+        place_update_active (core, session);
     }
 }
 
@@ -44,7 +44,7 @@ void wait_queue_add (core_t *core, pin_t *pin, core_session_t *session)
     core->place->waiting++;
     if (session->n_waiting++ == 0)
         list_push (&core->place->ring, &session->ring);
-    place_busy (core, session);
+    place_update_active (core, session);
 }
 
 /* --- rounds over waiting pins --- */
