@@ -484,7 +484,7 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
 }
 
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, restored_t *found, dfs_error_t *err)
+                    const char *file, restore_result_t *found, dfs_error_t *err)
 {
     mark_t mark;
 

@@ -48,7 +48,7 @@ static int failure (const dfs_error_t *err)
 /* For programs: dfs-client and dfs-cluster tell it in words. */
 static int check_backup (const char *file)
 {
-    restored_t found;
+    restore_result_t found;
     dfs_error_t err;
 
     if (restore_check (file, &found, &err) < 0)
@@ -117,7 +117,7 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
                     const char *file)
 {
     char when[64] = "";
-    restored_t found;
+    restore_result_t found;
     dfs_error_t err;
 
     log_setup (node->name, cluster->log_level);

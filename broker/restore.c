@@ -122,7 +122,7 @@ static int take_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
 
 /* Makes DIR/namespace of FILE, open as FD; LOAD->ns is open then. */
 static int load_backup (load_t *load, int fd, const char *file, const char *dir,
-                        restored_t *out, dfs_error_t *err)
+                        restore_result_t *out, dfs_error_t *err)
 {
     const backup_use_t use = {begin_state, take_state, take_entry, load};
     uint32_t incarnation;
@@ -145,7 +145,7 @@ static int load_backup (load_t *load, int fd, const char *file, const char *dir,
         rc = namespace_commit (load->ns, err);
     if (rc < 0)
         return wrap (err, "%s", file);
-    *out = (restored_t){.index = found.index,
+    *out = (restore_result_t){.index = found.index,
                         .time_ns = namespace_time (load->ns),
                         .entries = load->entries,
                         .cut = found.cut};
@@ -170,7 +170,7 @@ static void print_fault (const char *text, void *arg)
     printf ("%s\n", text);
 }
 
-int restore_check (const char *file, restored_t *out, dfs_error_t *err)
+int restore_check (const char *file, restore_result_t *out, dfs_error_t *err)
 {
     char dir[PATH_MAX];
     load_t load;
@@ -271,7 +271,7 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
 }
 
 int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
-                  restored_t *out, dfs_error_t *err)
+                  restore_result_t *out, dfs_error_t *err)
 {
     char part[PATH_MAX];
     uint64_t index = 0;

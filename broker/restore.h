@@ -14,15 +14,15 @@ typedef struct restored {
     uint64_t entries; /* behind its state */
     uint64_t cut;     /* bytes at its end that a crash has left, and do not count */
     namespace_totals_t totals;
-} restored_t;
+} restore_result_t;
 
 /* Applies the backup FILE in an empty directory beside it, compares the state with what
  * its log says, and looks at every record; prints each fault. DFS_EDAMAGED. */
-int restore_check (const char *file, restored_t *out, dfs_error_t *err);
+int restore_check (const char *file, restore_result_t *out, dfs_error_t *err);
 /* Makes the data directory DIR, whose MARK says that it is this cluster's and which
  * holds nothing else, go on from the backup FILE, open as FD, in a log of its own. Cut
  * short, it is begun anew. */
 int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
-                  restored_t *out, dfs_error_t *err);
+                  restore_result_t *out, dfs_error_t *err);
 
 #endif

@@ -106,7 +106,7 @@ typedef struct core_status {
                                 that no worker is left for, by the copies they shall
                                 have, those that have enough, and those that fit on
                                 none that may have them: */
-    uint64_t waiting_few[CORE_COPIES + 1];
+    uint64_t waiting_few[CORE_REPLICAS + 1];
     uint64_t waiting_moves;
     uint64_t waiting_room;
     uint64_t repair_done;

@@ -20,8 +20,8 @@
 #define CORE_LOCATION_MAX  256 /* "dc1/rack1/host1", with its NUL */
 #define CORE_TROUBLE_MAX   208
 #define CORE_STORES        16 /* disks of one worker */
-#define CORE_FIGURES       32 /* of one heartbeat */
-#define CORE_COPIES        32 /* copies of one chunk that are looked at */
+#define CORE_METRICS       32 /* of one heartbeat */
+#define CORE_REPLICAS        32 /* copies of one chunk that are looked at */
 #define CORE_PLACE_ITEMS   256
 #define CORE_FETCH_PIECES  256
 #define CORE_COMMIT_KEYS   512
@@ -85,11 +85,11 @@ typedef struct core_change {
 } core_change_t;
 
 /* One copy as the location table knows it. */
-typedef struct core_copy {
+typedef struct core_replica {
     uint32_t worker;
     uint64_t birth;
     bool damaged;
-} core_copy_t;
+} core_replica_t;
 
 /* A chunk as namespace and locations know it. */
 typedef struct core_chunk {
@@ -103,7 +103,7 @@ typedef struct core_chunk {
     uint32_t n_copies;
     uint32_t n_dropped; /* behind those: they count as gone, and their workers have not
                            confirmed it */
-    core_copy_t copies[CORE_COPIES];
+    core_replica_t copies[CORE_REPLICAS];
 } core_chunk_t;
 
 /* An item of an entry that the core wants, or of an order to drop. */
@@ -114,7 +114,7 @@ typedef struct core_reclaim {
     uint64_t limit; /* births before that */
     bool trim;      /* other copies are enough; else the chunk is condemned */
     uint32_t n_keep;
-    uint32_t keep[CORE_COPIES]; /* a trim counts on these */
+    uint32_t keep[CORE_REPLICAS]; /* a trim counts on these */
 } core_reclaim_t;
 
 typedef struct core_verified {

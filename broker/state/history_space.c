@@ -33,7 +33,7 @@ static double too_much (namespace_t *ns, locations_t *locations, const core_t *c
     return used > room ? (used - room) / used : 0;
 }
 
-void past_room_look (past_room_t *self, namespace_t *ns, locations_t *locations,
+void history_space_update (history_space_t *self, namespace_t *ns, locations_t *locations,
                      const core_t *core, uint64_t now)
 {
     namespace_totals_t totals;

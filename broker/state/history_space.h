@@ -11,10 +11,10 @@
 typedef struct past_room {
     uint64_t down_to; /* bytes that history may hold, as files have them */
     uint64_t look_at; /* log time at which the disks are looked at again */
-} past_room_t;
+} history_space_t;
 
 /* Looks how much the past may hold at log time NOW: UINT64_MAX while there is room. */
-void past_room_look (past_room_t *self, namespace_t *ns, locations_t *locations,
+void history_space_update (history_space_t *self, namespace_t *ns, locations_t *locations,
                      const core_t *core, uint64_t now);
 
 #endif

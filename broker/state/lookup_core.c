@@ -12,7 +12,7 @@
 #define ROWS_MAX      256 /* of one question */
 
 /* Copies on two disks of one worker are one copy: they are lost together. */
-static void add_copy (core_copy_t *copies, uint32_t *n, uint32_t most,
+static void add_copy (core_replica_t *copies, uint32_t *n, uint32_t most,
                       const location_t *found)
 {
     uint32_t at = 0;
@@ -22,7 +22,7 @@ static void add_copy (core_copy_t *copies, uint32_t *n, uint32_t most,
     if (at == most)
         return;
     if (at == *n)
-        copies[(*n)++] = (core_copy_t){
+        copies[(*n)++] = (core_replica_t){
             .worker = found->worker, .birth = found->birth, .damaged = found->damaged};
     else if (!found->damaged &&
              (copies[at].damaged || copies[at].birth < found->birth)) {
@@ -62,14 +62,14 @@ int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
             found[dropped++] = found[i];
             continue;
         }
-        add_copy (out->copies, &out->n_copies, CORE_COPIES, &found[i]);
+        add_copy (out->copies, &out->n_copies, CORE_REPLICAS, &found[i]);
         /* What is stored was hashed: it knows better than who committed first. */
         if (found[i].length > 0 && !found[i].damaged)
             out->length = found[i].length;
     }
     for (int i = 0; i < dropped; i++)
         add_copy (out->copies + out->n_copies, &out->n_dropped,
-                  CORE_COPIES - out->n_copies, &found[i]);
+                  CORE_REPLICAS - out->n_copies, &found[i]);
     return DFS_OK;
 }
 

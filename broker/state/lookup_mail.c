@@ -92,7 +92,7 @@ void lookup_totals (tables_t *tables, mail_totals_t *mail)
 void lookup_chores (tables_t *tables, mail_chores_t *mail)
 {
     mail->job = namespace_next_job (tables->ns);
-    past_room_look (&mail->room, tables->ns, tables->locations, tables->core,
+    history_space_update (&mail->room, tables->ns, tables->locations, tables->core,
                     mail->now);
     mail->prune = namespace_prune_due (tables->ns, mail->prune_now, mail->room.down_to,
                                        &mail->at);

@@ -400,7 +400,7 @@ static void bring_back (const char *file, const char *into)
 {
     span_t begun = span_begin ();
     mark_t mark = {.cluster_id = {1}, .disk_id = {1}, .node = "b1"};
-    restored_t found;
+    restore_result_t found;
     dfs_error_t err;
 
     check (io_mkdir (into, 0700, &err), &err);

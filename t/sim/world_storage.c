@@ -94,10 +94,10 @@ static void fill (world_t *self, const sim_table_t *table, size_t id, core_chunk
 
             if (table->disk[cell (self, id, w)] == 0 ||
                 (birth < chunk->limit[w]) != dropped ||
-                out->n_copies + out->n_dropped == CORE_COPIES)
+                out->n_copies + out->n_dropped == CORE_REPLICAS)
                 continue;
             out->copies[out->n_copies + out->n_dropped] =
-                (core_copy_t){(uint32_t)w + 1, birth, false};
+                (core_replica_t){(uint32_t)w + 1, birth, false};
             out->n_dropped += (uint32_t)dropped;
             out->n_copies += !dropped;
         }

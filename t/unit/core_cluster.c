@@ -101,7 +101,7 @@ core_chunk_t *cluster_know (cluster_core_t *self, uint64_t number, uint64_t leng
                             .recorded = refs > 0};
     for (uint32_t id = 1; id < 64; id++)
         if (copies >> id & 1)
-            chunk->copies[chunk->n_copies++] = (core_copy_t){id, 50, false};
+            chunk->copies[chunk->n_copies++] = (core_replica_t){id, 50, false};
     return chunk;
 }
 
@@ -204,7 +204,7 @@ static void apply_change (cluster_core_t *self, uint32_t worker,
         at++;
     if (change->kind == CHANGE_STORED || change->kind == CHANGE_RENEWED) {
         chunk->n_copies += at == chunk->n_copies;
-        chunk->copies[at] = (core_copy_t){worker, change->birth, false};
+        chunk->copies[at] = (core_replica_t){worker, change->birth, false};
         chunk->length = change->length;
     } else if (at < chunk->n_copies && change->kind == CHANGE_DAMAGED) {
         chunk->copies[at].damaged = true;

@@ -35,12 +35,12 @@ static bool counts (const worker_t *worker, enum purpose purpose)
 }
 
 uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
-                       enum purpose purpose, worker_t *out[CORE_COPIES])
+                       enum purpose purpose, worker_t *out[CORE_REPLICAS])
 {
     uint32_t n = 0;
 
-    for (uint32_t i = 0; i < found->n_copies && i < CORE_COPIES; i++) {
-        const core_copy_t *copy = &found->copies[i];
+    for (uint32_t i = 0; i < found->n_copies && i < CORE_REPLICAS; i++) {
+        const core_replica_t *copy = &found->copies[i];
         worker_t *worker = members_find (core, copy->worker);
 
         if (!worker || copy->damaged ||
@@ -57,7 +57,7 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
 bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
                uint32_t worker)
 {
-    worker_t *workers[CORE_COPIES];
+    worker_t *workers[CORE_REPLICAS];
     uint32_t n = health_replicas (core, found, purpose, workers);
 
     for (uint32_t i = 0; i < n; i++)
@@ -117,7 +117,7 @@ static uint32_t most (uint32_t a, uint32_t b)
 
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found, const claim_t *claim)
 {
-    worker_t *stay[CORE_COPIES];
+    worker_t *stay[CORE_REPLICAS];
     uint32_t present = health_replicas (core, found, FOR_REPAIR, NULL);
     uint32_t n_stay = health_replicas (core, found, FOR_KEEP, stay);
     chunk_health_t verdict = {.want = found->refs > 0 ? found->replicas : 0,
@@ -159,7 +159,7 @@ enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
 {
     enum next next = found->n_dropped > 0 ? NEXT_WAIT : NEXT_FORGET;
 
-    for (uint32_t i = 0; i < found->n_copies && i < CORE_COPIES; i++) {
+    for (uint32_t i = 0; i < found->n_copies && i < CORE_REPLICAS; i++) {
         if (!members_find (core, found->copies[i].worker) || found->copies[i].damaged)
             continue;
         if (found->copies[i].birth < index)

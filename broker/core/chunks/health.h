@@ -21,7 +21,7 @@ enum purpose {
 /* The copies of FOUND that count for PURPOSE; returns their number. OUT (may be NULL)
  * gets their workers. */
 uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
-                       enum purpose purpose, worker_t *out[CORE_COPIES]);
+                       enum purpose purpose, worker_t *out[CORE_REPLICAS]);
 /* The copy on WORKER counts for PURPOSE. */
 bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
                uint32_t worker);

@@ -107,7 +107,7 @@ static bool empty (core_t *core, const core_chunk_t *found, uint64_t index)
 
     index = PLANTED (BUG_SHORT_LIMIT) ? (uint32_t)index : index;
     for (uint32_t i = 0; i < found->n_copies + found->n_dropped; i++) {
-        const core_copy_t *copy = &found->copies[i];
+        const core_replica_t *copy = &found->copies[i];
         const worker_t *worker = members_find (core, copy->worker);
 
         if (!worker || !worker_live (worker) || copy->damaged || copy->birth >= index)

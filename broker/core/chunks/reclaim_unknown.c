@@ -115,8 +115,8 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *ch
     unknown_t *self = core->unknown;
 
     (void)row;
-    for (uint32_t i = 0; i < chunk->n_copies && i < CORE_COPIES; i++) {
-        const core_copy_t *copy = &chunk->copies[i];
+    for (uint32_t i = 0; i < chunk->n_copies && i < CORE_REPLICAS; i++) {
+        const core_replica_t *copy = &chunk->copies[i];
 
         if (copy->worker != self->walk.worker || copy->damaged)
             continue;

@@ -250,8 +250,8 @@ static enum started find_none (core_t *core, repair_job_t *job, const placement_
 
 static enum started start_one (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
-    worker_t *holders[CORE_COPIES];
-    uint32_t taken[CORE_COPIES + GRANT_TARGETS];
+    worker_t *holders[CORE_REPLICAS];
+    uint32_t taken[CORE_REPLICAS + GRANT_TARGETS];
     bool yield = core->uploading > 0 && !job->verdict.urgent;
     uint32_t limit = core->config.repair_per_worker;
     placement_t ask = {
@@ -276,7 +276,7 @@ static enum started start_one (core_t *core, repair_job_t *job, const core_chunk
     for (size_t i = 0; i < ask.n_taken; i++)
         taken[i] = holders[i]->member.id;
     LIST_EACH (repair_order_t, order, &job->orders, in_job)
-        if (ask.n_taken < CORE_COPIES + GRANT_TARGETS)
+        if (ask.n_taken < CORE_REPLICAS + GRANT_TARGETS)
             taken[ask.n_taken++] = order->target;
     /* Whether there is any, before the work of looking for a target. */
     if (!repair_pick_source (core, job, found, NULL, limit, &busy))

@@ -76,7 +76,7 @@ typedef struct candidate {
     uint64_t length;
     uint32_t victim;               /* its worker */
     uint64_t birth;                /* of the victim */
-    uint32_t keepers[CORE_COPIES]; /* once they are hashed: those that are whole */
+    uint32_t keepers[CORE_REPLICAS]; /* once they are hashed: those that are whole */
     uint32_t n;
 } candidate_t;
 

@@ -17,7 +17,7 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
                             const core_chunk_t *found, const worker_t *target,
                             uint32_t limit, bool *busy)
 {
-    worker_t *holders[CORE_COPIES], *best = NULL;
+    worker_t *holders[CORE_REPLICAS], *best = NULL;
     uint32_t n = health_replicas (core, found, FOR_READ, holders);
     uint64_t best_cost = 0;
     bool best_bad = true;

@@ -20,7 +20,7 @@ void repair_account (core_t *core, repair_job_t *job, bool comes)
         return;
     if (comes)
         job->stuck_want =
-            job->verdict.want < CORE_COPIES ? job->verdict.want : CORE_COPIES;
+            job->verdict.want < CORE_REPLICAS ? job->verdict.want : CORE_REPLICAS;
     core->figures.waiting_few[job->stuck_want] += job->stuck == STUCK_NO_WORKER ? one : 0;
     core->figures.waiting_moves += job->stuck == STUCK_MOVE ? one : 0;
     core->figures.waiting_room += job->stuck == STUCK_NO_SPACE ? one : 0;
@@ -30,7 +30,7 @@ void repair_account (core_t *core, repair_job_t *job, bool comes)
 
 void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
-    worker_t *holders[CORE_COPIES];
+    worker_t *holders[CORE_REPLICAS];
     uint32_t n;
 
     while (job->n_leaves > 0) {

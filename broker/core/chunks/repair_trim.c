@@ -37,7 +37,7 @@ size_t repair_surplus (const core_t *core)
 /* Distinct domains, over all levels, of the N workers but the one at LEFT_OUT. */
 static uint32_t spread (worker_t *const *workers, uint32_t n, uint32_t left_out)
 {
-    worker_t *others[CORE_COPIES];
+    worker_t *others[CORE_REPLICAS];
     uint32_t n_others = 0, sum = 0;
 
     for (uint32_t i = 0; i < n; i++)
@@ -98,7 +98,7 @@ static bool take (core_t *core, repair_job_t *job)
 {
     repair_t *self = core->care;
     candidate_t *candidate = &self->batch[self->n_batch];
-    worker_t *good[CORE_COPIES];
+    worker_t *good[CORE_REPLICAS];
     core_chunk_t found;
     uint32_t n = 0, victim;
 

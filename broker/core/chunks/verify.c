@@ -205,7 +205,7 @@ static void add_copies (core_t *core, verification_t *whole, const core_chunk_t 
     bool enough = good > 0 && good >= chunk->replicas;
     size_t rows = 0;
 
-    for (uint32_t i = 0; i < chunk->n_copies && i < CORE_COPIES; i++) {
+    for (uint32_t i = 0; i < chunk->n_copies && i < CORE_REPLICAS; i++) {
         uint32_t id = chunk->copies[i].worker;
         const worker_t *worker = members_find (core, id);
 

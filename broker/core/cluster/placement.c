@@ -28,7 +28,7 @@ static uint64_t weight (const worker_t *worker)
  * say where the next one goes. */
 typedef struct search {
     placement_t *ask;
-    const worker_t *near[CORE_COPIES + GRANT_TARGETS];
+    const worker_t *near[CORE_REPLICAS + GRANT_TARGETS];
     size_t n_near;
     size_t n_chosen;
 } search_t;
@@ -40,7 +40,7 @@ typedef struct run {
 } run_t;
 
 typedef struct runs {
-    run_t of[CORE_COPIES + GRANT_TARGETS]; /* in order */
+    run_t of[CORE_REPLICAS + GRANT_TARGETS]; /* in order */
     size_t n;
     size_t workers; /* in all of them */
 } runs_t;
@@ -200,7 +200,7 @@ void placement_choose (core_t *core, placement_t *ask)
     ask->n_chosen = 0;
     ask->starved = false;
     ask->full = false;
-    for (size_t i = 0; i < ask->n_taken && search.n_near < CORE_COPIES; i++) {
+    for (size_t i = 0; i < ask->n_taken && search.n_near < CORE_REPLICAS; i++) {
         const worker_t *worker = members_find (core, ask->taken[i]);
 
         if (worker && worker->state != WORKER_DEAD && !worker_evacuating (worker))

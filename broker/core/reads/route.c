@@ -19,7 +19,7 @@ static uint64_t cost (const core_session_t *session, const worker_t *worker)
 worker_t *route_pick (core_t *core, const core_session_t *session,
                       const event_piece_t *piece, const core_chunk_t *chunk, int *code)
 {
-    worker_t *holders[CORE_COPIES], *best = NULL;
+    worker_t *holders[CORE_REPLICAS], *best = NULL;
     uint32_t n = health_replicas (core, chunk, FOR_READ, holders);
     uint64_t best_cost = 0, ties = 0;
 

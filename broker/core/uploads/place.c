@@ -179,7 +179,7 @@ static void order_targets (const core_session_t *session, placement_t *ask)
 static void add_holders (core_t *core, const core_chunk_t *found, placement_t *ask,
                          uint32_t replicas, uint32_t *live)
 {
-    worker_t *holders[CORE_COPIES], *chosen[GRANT_TARGETS];
+    worker_t *holders[CORE_REPLICAS], *chosen[GRANT_TARGETS];
     uint32_t n_holders = health_replicas (core, found, FOR_HAVE, holders);
     size_t n = 0;
 
@@ -220,8 +220,8 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     const core_policy_t *policy = uploads_policy (core, pin);
     bool patient = core->now < pin->since + workers_wait (core);
     size_t active = core->uploading + (session->busy ? 0 : 1);
-    worker_t *holders[CORE_COPIES];
-    uint32_t taken[CORE_COPIES];
+    worker_t *holders[CORE_REPLICAS];
+    uint32_t taken[CORE_REPLICAS];
     core_chunk_t found;
     uint32_t live, total;
     placement_t ask = {

@@ -91,7 +91,7 @@ static void put_figures (const links_t *self, const mail_totals_t *mail,
     const namespace_totals_t *totals = &mail->totals;
     uint64_t no_worker = core->waiting_moves;
 
-    for (size_t i = 0; i <= CORE_COPIES; i++)
+    for (size_t i = 0; i <= CORE_REPLICAS; i++)
         no_worker += core->waiting_few[i];
     const figure_t figures[] = {
         {"files", totals->files},

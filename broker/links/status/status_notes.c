@@ -62,7 +62,7 @@ static const char *plural (uint64_t n)
 static void note_waiting (links_t *self, const core_status_t *core,
                           Dfs__ClusterStatusReply *out)
 {
-    for (size_t copies = 1; copies <= CORE_COPIES; copies++) {
+    for (size_t copies = 1; copies <= CORE_REPLICAS; copies++) {
         uint64_t n = core->waiting_few[copies];
 
         if (n > 0)

@@ -33,7 +33,7 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->stream_queued = in->stream_queued;
     out->interval_ns = in->interval_ns;
     out->away_ns = in->away_ns;
-    out->n_figures = figures_read (&in->base, out->figures, CORE_FIGURES);
+    out->n_figures = figures_read (&in->base, out->figures, CORE_METRICS);
     if (in->trouble &&
         check_text (in->trouble, sizeof out->trouble - 1, "trouble", NULL) == DFS_OK)
         strcpy (out->trouble, in->trouble);
