@@ -1,47 +1,52 @@
 # The replicated log (journal.h is its interface).
 noinst_LIBRARIES += broker/libjournal.a
 broker_libjournal_a_SOURCES = \
-	broker/journal/engine/brokers.c \
-	broker/journal/engine/brokers_stats.c \
-	broker/journal/transport/datagrams.c broker/journal/transport/datagrams.h \
-	broker/journal/engine/engine.c \
-	broker/journal/engine/engine_idle.c \
-	broker/journal/engine/engine_news.c \
-	broker/journal/engine/engine_orders.c \
-	broker/journal/journal.c broker/journal/journal.h \
-	broker/journal/engine/journal_open.c broker/journal/engine/journal_private.h \
-	broker/journal/snapshot/lane.c broker/journal/snapshot/lane.h \
-	broker/journal/snapshot/lane_get.c broker/journal/snapshot/lane_private.h \
-	broker/journal/transport/peers.c broker/journal/transport/peers.h \
-	broker/journal/transport/peers_frames.c broker/journal/transport/peers_private.h \
-	broker/journal/transport/peers_links.c \
 	broker/journal/log/places.c broker/journal/log/places.h \
 	broker/journal/log/point.c broker/journal/log/point.h \
-	broker/journal/engine/queue.c broker/journal/engine/queue.h \
+	broker/journal/log/reader.c broker/journal/log/reader.h \
+	broker/journal/log/record.c broker/journal/log/record.h \
+	broker/journal/log/recover.c broker/journal/log/recover.h \
+	broker/journal/log/segment.c broker/journal/log/segment.h \
+	broker/journal/log/spare.c broker/journal/log/spare.h \
+	broker/journal/log/vote.c broker/journal/log/vote.h \
+	broker/journal/log/wal.c broker/journal/log/wal.h \
+	broker/journal/log/wal_open.c \
+	broker/journal/log/wal_private.h \
+	broker/journal/log/wal_read.c \
+	broker/journal/log/writer.c broker/journal/log/writer.h \
 	broker/journal/raft/raft_apply.c \
 	broker/journal/raft/raft_disk.c \
 	broker/journal/raft/raft_driver.c broker/journal/raft/raft_driver.h \
 	broker/journal/raft/raft_facts.c \
 	broker/journal/raft/raft_guards.c broker/journal/raft/raft_guards.h \
 	broker/journal/raft/raft_guards_input.c \
-	broker/journal/raft/raft_members.c broker/journal/raft/raft_private.h \
+	broker/journal/raft/raft_members.c \
 	broker/journal/raft/raft_points.c \
+	broker/journal/raft/raft_private.h \
 	broker/journal/raft/raft_reads.c \
 	broker/journal/raft/raft_send.c \
 	broker/journal/raft/raft_start.c \
 	broker/journal/raft/raft_tail.c broker/journal/raft/raft_tail.h \
 	broker/journal/raft/raft_wire.c broker/journal/raft/raft_wire.h \
-	broker/journal/log/reader.c broker/journal/log/reader.h \
-	broker/journal/log/record.c broker/journal/log/record.h \
-	broker/journal/log/recover.c broker/journal/log/recover.h \
+	broker/journal/transport/datagrams.c broker/journal/transport/datagrams.h \
+	broker/journal/transport/peers.c broker/journal/transport/peers.h \
+	broker/journal/transport/peers_frames.c \
+	broker/journal/transport/peers_links.c \
+	broker/journal/transport/peers_private.h \
+	broker/journal/snapshot/lane.c broker/journal/snapshot/lane.h \
+	broker/journal/snapshot/lane_get.c \
+	broker/journal/snapshot/lane_private.h \
+	broker/journal/engine/brokers.c \
+	broker/journal/engine/brokers_stats.c \
+	broker/journal/engine/engine.c \
+	broker/journal/engine/engine_idle.c \
+	broker/journal/engine/engine_news.c \
+	broker/journal/engine/engine_orders.c \
+	broker/journal/engine/journal_open.c \
+	broker/journal/engine/journal_private.h \
+	broker/journal/engine/queue.c broker/journal/engine/queue.h \
 	broker/journal/engine/replace.c \
-	broker/journal/log/segment.c broker/journal/log/segment.h \
-	broker/journal/log/spare.c broker/journal/log/spare.h \
-	broker/journal/log/vote.c broker/journal/log/vote.h \
-	broker/journal/log/wal.c broker/journal/log/wal.h \
-	broker/journal/log/wal_open.c broker/journal/log/wal_private.h \
-	broker/journal/log/wal_read.c \
-	broker/journal/log/writer.c broker/journal/log/writer.h
+	broker/journal/journal.c broker/journal/journal.h
 broker_libjournal_a_CFLAGS = $(AM_CFLAGS) $(RAFT_CFLAGS)
 journal_libs = broker/libjournal.a msgs/libmsgs.la $(RAFT_LIBS) $(ZMQ_LIBS)
 

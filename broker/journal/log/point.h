@@ -5,7 +5,23 @@
 #ifndef BROKER_JOURNAL_LOG_POINT_H
 #define BROKER_JOURNAL_LOG_POINT_H
 
-#include "broker/journal/raft/raft_driver.h"
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/error.h"
+
+#define POINT_CONF_MAX 2048
+
+/* A snapshot: everything up to INDEX of TERM, and who the voters were then. The state
+ * itself travels on a lane of its own. */
+typedef struct raft_point {
+    uint64_t index; /* 0: none */
+    uint64_t term;
+    uint64_t founding; /* of the log it is of */
+    uint64_t conf_index;
+    size_t conf_len;
+    uint8_t conf[POINT_CONF_MAX];
+} raft_point_t;
 
 typedef struct point {
     raft_point_t at;

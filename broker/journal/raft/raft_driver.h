@@ -11,23 +11,11 @@
 #include "common/error.h"
 
 #include "broker/journal/journal.h"
+#include "broker/journal/log/point.h"
 #include "broker/journal/log/wal.h"
 #include "broker/journal/raft/raft_wire.h"
 
 typedef struct raft_driver raft_driver_t;
-
-#define POINT_CONF_MAX 2048
-
-/* A snapshot: everything up to INDEX of TERM, and who the voters were then. The state
- * itself travels on a lane of its own. */
-typedef struct raft_point {
-    uint64_t index; /* 0: none */
-    uint64_t term;
-    uint64_t founding; /* of the log it is of */
-    uint64_t conf_index;
-    size_t conf_len;
-    uint8_t conf[POINT_CONF_MAX];
-} raft_point_t;
 
 /* Orders. What returns int is done, and durable, on return; a negative code is final
  * (raft_driver_failed). */
