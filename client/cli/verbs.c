@@ -35,8 +35,8 @@ const tool_info_t client_info = {
     .name = "dfs-client",
     .summary = "Store and retrieve files in a dfs cluster, and administer the cluster.",
     .client = true,
-    .opened = copies_use,
-    .moment = copies_moment,
-    .instead = abroad_instead,
+    .opened = mirror_routing_enable,
+    .moment = mirror_routing_sync_point,
+    .instead = mirror_fallback_redirect,
     .topics = topics,
 };

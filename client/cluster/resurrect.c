@@ -328,7 +328,7 @@ int verb_resurrect (int argc, char **argv)
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
     int status = 0;
     if (part == KEY_LOOK)
-        status = resurrect_look (nodes);
+        status = resurrect_scan (nodes);
     else if (part == KEY_CHECK)
         status = resurrect_check (nodes);
     else if (part == KEY_READ)

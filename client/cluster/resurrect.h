@@ -8,7 +8,7 @@
 /* Each returns an exit status, having said on stderr what failed. */
 /* A line on stdout for each chosen node of this machine: a worker's copy of the names,
  * "NODE names INDEX"; a broker that has any, "NODE log 0". */
-int resurrect_look (const nodes_t *nodes);
+int resurrect_scan (const nodes_t *nodes);
 /* Prints what the copy of the one chosen worker holds, as dfs-broker --check-backup. */
 int resurrect_check (const nodes_t *nodes);
 /* The copy itself, on stdout. */

@@ -62,7 +62,7 @@ static bool has_log (const cluster_node_t *node)
     return there;
 }
 
-int resurrect_look (const nodes_t *nodes)
+int resurrect_scan (const nodes_t *nodes)
 {
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];

@@ -131,7 +131,7 @@ static json_t *node_json (const view_t *view)
 }
 
 static void print_json (const nodes_t *nodes, const view_t *views,
-                        const dfs_status_t *status, const programs_t *programs,
+                        const dfs_status_t *status, const node_versions_t *programs,
                         const char *reason)
 {
     json_t *o = json_object (), *array = json_array ();
@@ -146,7 +146,7 @@ static void print_json (const nodes_t *nodes, const view_t *views,
     json_object_set_new (o, "nodes", array);
     json_t *health = status ? out_status_json (status) : json_null ();
     if (status)
-        programs_put (programs, health);
+        node_versions_add_json (programs, health);
     json_object_set_new (o, "status", health);
     if (!status && reason)
         json_object_set_new (o, "reason", out_text (reason));
@@ -154,7 +154,7 @@ static void print_json (const nodes_t *nodes, const view_t *views,
 }
 
 static void print_text (const nodes_t *nodes, const view_t *views,
-                        const dfs_status_t *status, const programs_t *programs,
+                        const dfs_status_t *status, const node_versions_t *programs,
                         const char *reason)
 {
     table_t *table = table_new ("llllr", stdout);
@@ -180,14 +180,14 @@ static void print_text (const nodes_t *nodes, const view_t *views,
     printf ("\n");
     if (status) {
         out_status (status);
-        programs_print (programs);
+        node_versions_print (programs);
     } else
         printf ("cluster %s: %s\n", nodes->cluster->name, reason);
 }
 
 /* Asks the brokers, when one of them may run. */
 static bool ask (const nodes_t *nodes, const view_t *views, dfs_status_t *status,
-                 programs_t *programs, dfs_error_t *err)
+                 node_versions_t *programs, dfs_error_t *err)
 {
     dfs_options_t options = {.config = nodes->cluster->path, .timeout_ms = ASK_MS};
     bool runs = false;
@@ -202,7 +202,7 @@ static bool ask (const nodes_t *nodes, const view_t *views, dfs_status_t *status
     uint64_t begun = clock_mono ();
     dfs_t *dfs = dfs_open (&options, err);
     bool answered = dfs && dfs_status (dfs, status, err) == 0 &&
-                    programs_ask (dfs, programs, err) == 0;
+                    node_versions_query (dfs, programs, err) == 0;
     dfs_close (&dfs);
     /* When none leads, any broker tells what it knows, if there is one. */
     if (!answered && clock_mono () - begun >= ASK_MS * MS &&
@@ -211,7 +211,7 @@ static bool ask (const nodes_t *nodes, const view_t *views, dfs_status_t *status
         options.stale = true;
         dfs = dfs_open (&options, &why);
         answered = dfs && dfs_status (dfs, status, &why) == 0 &&
-                   programs_ask (dfs, programs, &why) == 0;
+                   node_versions_query (dfs, programs, &why) == 0;
         dfs_close (&dfs);
     }
     return answered;
@@ -225,7 +225,7 @@ int verb_cluster_status (int argc, char **argv)
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
     dfs_error_t err = {0};
     dfs_status_t status;
-    programs_t programs = {0};
+    node_versions_t programs = {0};
     memset (&status, 0, sizeof status);
     view_t *views = calloc (nodes->n, sizeof *views);
     assert (views);
@@ -241,7 +241,7 @@ int verb_cluster_status (int argc, char **argv)
                     here ? "" : reason);
     if (!here && !answered)
         tool_worst (&rc, dfs_error_status (err.code));
-    programs_clear (&programs);
+    node_versions_clear (&programs);
     dfs_status_clear (&status);
     free (views);
     nodes_destroy (&nodes);

@@ -30,7 +30,7 @@ const tool_option_t upgrade_options[] = {
 
 /* What the brokers know of the nodes' programs, and who leads. */
 typedef struct state {
-    programs_t programs;
+    node_versions_t programs;
     char leader[64];
 } state_t;
 
@@ -45,7 +45,7 @@ static int ask (const nodes_t *nodes, state_t *state)
     dfs_t *dfs = dfs_open (&options, &err);
     int rc = dfs ? dfs_status (dfs, &status, &err) : err.code;
     if (rc == 0)
-        rc = programs_ask (dfs, &state->programs, &err);
+        rc = node_versions_query (dfs, &state->programs, &err);
     for (size_t i = 0; rc == 0 && i < status.n_brokers; i++)
         if (strcmp (status.brokers[i].role, "leader") == 0)
             snprintf (state->leader, sizeof state->leader, "%s",
@@ -129,7 +129,7 @@ static int confirm (const nodes_t *nodes, const node_t *node, state_t *state)
         int status = ask (nodes, &now);
         if (status != 0)
             return status;
-        programs_clear (&state->programs);
+        node_versions_clear (&state->programs);
         *state = now;
         if (runs_this (state, node))
             return 0;
@@ -192,7 +192,7 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
                       "upgrade'; after that, you cannot downgrade\n",
                       state.programs.level.next);
     }
-    programs_clear (&state.programs);
+    node_versions_clear (&state.programs);
     free (done);
     return status;
 }

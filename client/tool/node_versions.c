@@ -14,11 +14,11 @@
 
 static int take (const dfs_program_t *from, void *arg)
 {
-    programs_t *self = arg;
+    node_versions_t *self = arg;
 
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
-    program_t *to = &self->all[self->n++];
+    node_version_t *to = &self->all[self->n++];
     snprintf (to->node, sizeof to->node, "%s", from->node);
     snprintf (to->version, sizeof to->version, "%s", from->version);
     to->level = from->level;
@@ -29,14 +29,14 @@ static int take (const dfs_program_t *from, void *arg)
     return 0;
 }
 
-int programs_ask (dfs_t *dfs, programs_t *self, dfs_error_t *err)
+int node_versions_query (dfs_t *dfs, node_versions_t *self, dfs_error_t *err)
 {
     memset (self, 0, sizeof *self);
     return dfs_programs (dfs, &self->level, take, self, err);
 }
 
 /* A leader of release 1 never hears. */
-static bool all_heard (const programs_t *self)
+static bool all_heard (const node_versions_t *self)
 {
     size_t heard = 0;
 
@@ -45,25 +45,25 @@ static bool all_heard (const programs_t *self)
     return heard == self->n || self->level.next == 0;
 }
 
-int programs_hear (dfs_t *dfs, programs_t *self, dfs_error_t *err)
+int node_versions_await (dfs_t *dfs, node_versions_t *self, dfs_error_t *err)
 {
-    int rc = programs_ask (dfs, self, err);
+    int rc = node_versions_query (dfs, self, err);
 
     for (int i = 0; i < HEAR_MS / POLL_MS && rc == 0 && !all_heard (self); i++) {
-        programs_clear (self);
+        node_versions_clear (self);
         poll (NULL, 0, POLL_MS);
-        rc = programs_ask (dfs, self, err);
+        rc = node_versions_query (dfs, self, err);
     }
     return rc;
 }
 
-void programs_clear (programs_t *self)
+void node_versions_clear (node_versions_t *self)
 {
     free (self->all);
     memset (self, 0, sizeof *self);
 }
 
-const char *programs_usual (const programs_t *self)
+const char *node_versions_most_common (const node_versions_t *self)
 {
     const char *usual = NULL;
     size_t most = 0;
@@ -80,9 +80,9 @@ const char *programs_usual (const programs_t *self)
     return usual;
 }
 
-void programs_print (const programs_t *self)
+void node_versions_print (const node_versions_t *self)
 {
-    const char *usual = programs_usual (self);
+    const char *usual = node_versions_most_common (self);
 
     if (self->level.now == 0) /* nobody answered */
         return;
@@ -96,10 +96,10 @@ void programs_print (const programs_t *self)
         if (self->all[i].version[0] && strcmp (self->all[i].version, usual) != 0)
             printf (", %s runs %s", self->all[i].node, self->all[i].version);
     putchar ('\n');
-    printf ("chunk encryption in transit: %s\n", programs_cipher (self));
+    printf ("chunk encryption in transit: %s\n", node_versions_cipher (self));
 }
 
-const char *programs_cipher (const programs_t *self)
+const char *node_versions_cipher (const node_versions_t *self)
 {
     const char *cipher = NULL;
 
@@ -111,7 +111,7 @@ const char *programs_cipher (const programs_t *self)
     return cipher ? cipher : "none";
 }
 
-static void put_program (const program_t *program, json_t *array)
+static void put_program (const node_version_t *program, json_t *array)
 {
     size_t i;
     json_t *o;
@@ -131,7 +131,7 @@ static void put_program (const program_t *program, json_t *array)
     }
 }
 
-void programs_put (const programs_t *self, json_t *status)
+void node_versions_add_json (const node_versions_t *self, json_t *status)
 {
     json_object_set_new (status, "level",
                          self->level.now ? out_number (self->level.now) : json_null ());

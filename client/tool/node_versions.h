@@ -17,27 +17,27 @@ typedef struct program {
     bool broker;
     char cipher[24]; /* workers: as in dfs_program_t */
     uint64_t bytes_sealed;
-} program_t;
+} node_version_t;
 
 typedef struct programs {
     dfs_level_t level;
-    program_t *all;
+    node_version_t *all;
     size_t n;
-} programs_t;
+} node_versions_t;
 
 /* Asks the brokers. */
-int programs_ask (dfs_t *dfs, programs_t *self, dfs_error_t *err);
+int node_versions_query (dfs_t *dfs, node_versions_t *self, dfs_error_t *err);
 /* Likewise, and gives nodes that have just been started some seconds to be heard. */
-int programs_hear (dfs_t *dfs, programs_t *self, dfs_error_t *err);
-void programs_clear (programs_t *self);
+int node_versions_await (dfs_t *dfs, node_versions_t *self, dfs_error_t *err);
+void node_versions_clear (node_versions_t *self);
 /* The version of the most nodes: NULL when none was heard. */
-const char *programs_usual (const programs_t *self);
+const char *node_versions_most_common (const node_versions_t *self);
 /* By which cipher chunk bytes travel between programs of today; "mixed" when workers
  * differ. */
-const char *programs_cipher (const programs_t *self);
+const char *node_versions_cipher (const node_versions_t *self);
 /* Prints the level, who runs what, and how chunk bytes travel. */
-void programs_print (const programs_t *self);
+void node_versions_print (const node_versions_t *self);
 /* Puts the same into STATUS, the object of status --json. */
-void programs_put (const programs_t *self, json_t *status);
+void node_versions_add_json (const node_versions_t *self, json_t *status);
 
 #endif

@@ -57,7 +57,7 @@ const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, i
     return best;
 }
 
-bool tool_is_family (const tool_verb_t *entry)
+bool tool_is_group (const tool_verb_t *entry)
 {
     return strstr (entry->args, TOOL_SUBCOMMAND) != NULL;
 }
@@ -109,7 +109,7 @@ static int most_operands (const char *args)
 
 static bool accepts (const tool_verb_t *entry, int n)
 {
-    return !tool_is_family (entry) && !missing_operand (entry->args, n) &&
+    return !tool_is_group (entry) && !missing_operand (entry->args, n) &&
            n <= most_operands (entry->args);
 }
 
@@ -127,7 +127,7 @@ void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
 {
     const tool_verb_t *sub = choice->sub, *entry = sub ? sub : choice->verb;
     const int used = sub ? match (sub->name, words, n) : 0, rest = n - used;
-    const int most = tool_is_family (entry) ? 0 : most_operands (entry->args);
+    const int most = tool_is_group (entry) ? 0 : most_operands (entry->args);
     const char *missing = missing_operand (entry->args, rest);
 
     /* The last word can also be an operand: "admin backup check" writes to "check". */
@@ -138,7 +138,7 @@ void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
     if (rest > 0 && most == 0 && has_subcommands (choice))
         tool_usage ("unknown subcommand '%s%s%s'", sub ? sub->name : "", sub ? " " : "",
                     words[used]);
-    if (missing && tool_is_family (entry))
+    if (missing && tool_is_group (entry))
         tool_usage ("missing subcommand");
     if (missing) {
         const int len = (int)strcspn (missing, " ");

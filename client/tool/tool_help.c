@@ -84,7 +84,7 @@ static bool print_entries (const tool_topic_t *topics, const tool_verb_t *parent
         bool first = true;
         for (const tool_verb_t *v = topic->verbs; v->name; v++) {
             char left[64];
-            if ((tool_is_family (v) && !v->subcommands) || !tool_is_below (v, parent))
+            if ((tool_is_group (v) && !v->subcommands) || !tool_is_below (v, parent))
                 continue;
             if (first)
                 printf ("\n%s:\n", parent ? "Subcommands" : topic->title);
@@ -167,7 +167,7 @@ void tool_print_usage (FILE *file, const tool_choice_t *choice)
 
     fputs ("Usage: ", file);
     tool_print_name (file, choice);
-    if (!entry || tool_is_family (entry))
+    if (!entry || tool_is_group (entry))
         fprintf (file, " %s [OPTION…] [OPERAND…]\n", entry ? entry->args : "COMMAND");
     else
         fprintf (file, " [OPTION…]%s%s\n", *entry->args ? " " : "", entry->args);

@@ -22,7 +22,7 @@ const tool_option_t *tool_option (const tool_verb_t *entry, int key);
 /* Returns the subcommand of VERB that matches the most of the N WORDS, or NULL. */
 const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, int n);
 /* Whether ENTRY only groups subcommands, as "admin" and "admin user" do. */
-bool tool_is_family (const tool_verb_t *entry);
+bool tool_is_group (const tool_verb_t *entry);
 /* Whether SUB is a subcommand below PARENT. A NULL PARENT is above all of them. */
 bool tool_is_below (const tool_verb_t *sub, const tool_verb_t *parent);
 /* Exits with a usage error unless CHOICE accepts OPTION, or the N WORDS that follow the

@@ -164,7 +164,7 @@ static void families_list_their_subcommands (void **state)
         for (size_t k = 0; k < n_pages; k++) {
             const page_t *other = &pages[k];
             if (other->verb != page->verb || other->entry == other->verb ||
-                tool_is_family (other->entry))
+                tool_is_group (other->entry))
                 continue;
             const char *prefix = text ("%s ", page->name);
             const bool below = strncmp (other->name, prefix, strlen (prefix)) == 0;
@@ -219,7 +219,7 @@ static void help_shows_exactly_the_accepted_options (void **state)
     (void)state;
     for (size_t i = 0; i < n_pages; i++) {
         bool tried[TOOL_AT + 1] = {false};
-        if (pages[i].entry == pages[i].verb || tool_is_family (pages[i].entry))
+        if (pages[i].entry == pages[i].verb || tool_is_group (pages[i].entry))
             continue;
         help (pages[i].name);
         memcpy (help_text, out, sizeof help_text);

@@ -35,7 +35,7 @@ static int show (const dfs_audited_t *audited, void *arg)
     return 0;
 }
 
-int admin_audit (const char *since)
+int audit_show (const char *since)
 {
     dfs_t *dfs = tool_open ();
     lister_t lister = {0};

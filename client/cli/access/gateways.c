@@ -7,7 +7,7 @@
 
 #include "client/tool/tool.h"
 
-cluster_t *gateways_cluster (dfs_error_t *err)
+cluster_t *gateways_load_config (dfs_error_t *err)
 {
     char *path = cluster_find (tool_common.config, err);
     cluster_t *cluster = path ? cluster_load_client (path, err) : NULL;
@@ -34,7 +34,7 @@ const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *nam
 }
 
 static unsigned port_of (const cluster_t *cluster, const cluster_node_t *node,
-                         enum gateways_door door, dfs_error_t *err)
+                         enum gateways_endpoint door, dfs_error_t *err)
 {
     cluster_ready_t ready;
     if (node->port)
@@ -55,7 +55,7 @@ static bool is_hidden (const cluster_node_t *node)
 }
 
 char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
-                    enum gateways_door door, dfs_error_t *err)
+                    enum gateways_endpoint door, dfs_error_t *err)
 {
     unsigned port = port_of (cluster, node, door, err);
     const char *host = is_hidden (node) ? "127.0.0.1" : node->host;
@@ -67,8 +67,8 @@ char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
     return url;
 }
 
-unsigned gateways_hidden (const cluster_t *cluster, const cluster_node_t *node,
-                          enum gateways_door door)
+unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *node,
+                          enum gateways_endpoint door)
 {
     return is_hidden (node) && strncmp (node->host, "127.", 4) != 0
                ? port_of (cluster, node, door, NULL)

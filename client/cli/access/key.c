@@ -70,7 +70,7 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
 static char *find_gateway (void)
 {
     dfs_error_t err;
-    cluster_t *cluster = gateways_cluster (&err);
+    cluster_t *cluster = gateways_load_config (&err);
     char *url = cluster && cluster->n_gateways
                     ? gateways_url (cluster, &cluster->gateways[0], GATEWAYS_S3, NULL)
                     : NULL;

@@ -23,8 +23,8 @@ const tool_option_t login_options[] = {
 static int print_link (const cluster_t *cluster, const cluster_node_t *node,
                        const char *token, dfs_error_t *err)
 {
-    char *url = gateways_url (cluster, node, GATEWAYS_PAGE, err);
-    unsigned port = gateways_hidden (cluster, node, GATEWAYS_PAGE);
+    char *url = gateways_url (cluster, node, GATEWAYS_WEB, err);
+    unsigned port = gateways_tunnel_port (cluster, node, GATEWAYS_WEB);
     if (!url)
         return err->code;
     printf ("%s/#login=%s\n", url, token);
@@ -83,7 +83,7 @@ int verb_login (int argc, char **argv)
         metrics = true;
     tool_operands (argc, 0, 1);
     const char *name = argv[optind];
-    cluster_t *cluster = gateways_cluster (&err);
+    cluster_t *cluster = gateways_load_config (&err);
     if (!cluster)
         return tool_fail (NULL, &err);
     int rc =

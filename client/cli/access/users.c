@@ -12,33 +12,33 @@
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 
-void people_wish (people_wish_t *wish, int key, const char *value)
+void users_parse_option (users_options_t *wish, int key, const char *value)
 {
     dfs_error_t err;
 
     switch (key) {
-    case PEOPLE_WRITE:
+    case USERS_WRITE:
         wish->write = value;
         break;
-    case PEOPLE_READ:
+    case USERS_READ:
         wish->read = value;
         break;
-    case PEOPLE_ADMIN:
+    case USERS_ADMIN:
         wish->admin = true;
         break;
-    case PEOPLE_GATEWAY:
+    case USERS_GATEWAY:
         wish->gateway = true;
         break;
-    case PEOPLE_KEY:
+    case USERS_KEY:
         wish->key = value;
         break;
-    case PEOPLE_SINCE:
+    case USERS_SINCE:
         wish->since = value;
         break;
-    case PEOPLE_HERE:
+    case USERS_HERE:
         wish->here = true;
         break;
-    case PEOPLE_USERS:
+    case USERS_REMOTE:
         wish->users = true;
         break;
     default:
@@ -174,7 +174,7 @@ static void show_invitation (const char *name, const char *line, uint64_t for_ns
                                         for_ns ? for_ns : 3ULL * 24 * 3600 * SEC));
 }
 
-static int add (dfs_t *dfs, const people_wish_t *wish, bool invite, const char *name,
+static int add (dfs_t *dfs, const users_options_t *wish, bool invite, const char *name,
                 dfs_error_t *err)
 {
     const dfs_user_options_t options = {.admin = wish->admin,
@@ -230,7 +230,7 @@ static int forget (dfs_t *dfs, const char *user, char **machines, int n)
     return status;
 }
 
-static int run (dfs_t *dfs, const people_wish_t *wish, const char *what,
+static int run (dfs_t *dfs, const users_options_t *wish, const char *what,
                 const char *name, dfs_error_t *err)
 {
     if (strchr (name, '@') && strcmp (what, "enable") != 0 &&
@@ -245,7 +245,7 @@ static int run (dfs_t *dfs, const people_wish_t *wish, const char *what,
     return dfs_user_disable (dfs, name, *what == 'd', err);
 }
 
-int admin_user (const people_wish_t *wish, char **operands, int n)
+int users_run (const users_options_t *wish, char **operands, int n)
 {
     const char *what = n ? operands[0] : "list";
     dfs_error_t err = {0};
@@ -356,7 +356,7 @@ static int list_groups (dfs_t *dfs, dfs_error_t *err)
     return rc;
 }
 
-int admin_group (char **operands, int n)
+int users_run_group (char **operands, int n)
 {
     const char *what = n ? operands[0] : "list";
     bool adds = strcmp (what, "add") == 0, lists = strcmp (what, "list") == 0;

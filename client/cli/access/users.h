@@ -7,30 +7,30 @@
 #include <stdint.h>
 
 /* As typed; NULL: not said. */
-typedef struct people_wish {
+typedef struct users_parse_option {
     const char *write, *read, *key, *since;
     uint64_t for_ns;
     bool admin, gateway, here, users;
-} people_wish_t;
+} users_options_t;
 
 /* Options, and taking them: ends the program with a message when VALUE is wrong. */
 enum {
-    PEOPLE_WRITE = 320,
-    PEOPLE_READ,
-    PEOPLE_ADMIN,
-    PEOPLE_GATEWAY,
-    PEOPLE_FOR,
-    PEOPLE_KEY,
-    PEOPLE_SINCE,
-    PEOPLE_HERE,
-    PEOPLE_USERS
+    USERS_WRITE = 320,
+    USERS_READ,
+    USERS_ADMIN,
+    USERS_GATEWAY,
+    USERS_FOR,
+    USERS_KEY,
+    USERS_SINCE,
+    USERS_HERE,
+    USERS_REMOTE
 };
-void people_wish (people_wish_t *wish, int key, const char *value);
+void users_parse_option (users_options_t *wish, int key, const char *value);
 /* OPERANDS behind "user", N of them. Returns the exit status. */
-int admin_user (const people_wish_t *wish, char **operands, int n);
+int users_run (const users_options_t *wish, char **operands, int n);
 /* What was changed since SINCE, a time as people write it; NULL: all that is known. */
-int admin_audit (const char *since);
+int audit_show (const char *since);
 /* The same behind "group". */
-int admin_group (char **operands, int n);
+int users_run_group (char **operands, int n);
 
 #endif

@@ -28,9 +28,9 @@ typedef struct wish {
     bool force;
     bool dry_run;
     bool add, follow;
-    past_wish_t past;
-    people_wish_t people;
-    trees_wish_t trees;
+    retention_options_t past;
+    users_options_t people;
+    mirror_admin_options_t trees;
 } wish_t;
 
 typedef struct action {
@@ -192,7 +192,7 @@ static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_opera
                                  out_number (policies[i].min_replicas));
             json_object_set_new (o, "chunk_size", out_number (policies[i].chunk_size));
             json_object_set_new (o, "removing", json_boolean (policies[i].removing));
-            admin_past_json (dfs, &policies[i], o);
+            retention_add_json (dfs, &policies[i], o);
             json_array_append_new (array, o);
         }
         out_json (array);
@@ -209,7 +209,7 @@ static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_opera
             table_add (table, "%u", policies[i].min_replicas);
             table_add (table, "%s",
                        units_format_size (size, sizeof size, policies[i].chunk_size));
-            admin_past_row (dfs, &policies[i], table);
+            retention_add_columns (dfs, &policies[i], table);
         }
         table_destroy (&table);
     }
@@ -256,13 +256,13 @@ static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     snprintf (policy.name, sizeof policy.name, "%s", operands[0]);
     policy.min_replicas = wish->replicas < 2 ? wish->replicas : 2;
     apply_wish (&policy, wish);
-    admin_past_prepare (&policy, &wish->past);
+    retention_init_policy (&policy, &wish->past);
     if (dfs_policy_set (dfs, &policy, &err) < 0)
         return tool_fail (operands[0], &err);
-    admin_warn_few (dfs, &policy);
-    if (admin_past_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
+    status_warn_few_workers (dfs, &policy);
+    if (retention_is_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
         return no_policy (operands[0]);
-    return admin_past_set (dfs, &policy, &wish->past);
+    return retention_set (dfs, &policy, &wish->past);
 }
 
 static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
@@ -276,8 +276,8 @@ static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     apply_wish (&policy, wish);
     if (dfs_policy_set (dfs, &policy, &err) < 0)
         return tool_fail (operands[0], &err);
-    admin_warn_few (dfs, &policy);
-    return admin_past_set (dfs, &policy, &wish->past);
+    status_warn_few_workers (dfs, &policy);
+    return retention_set (dfs, &policy, &wish->past);
 }
 
 static int do_policy_remove (dfs_t *dfs, const wish_t *wish, char **operands, int n)
@@ -391,12 +391,12 @@ int verb_admin (int argc, char **argv)
             wish.min_replicas = replica_count ("--min-replicas", value);
         else if (key == ADMIN_CHUNK_SIZE)
             wish.chunk_size = chunk_size (value);
-        else if (key >= PAST_HISTORY && key <= PAST_OLDER)
-            admin_past_wish (&wish.past, key, value);
-        else if (key >= PEOPLE_WRITE && key <= PEOPLE_USERS)
-            people_wish (&wish.people, key, value);
-        else if (key >= TREES_BANDWIDTH && key <= TREES_LOST)
-            trees_wish (&wish.trees, key, value);
+        else if (key >= RETENTION_HISTORY && key <= RETENTION_OLDER)
+            retention_parse_option (&wish.past, key, value);
+        else if (key >= USERS_WRITE && key <= USERS_REMOTE)
+            users_parse_option (&wish.people, key, value);
+        else if (key >= MIRROR_ADMIN_BANDWIDTH && key <= MIRROR_ADMIN_LOST)
+            mirror_admin_parse_option (&wish.trees, key, value);
         else if (key == ADMIN_FORCE)
             wish.force = true;
         else if (key == ADMIN_DRY_RUN)
@@ -416,20 +416,20 @@ int verb_admin (int argc, char **argv)
     if (strcmp (argv[optind], "brokers") == 0)
         return admin_brokers (argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "history") == 0)
-        return admin_history (argv[optind + 2], &wish.past, wish.dry_run);
+        return retention_prune (argv[optind + 2], &wish.past, wish.dry_run);
     if (strcmp (argv[optind], "backup") == 0)
         return admin_backup (argv + optind + 1, argc - optind - 1, wish.add,
                              wish.follow);
     if (strcmp (argv[optind], "user") == 0)
-        return admin_user (&wish.people, argv + optind + 1, argc - optind - 1);
+        return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "audit") == 0)
-        return admin_audit (wish.people.since);
+        return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)
-        return admin_group (argv + optind + 1, argc - optind - 1);
+        return users_run_group (argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "tree") == 0)
-        return admin_tree (&wish.trees, argv + optind + 1, argc - optind - 1);
+        return mirror_admin_run (&wish.trees, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "cluster") == 0)
-        return admin_cluster (&wish.people, argv + optind + 1, argc - optind - 1);
+        return clusters_run (&wish.people, argv + optind + 1, argc - optind - 1);
     const action_t *action = find_action (argv + optind, argc - optind, &used);
     assert (action);
     optind += used;

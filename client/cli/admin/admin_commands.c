@@ -109,14 +109,14 @@ static const tool_option_t create_options[] = {
      "--replicas 1)"},
     {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
      "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {PAST_HISTORY, "history", "TIME",
+    {RETENTION_HISTORY, "history", "TIME",
      "keep old versions for at least TIME, such as 7d"},
-    {PAST_MAX, "history-max", "TIME",
+    {RETENTION_HISTORY_MAX, "history-max", "TIME",
      "keep old versions for up to TIME if space allows"},
-    {PAST_KEEP, "keep", "RULES",
+    {RETENTION_KEEP, "keep", "RULES",
      "take snapshots automatically and keep this many, as in "
      "hourly=24,daily=14,weekly=8,monthly=12, or 'none'"},
-    {PAST_LOCK, "lock", "TIME",
+    {RETENTION_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from erasing history that is newer "
      "than TIME; the lock can be shortened only when TIME has passed since it was last "
      "set"},
@@ -129,14 +129,14 @@ static const tool_option_t set_options[] = {
      "fail a write that cannot store at least N replicas"},
     {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
      "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {PAST_HISTORY, "history", "TIME",
+    {RETENTION_HISTORY, "history", "TIME",
      "keep old versions for at least TIME, such as 7d"},
-    {PAST_MAX, "history-max", "TIME",
+    {RETENTION_HISTORY_MAX, "history-max", "TIME",
      "keep old versions for up to TIME if space allows"},
-    {PAST_KEEP, "keep", "RULES",
+    {RETENTION_KEEP, "keep", "RULES",
      "take snapshots automatically and keep this many, as in "
      "hourly=24,daily=14,weekly=8,monthly=12, or 'none'"},
-    {PAST_LOCK, "lock", "TIME",
+    {RETENTION_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from erasing history that is newer "
      "than TIME; the lock can be shortened only when TIME has passed since it was last "
      "set"},
@@ -205,7 +205,7 @@ static const tool_verb_t policy_verbs[] = {
 /* --- space --- */
 
 static const tool_option_t prune_options[] = {
-    {PAST_OLDER, "older", "WHEN",
+    {RETENTION_OLDER, "older", "WHEN",
      "erase only the versions that were replaced or deleted before WHEN, such as 7d or "
      "'2026-12-24 18:00'"},
     {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and erase nothing"},
@@ -316,7 +316,7 @@ const tool_topic_t admin_topics[] = {
     {"Policies", "dfs-client-admin(1)", policy_verbs},
     {"Disk space", "dfs-client-admin(1)", space_verbs},
     {"Metadata backups", "dfs-client-admin(1)", backup_verbs},
-    {"Users and groups", "dfs-client-access(1)", admin_access_verbs},
-    {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_verbs},
+    {"Users and groups", "dfs-client-access(1)", admin_access_commands},
+    {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_commands},
     {0},
 };

@@ -20,6 +20,6 @@ enum {
 
 extern const tool_topic_t admin_topics[];
 /* The topics that have files of their own. */
-extern const tool_verb_t admin_access_verbs[], admin_mirror_verbs[];
+extern const tool_verb_t admin_access_commands[], admin_mirror_commands[];
 
 #endif

@@ -4,38 +4,38 @@
 #include "client/cli/admin/admin_commands.h"
 
 static const tool_option_t add_options[] = {
-    {PEOPLE_READ, "read", "DIR", "grant read permission on DIR"},
-    {PEOPLE_WRITE, "write", "DIR", "grant write permission on DIR"},
-    {PEOPLE_ADMIN, "admin", NULL, "make the user an administrator"},
-    {PEOPLE_GATEWAY, "gateway", NULL,
+    {USERS_READ, "read", "DIR", "grant read permission on DIR"},
+    {USERS_WRITE, "write", "DIR", "grant write permission on DIR"},
+    {USERS_ADMIN, "admin", NULL, "make the user an administrator"},
+    {USERS_GATEWAY, "gateway", NULL,
      "create the user of a gateway, which acts for its clients and has no permissions "
      "of its own"},
-    {PEOPLE_FOR, "for", "TIME",
+    {USERS_FOR, "for", "TIME",
      "let the invitation token expire after TIME (default: 3d)"},
-    {PEOPLE_KEY, "key", "KEY", "register this public key instead of printing a token"},
-    {PEOPLE_HERE, "here", NULL,
+    {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
+    {USERS_HERE, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t invite_options[] = {
-    {PEOPLE_FOR, "for", "TIME",
+    {USERS_FOR, "for", "TIME",
      "let the invitation token expire after TIME (default: 3d)"},
-    {PEOPLE_KEY, "key", "KEY", "register this public key instead of printing a token"},
-    {PEOPLE_HERE, "here", NULL,
+    {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
+    {USERS_HERE, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t audit_options[] = {
-    {PEOPLE_SINCE, "since", "WHEN",
+    {USERS_SINCE, "since", "WHEN",
      "show only the changes since WHEN, such as 1d or '2026-12-24 18:00'"},
     {0, NULL, NULL, NULL},
 };
 
-const tool_verb_t admin_access_verbs[] = {
+const tool_verb_t admin_access_commands[] = {
     {.name = "user",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage users",

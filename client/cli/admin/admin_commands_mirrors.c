@@ -5,38 +5,38 @@
 #include "client/cli/remote/mirror_admin.h"
 
 static const tool_option_t card_options[] = {
-    {PEOPLE_READ, "read", "DIR", "grant the other cluster read permission on DIR"},
-    {PEOPLE_WRITE, "write", "DIR", "grant the other cluster write permission on DIR"},
-    {PEOPLE_ADMIN, "admin", NULL,
+    {USERS_READ, "read", "DIR", "grant the other cluster read permission on DIR"},
+    {USERS_WRITE, "write", "DIR", "grant the other cluster write permission on DIR"},
+    {USERS_ADMIN, "admin", NULL,
      "make the other cluster an administrator, which a takeover requires"},
-    {PEOPLE_FOR, "for", "TIME", "let the invitation expire after TIME (default: 3d)"},
+    {USERS_FOR, "for", "TIME", "let the invitation expire after TIME (default: 3d)"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t add_options[] = {
-    {PEOPLE_USERS, "users", NULL,
+    {USERS_REMOTE, "users", NULL,
      "let the users of that cluster authenticate here as USER@NAME; for a cluster that "
      "is already known, give its name as CARD"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t follow_options[] = {
-    {TREES_BANDWIDTH, "bandwidth", "SIZE",
+    {MIRROR_ADMIN_BANDWIDTH, "bandwidth", "SIZE",
      "transfer at most SIZE per second (at least 64KiB, or 0 for no limit)"},
-    {TREES_HOURS, "hours", "HOURS",
+    {MIRROR_ADMIN_HOURS, "hours", "HOURS",
      "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
      "of the dfs-link host"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t take_options[] = {
-    {TREES_LOST, "lost", NULL,
+    {MIRROR_ADMIN_LOST, "lost", NULL,
      "take over without contacting the primary; changes that were not yet mirrored are "
      "missing until it returns"},
     {0, NULL, NULL, NULL},
 };
 
-const tool_verb_t admin_mirror_verbs[] = {
+const tool_verb_t admin_mirror_commands[] = {
     {.name = "cluster",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage the known clusters",

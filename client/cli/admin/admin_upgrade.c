@@ -11,13 +11,13 @@
 #include "config.h"
 #include "msgs/level.h"
 
-static void print_nodes (const programs_t *programs)
+static void print_nodes (const node_versions_t *programs)
 {
     table_t *table = table_new ("lllr", stdout);
 
     table_row (table, "NODE", "ROLE", "VERSION", "MAX FORMAT LEVEL", NULL);
     for (size_t i = 0; i < programs->n; i++) {
-        const program_t *p = &programs->all[i];
+        const node_version_t *p = &programs->all[i];
         table_row (table, p->node, p->broker ? "broker" : "worker",
                    p->version[0] ? p->version : "unknown", NULL);
         if (p->level)
@@ -28,7 +28,7 @@ static void print_nodes (const programs_t *programs)
     table_destroy (&table);
 }
 
-static void print_json (const programs_t *programs, uint32_t before)
+static void print_json (const node_versions_t *programs, uint32_t before)
 {
     json_t *o = json_object (), *nodes = json_array ();
 
@@ -36,7 +36,7 @@ static void print_json (const programs_t *programs, uint32_t before)
     json_object_set_new (o, "level_before", out_number (before));
     json_object_set_new (o, "level_next", out_number (programs->level.next));
     for (size_t i = 0; i < programs->n; i++) {
-        const program_t *p = &programs->all[i];
+        const node_version_t *p = &programs->all[i];
         json_t *row = json_object ();
         json_object_set_new (row, "name", out_text (p->node));
         json_object_set_new (row, "role", out_text (p->broker ? "broker" : "worker"));
@@ -51,7 +51,7 @@ static void print_json (const programs_t *programs, uint32_t before)
 }
 
 /* A leader that knows no levels cannot say who lacks what. */
-static const program_t *old_leader (const programs_t *programs)
+static const node_version_t *old_leader (const node_versions_t *programs)
 {
     for (size_t i = 0; i < programs->n; i++)
         if (programs->all[i].level && programs->level.next == 0)
@@ -59,9 +59,9 @@ static const program_t *old_leader (const programs_t *programs)
     return NULL;
 }
 
-static int raise_level (dfs_t *dfs, programs_t *programs)
+static int raise_level (dfs_t *dfs, node_versions_t *programs)
 {
-    const program_t *old = old_leader (programs);
+    const node_version_t *old = old_leader (programs);
     dfs_error_t err = {0};
 
     if (old) {
@@ -77,13 +77,13 @@ static int raise_level (dfs_t *dfs, programs_t *programs)
                      next > programs->level.now && next < LEVEL_MAX ? next : LEVEL_MAX,
                      &err) < 0)
         return tool_fail (NULL, &err);
-    programs_clear (programs);
-    if (programs_ask (dfs, programs, &err) < 0)
+    node_versions_clear (programs);
+    if (node_versions_query (dfs, programs, &err) < 0)
         return tool_fail (NULL, &err);
     return 0;
 }
 
-static void explain (const programs_t *programs)
+static void explain (const node_versions_t *programs)
 {
     uint32_t now = programs->level.now;
 
@@ -106,10 +106,10 @@ static void explain (const programs_t *programs)
 int admin_upgrade (dfs_t *dfs, bool dry_run)
 {
     dfs_error_t err = {0};
-    programs_t programs;
+    node_versions_t programs;
     int status = 0;
 
-    if (programs_hear (dfs, &programs, &err) < 0)
+    if (node_versions_await (dfs, &programs, &err) < 0)
         return tool_fail (NULL, &err);
     uint32_t before = programs.level.now;
     if (!tool_common.json && !tool_common.quiet) {
@@ -123,6 +123,6 @@ int admin_upgrade (dfs_t *dfs, bool dry_run)
     }
     if (tool_common.json)
         print_json (&programs, before);
-    programs_clear (&programs);
+    node_versions_clear (&programs);
     return status;
 }

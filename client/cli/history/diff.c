@@ -29,7 +29,7 @@ typedef struct side {
 typedef struct comparison {
     side_t before; /* sorted by paths */
     side_t fresh;  /* what BEFORE does not have */
-    differences_t *out;
+    diff_t *out;
     size_t cap;
 } comparison_t;
 
@@ -73,17 +73,17 @@ static void clear_side (side_t *side)
     free (side->rows);
 }
 
-static difference_t *add (comparison_t *self, enum difference_kind kind,
+static diff_entry_t *add (comparison_t *self, enum diff_kind kind,
                           const entry_t *entry)
 {
-    differences_t *out = self->out;
+    diff_t *out = self->out;
     if (out->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 256;
         out->rows = realloc (out->rows, self->cap * sizeof *out->rows);
         assert (out->rows);
     }
-    difference_t *d = &out->rows[out->n++];
-    *d = (difference_t){.kind = kind,
+    diff_entry_t *d = &out->rows[out->n++];
+    *d = (diff_entry_t){.kind = kind,
                         .path = strdup (entry->path),
                         .type = entry->type,
                         .size = entry->size};
@@ -105,8 +105,8 @@ static int by_inode (const void *a, const void *b)
 /* A directory, all that is in it, and what is called like it with more behind. */
 static int by_row (const void *a, const void *b)
 {
-    return path_order (((const difference_t *)a)->path,
-                       ((const difference_t *)b)->path);
+    return path_order (((const diff_entry_t *)a)->path,
+                       ((const diff_entry_t *)b)->path);
 }
 
 static int take_before (const char *path, const dfs_stat_t *st, void *arg)
@@ -129,7 +129,7 @@ static int take_after (const char *path, const dfs_stat_t *st, void *arg)
     old->met = true;
     if (old->mode == st->mode && same_content (old, st))
         return 0;
-    add (self, DIFFERENCE_CHANGED, old)->size_before = old->size;
+    add (self, DIFF_CHANGED, old)->size_before = old->size;
     self->out->rows[self->out->n - 1].size = st->size;
     return 0;
 }
@@ -165,25 +165,25 @@ static void find_moved (comparison_t *self)
                                              : bsearch (old, fresh->rows, fresh->n,
                                                         sizeof *old, by_inode);
         if (now && !now->met) {
-            difference_t *d = add (self, DIFFERENCE_MOVED, now);
+            diff_entry_t *d = add (self, DIFF_MOVED, now);
             d->from = strdup (old->path);
             d->size_before = old->size;
             assert (d->from);
             now->met = true;
         } else if (!old->met)
-            add (self, DIFFERENCE_GONE, old)->size_before = old->size;
+            add (self, DIFF_DELETED, old)->size_before = old->size;
     }
     for (size_t i = 0; i < fresh->n; i++)
         if (!fresh->rows[i].met)
-            add (self, DIFFERENCE_NEW, &fresh->rows[i]);
+            add (self, DIFF_ADDED, &fresh->rows[i]);
 }
 
-int compare_trees (dfs_t *before, dfs_t *after, const char *path, differences_t *out,
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
                    dfs_error_t *err)
 {
     comparison_t self = {.out = out};
     bool was = false, is = false;
-    *out = (differences_t){0};
+    *out = (diff_t){0};
     int rc = each (before, path, take_before, &self, &was, err);
     if (self.before.n)
         qsort (self.before.rows, self.before.n, sizeof *self.before.rows, by_path);
@@ -200,12 +200,12 @@ int compare_trees (dfs_t *before, dfs_t *after, const char *path, differences_t 
     return rc;
 }
 
-void compare_clear (differences_t *self)
+void diff_clear (diff_t *self)
 {
     for (size_t i = 0; i < self->n; i++) {
         free (self->rows[i].path);
         free (self->rows[i].from);
     }
     free (self->rows);
-    *self = (differences_t){0};
+    *self = (diff_t){0};
 }

@@ -5,29 +5,29 @@
 
 #include "client/lib/dfs.h"
 
-enum difference_kind {
-    DIFFERENCE_NEW,
-    DIFFERENCE_GONE,
-    DIFFERENCE_CHANGED,
-    DIFFERENCE_MOVED
+enum diff_kind {
+    DIFF_ADDED,
+    DIFF_DELETED,
+    DIFF_CHANGED,
+    DIFF_MOVED
 };
 
 typedef struct difference {
-    enum difference_kind kind;
+    enum diff_kind kind;
     char *path; /* relative to the top, "" for that itself */
     char *from; /* MOVED: where it was before */
     enum dfs_type type;
     uint64_t size, size_before;
-} difference_t;
+} diff_entry_t;
 
 typedef struct differences {
-    difference_t *rows; /* in order of their paths */
+    diff_entry_t *rows; /* in order of their paths */
     size_t n;
-} differences_t;
+} diff_t;
 
 /* PATH as BEFORE reads it and as AFTER does. One of them may not have it. */
-int compare_trees (dfs_t *before, dfs_t *after, const char *path, differences_t *out,
+int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
                    dfs_error_t *err);
-void compare_clear (differences_t *self);
+void diff_clear (diff_t *self);
 
 #endif

@@ -121,7 +121,7 @@ static int tell_removed (const dfs_removed_t *removed, void *arg)
     return ferror (stdout) ? DFS_EIO : 0;
 }
 
-int removed_show (char **operands, int n, bool recursive)
+int history_list_deleted (char **operands, int n, bool recursive)
 {
     int status = 0;
     dfs_t *dfs = tool_open ();
@@ -156,7 +156,7 @@ static dfs_t *open_at (const char *when)
     return dfs;
 }
 
-static void tell_difference (const difference_t *d, const char *top, out_array_t *array)
+static void tell_difference (const diff_entry_t *d, const char *top, out_array_t *array)
 {
     static const char *const names[] = {"new", "gone", "changed", "moved"};
     char *path = path_join (top, d->path);
@@ -168,9 +168,9 @@ static void tell_difference (const difference_t *d, const char *top, out_array_t
         json_object_set_new (o, "type", json_string (out_type_name (d->type)));
         if (from)
             json_object_set_new (o, "from", out_text (from));
-        if (d->kind != DIFFERENCE_GONE)
+        if (d->kind != DIFF_DELETED)
             json_object_set_new (o, "size", out_number (d->size));
-        if (d->kind != DIFFERENCE_NEW)
+        if (d->kind != DIFF_ADDED)
             json_object_set_new (o, "size_before", out_number (d->size_before));
         out_array_add (array, o);
     } else {
@@ -195,17 +195,17 @@ int verb_diff (int argc, char **argv)
     char *path = path_remote (argv[argc - 1]);
     dfs_t *before = open_at (argv[optind]);
     dfs_t *after = argc - optind == 3 ? open_at (argv[optind + 1]) : tool_open_now ();
-    differences_t found;
+    diff_t found;
     out_array_t array = {0};
     dfs_error_t err = {0};
     int status = 0;
-    if (compare_trees (before, after, path, &found, &err) < 0)
+    if (diff_trees (before, after, path, &found, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < found.n && !status; i++)
         tell_difference (&found.rows[i], path, &array);
     if (tool_common.json && !status)
         out_array_end (&array);
-    compare_clear (&found);
+    diff_clear (&found);
     dfs_close (&before);
     dfs_close (&after);
     free (path);

@@ -6,6 +6,6 @@
 #include <stdbool.h>
 
 /* Shows what was removed from N directories; returns the exit status. */
-int removed_show (char **operands, int n, bool recursive);
+int history_list_deleted (char **operands, int n, bool recursive);
 
 #endif

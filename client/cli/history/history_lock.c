@@ -24,7 +24,7 @@ static uint32_t policy_of (dfs_t *dfs, const char *path)
     return policy;
 }
 
-int locks_check (dfs_t *dfs, const char *path, dfs_error_t *err)
+int history_lock_check (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     dfs_policy_past_t past = {0};
     char time[32];
@@ -56,7 +56,7 @@ static int tell_one (const dfs_snapshot_t *snapshot, void *arg)
     return 0;
 }
 
-void locks_tell (dfs_t *dfs, const char *path)
+void history_lock_print_snapshots (dfs_t *dfs, const char *path)
 {
     uint32_t policy = policy_of (dfs, path);
     dfs_snapshots (dfs, tell_one, &policy, NULL);

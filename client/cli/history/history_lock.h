@@ -7,8 +7,8 @@
 
 /* DFS_EPERM when the policy of PATH, or of the directory that it was in, locks the
  * past: what dfs_erase would say. */
-int locks_check (dfs_t *dfs, const char *path, dfs_error_t *err);
+int history_lock_check (dfs_t *dfs, const char *path, dfs_error_t *err);
 /* Tells of each locked snapshot that has what is under that policy. */
-void locks_tell (dfs_t *dfs, const char *path);
+void history_lock_print_snapshots (dfs_t *dfs, const char *path);
 
 #endif

@@ -100,25 +100,25 @@ static int count_lost (const char *path, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-static sums_t add_up (const restorer_t *self, const char *path, const differences_t *d)
+static sums_t add_up (const restorer_t *self, const char *path, const diff_t *d)
 {
     sums_t sums = {0};
     dfs_list_options_t options = {.recursive = true, .lost = true};
     for (size_t i = 0; i < d->n; i++) {
-        const difference_t *row = &d->rows[i];
+        const diff_entry_t *row = &d->rows[i];
         if (row->type != DFS_FILE)
             continue;
-        sums.back += row->kind == DIFFERENCE_NEW;
+        sums.back += row->kind == DIFF_ADDED;
         sums.changed +=
-            row->kind == DIFFERENCE_CHANGED || row->kind == DIFFERENCE_MOVED;
-        sums.gone += row->kind == DIFFERENCE_GONE;
-        sums.bytes += row->kind == DIFFERENCE_GONE ? 0 : row->size;
+            row->kind == DIFF_CHANGED || row->kind == DIFF_MOVED;
+        sums.gone += row->kind == DIFF_DELETED;
+        sums.bytes += row->kind == DIFF_DELETED ? 0 : row->size;
     }
     dfs_list (self->then, path, &options, count_lost, &sums.lost, NULL);
     return sums;
 }
 
-static int tell_plan (const restorer_t *self, const char *path, const differences_t *d)
+static int tell_plan (const restorer_t *self, const char *path, const diff_t *d)
 {
     char size[32];
     sums_t sums = add_up (self, path, d);
@@ -150,7 +150,7 @@ static int tell_plan (const restorer_t *self, const char *path, const difference
 
 /* Restores each topmost missing name; a directory comes back with its content. */
 static int restore_missing (const restorer_t *self, const char *path,
-                            const differences_t *d)
+                            const diff_t *d)
 {
     const dfs_restore_options_t options = {.at = self->at, .no_replace = true};
     int status = 0;
@@ -160,8 +160,8 @@ static int restore_missing (const restorer_t *self, const char *path,
         false; /* the files below TOP are; brokers count from format level 3 on */
 
     for (size_t i = 0; i < d->n; i++) {
-        const difference_t *row = &d->rows[i];
-        if (row->kind != DIFFERENCE_NEW)
+        const diff_entry_t *row = &d->rows[i];
+        if (row->kind != DIFF_ADDED)
             continue;
         if (!top || !path_is_within (row->path, top)) {
             char *one = path_join (path, row->path);
@@ -186,13 +186,13 @@ static int restore_missing (const restorer_t *self, const char *path,
 
 static int by_difference (const restorer_t *self, const char *path)
 {
-    differences_t found;
+    diff_t found;
     dfs_error_t err = {0};
-    int status = compare_trees (self->dfs, self->then, path, &found, &err) < 0
+    int status = diff_trees (self->dfs, self->then, path, &found, &err) < 0
                      ? tool_fail (path, &err)
                  : self->dry ? tell_plan (self, path, &found)
                              : restore_missing (self, path, &found);
-    compare_clear (&found);
+    diff_clear (&found);
     return status;
 }
 
@@ -311,13 +311,13 @@ static int by_name (const void *a, const void *b)
 
 /* The names in the root under which something is different; returned owned, as is the
  * array. What moved is different at both ends. */
-static char **changed_names (const differences_t *found, size_t *n)
+static char **changed_names (const diff_t *found, size_t *n)
 {
     char **names = calloc (2 * found->n + 1, sizeof *names);
     assert (names);
     *n = 0;
     for (size_t i = 0; i < 2 * found->n; i++) {
-        const difference_t *row = &found->rows[i / 2];
+        const diff_entry_t *row = &found->rows[i / 2];
         const char *path = i % 2 ? row->from : row->path;
         if (path && *path && !(names[(*n)++] = strndup (path, strcspn (path, "/"))))
             abort ();
@@ -329,7 +329,7 @@ static char **changed_names (const differences_t *found, size_t *n)
 /* The root stays. What is in it goes back name by name, but for what is as it was. */
 static int restore_root (const restorer_t *self)
 {
-    differences_t found;
+    diff_t found;
     dfs_moment_t now = {0};
     dfs_error_t err = {0};
     size_t n;
@@ -340,7 +340,7 @@ static int restore_root (const restorer_t *self)
         return dfs_error_status (DFS_EEXIST);
     }
     if (dfs_moment (self->dfs, "0s", &now, &err) < 0 ||
-        compare_trees (self->dfs, self->then, "/", &found, &err) < 0)
+        diff_trees (self->dfs, self->then, "/", &found, &err) < 0)
         return tool_fail ("/", &err);
     char **names = changed_names (&found, &n);
     for (size_t i = 0; i < n; i++)
@@ -351,7 +351,7 @@ static int restore_root (const restorer_t *self)
     for (size_t i = 0; i < n; i++)
         free (names[i]);
     free (names);
-    compare_clear (&found);
+    diff_clear (&found);
     if (status == 0)
         tool_say ("restored /; to undo this: dfs-client restore --at %" PRIu64 " /\n",
                   now.version);

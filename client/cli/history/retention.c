@@ -49,7 +49,7 @@ static void parse_keep (const char *text, dfs_policy_past_t *past)
     }
 }
 
-static dfs_policy_past_t take (const past_wish_t *wish)
+static dfs_policy_past_t take (const retention_options_t *wish)
 {
     dfs_policy_past_t past = {.history_ns = duration ("--history", wish->history),
                               .history_max_ns =
@@ -60,22 +60,22 @@ static dfs_policy_past_t take (const past_wish_t *wish)
     return past;
 }
 
-void admin_past_wish (past_wish_t *wish, int key, const char *value)
+void retention_parse_option (retention_options_t *wish, int key, const char *value)
 {
-    if (key == PAST_HISTORY)
+    if (key == RETENTION_HISTORY)
         wish->history = value;
-    else if (key == PAST_MAX)
+    else if (key == RETENTION_HISTORY_MAX)
         wish->history_max = value;
-    else if (key == PAST_KEEP)
+    else if (key == RETENTION_KEEP)
         wish->keep = value;
-    else if (key == PAST_OLDER)
+    else if (key == RETENTION_OLDER)
         wish->older = value;
     else
         wish->lock = value;
     take (wish);
 }
 
-void admin_past_prepare (dfs_policy_t *policy, const past_wish_t *wish)
+void retention_init_policy (dfs_policy_t *policy, const retention_options_t *wish)
 {
     const dfs_policy_past_t past = take (wish);
 
@@ -86,16 +86,16 @@ void admin_past_prepare (dfs_policy_t *policy, const past_wish_t *wish)
                     "--history to at least the same time");
 }
 
-bool admin_past_given (const past_wish_t *wish)
+bool retention_is_given (const retention_options_t *wish)
 {
     return wish->history || wish->history_max || wish->keep || wish->lock;
 }
 
-int admin_past_set (dfs_t *dfs, const dfs_policy_t *policy, const past_wish_t *wish)
+int retention_set (dfs_t *dfs, const dfs_policy_t *policy, const retention_options_t *wish)
 {
     dfs_policy_past_t past = take (wish);
     dfs_error_t err = {0};
-    if (!admin_past_given (wish))
+    if (!retention_is_given (wish))
         return 0;
     return dfs_policy_past_set (dfs, policy->id, &past, &err) < 0
                ? tool_fail (policy->name, &err)
@@ -118,7 +118,7 @@ static void add_duration (table_t *table, uint64_t ns)
     table_add (table, "%s", ns ? units_format_duration (text, sizeof text, ns) : "-");
 }
 
-void admin_past_row (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
+void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
 {
     const dfs_policy_past_t past = past_of (dfs, policy);
     const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
@@ -138,7 +138,7 @@ void admin_past_row (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
         table_row (table, len ? keep : "-", NULL);
 }
 
-void admin_past_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
+void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
 {
     const dfs_policy_past_t past = past_of (dfs, policy);
     const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
@@ -179,10 +179,10 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
         tool_say ("pruned the old versions of %s from history and snapshots; their "
                   "space will be reclaimed later\n",
                   path);
-        locks_tell (dfs, path);
+        history_lock_print_snapshots (dfs, path);
         return 0;
     }
-    if (locks_check (dfs, path, &err) < 0 ||
+    if (history_lock_check (dfs, path, &err) < 0 ||
         dfs_removed (dfs, path, true, add_removed, &sum, &err) < 0)
         return tool_fail (path, &err);
     if (tool_common.json) {
@@ -194,11 +194,11 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
             " deleted path%s (%s), and the old versions of replaced files\n",
             path, sum.names, sum.names == 1 ? "" : "s",
             units_format_size (size, sizeof size, sum.bytes));
-    locks_tell (dfs, path);
+    history_lock_print_snapshots (dfs, path);
     return 0;
 }
 
-int admin_history (const char *operand, const past_wish_t *wish, bool dry_run)
+int retention_prune (const char *operand, const retention_options_t *wish, bool dry_run)
 {
     dfs_moment_t moment = {0};
     dfs_error_t err = {0};
@@ -212,7 +212,7 @@ int admin_history (const char *operand, const past_wish_t *wish, bool dry_run)
     return status;
 }
 
-void admin_warn_few (dfs_t *dfs, const dfs_policy_t *policy)
+void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
 {
     dfs_status_t status;
     dfs_error_t err;

@@ -46,7 +46,7 @@ typedef struct lister {
     const char *owner; /* only what is theirs; NULL: all */
     const char *top;   /* listed now */
     bool sort;       /* otherwise than by name: shown at the end */
-    sorted_t sorted;
+    list_sort_t sorted;
     table_t *table;
     out_array_t json;
     int status;
@@ -93,7 +93,7 @@ static void show (lister_t *lister, const char *path, const char *name,
     free (shown);
 }
 
-static void show_sorted (const sorted_entry_t *entry, void *arg)
+static void show_sorted (const list_sort_entry_t *entry, void *arg)
 {
     show (arg, entry->path, entry->name, &entry->st);
 }
@@ -102,7 +102,7 @@ static void meet (lister_t *lister, const char *path, const char *name,
                   const dfs_stat_t *st)
 {
     if (lister->sort)
-        sorted_add (&lister->sorted, path, name, st);
+        list_sort_add (&lister->sorted, path, name, st);
     else
         show (lister, path, name, st);
 }
@@ -147,7 +147,7 @@ static int run (lister_t *lister, char **operands, int n)
         lister->table = table_new ("lrlrlrl", stdout);
     for (int i = 0; i < n; i++)
         list_one (lister, operands[i]);
-    sorted_each (&lister->sorted, show_sorted, lister);
+    list_sort_drain (&lister->sorted, show_sorted, lister);
     table_destroy (&lister->table);
     if (tool_common.json)
         out_array_end (&lister->json);
@@ -180,10 +180,10 @@ int verb_ls (int argc, char **argv)
             lister.human = true;
             break;
         case 't':
-            lister.sorted.by = SORTED_TIME;
+            lister.sorted.by = LIST_SORT_TIME;
             break;
         case 'S':
-            lister.sorted.by = SORTED_SIZE;
+            lister.sorted.by = LIST_SORT_SIZE;
             break;
         case 'r':
             lister.sorted.reverse = true;
@@ -197,13 +197,13 @@ int verb_ls (int argc, char **argv)
     if (deleted && tool_common.at)
         tool_usage ("--deleted cannot be used with --at");
     if (deleted &&
-        (lister.itself || lister.sorted.by != SORTED_NAME || lister.sorted.reverse))
+        (lister.itself || lister.sorted.by != LIST_SORT_NAME || lister.sorted.reverse))
         tool_usage ("--deleted cannot be used with -d, -t, -S or -r");
     if (deleted)
-        return removed_show (n ? argv + optind : nothing, n ? n : 1,
+        return history_list_deleted (n ? argv + optind : nothing, n ? n : 1,
                              lister.options.recursive);
     lister.whole_paths = n > 1;
-    lister.sort = lister.sorted.by != SORTED_NAME || lister.sorted.reverse;
+    lister.sort = lister.sorted.by != LIST_SORT_NAME || lister.sorted.reverse;
     lister.options.brief = !lister.details && !lister.sort && !tool_common.json;
     return n ? run (&lister, argv + optind, n) : run (&lister, nothing, 1);
 }

@@ -12,7 +12,7 @@ static char *copy (const char *text)
     return new;
 }
 
-void sorted_add (sorted_t *self, const char *path, const char *name,
+void list_sort_add (list_sort_t *self, const char *path, const char *name,
                  const dfs_stat_t *st)
 {
     if (self->n == self->cap) {
@@ -20,8 +20,8 @@ void sorted_add (sorted_t *self, const char *path, const char *name,
         self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
         assert (self->entries);
     }
-    sorted_entry_t *entry = &self->entries[self->n++];
-    *entry = (sorted_entry_t){copy (path), copy (name), *st};
+    list_sort_entry_t *entry = &self->entries[self->n++];
+    *entry = (list_sort_entry_t){copy (path), copy (name), *st};
     if (st->target)
         entry->st.target = copy (st->target);
 }
@@ -29,26 +29,26 @@ void sorted_add (sorted_t *self, const char *path, const char *name,
 /* Times before 1970 are two's complement. */
 static int compare (const void *left, const void *right, void *arg)
 {
-    const sorted_entry_t *a = left, *b = right;
-    const sorted_t *self = arg;
+    const list_sort_entry_t *a = left, *b = right;
+    const list_sort_t *self = arg;
     int64_t ta = (int64_t)a->st.mtime_ns, tb = (int64_t)b->st.mtime_ns;
     int way = 0;
-    if (self->by == SORTED_TIME)
+    if (self->by == LIST_SORT_TIME)
         way = (ta < tb) - (ta > tb);
-    else if (self->by == SORTED_SIZE)
+    else if (self->by == LIST_SORT_SIZE)
         way = (a->st.size < b->st.size) - (a->st.size > b->st.size);
     if (way == 0)
         way = strcmp (a->path, b->path);
     return self->reverse ? -way : way;
 }
 
-void sorted_each (sorted_t *self, void (*each) (const sorted_entry_t *entry, void *arg),
+void list_sort_drain (list_sort_t *self, void (*each) (const list_sort_entry_t *entry, void *arg),
                   void *arg)
 {
     if (self->n)
         qsort_r (self->entries, self->n, sizeof *self->entries, compare, self);
     for (size_t i = 0; i < self->n; i++) {
-        sorted_entry_t *entry = &self->entries[i];
+        list_sort_entry_t *entry = &self->entries[i];
         each (entry, arg);
         free (entry->path);
         free (entry->name);

@@ -6,23 +6,23 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct sorted_entry {
+typedef struct list_sort_entry {
     char *path, *name; /* NAME: what a person sees of it */
     dfs_stat_t st;
-} sorted_entry_t;
+} list_sort_entry_t;
 
 typedef struct sorted {
-    enum { SORTED_NAME, SORTED_TIME, SORTED_SIZE } by; /* newest, largest first */
+    enum { LIST_SORT_NAME, LIST_SORT_TIME, LIST_SORT_SIZE } by; /* newest, largest first */
     bool reverse;
-    sorted_entry_t *entries;
+    list_sort_entry_t *entries;
     size_t n, cap;
-} sorted_t;
+} list_sort_t;
 
 /* Copies all of it. */
-void sorted_add (sorted_t *self, const char *path, const char *name,
+void list_sort_add (list_sort_t *self, const char *path, const char *name,
                  const dfs_stat_t *st);
 /* Calls EACH for all, in order, and forgets them. */
-void sorted_each (sorted_t *self, void (*each) (const sorted_entry_t *entry, void *arg),
+void list_sort_drain (list_sort_t *self, void (*each) (const list_sort_entry_t *entry, void *arg),
                   void *arg);
 
 #endif

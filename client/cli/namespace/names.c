@@ -102,7 +102,7 @@ static int rm_now (const rm_t *rm, const char *path, bool recursive, dfs_error_t
                   "deleted, but its history was not erased: %.400s", why.text);
     }
     if (rc == 0)
-        locks_tell (rm->dfs, path);
+        history_lock_print_snapshots (rm->dfs, path);
     return rc;
 }
 
@@ -163,26 +163,26 @@ static void move_done (const dfs_change_t *change, void *arg)
 {
     run_t *move = arg;
     if (change->err.code < 0)
-        tool_worst (&move->status, obstacle_fail (move->dfs, change->path,
+        tool_worst (&move->status, error_path_report (move->dfs, change->path,
                                                   change->other, &change->err));
     else
         claims_take (&move->claims, change->other);
 }
 
 /* The operand, which is FROM, gets the name TO. */
-static void move_one (run_t *move, batch_t *batch, const char *operand,
+static void move_one (run_t *move, change_batch_t *batch, const char *operand,
                       const char *from, const char *to, bool no_replace)
 {
     dfs_error_t err = {0};
     if (!claims_operand (&move->claims, from, from, to))
         return;
-    batch_before (batch, from, to);
+    change_batch_flush_overlap (batch, from, to);
     if (claims_taken (&move->claims, from, to, &move->status))
         return;
     if (path_check (move->dfs, operand, from, false, &err) < 0)
         tool_worst (&move->status, tool_fail (from, &err));
     else
-        batch_add (batch, &(dfs_change_t){.kind = DFS_CHANGE_RENAME,
+        change_batch_add (batch, &(dfs_change_t){.kind = DFS_CHANGE_RENAME,
                                           .path = from,
                                           .other = to,
                                           .option = no_replace});
@@ -199,7 +199,7 @@ int verb_mv (int argc, char **argv)
     tool_operands (argc, 2, INT32_MAX);
     int n = argc - optind - 1;
     run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}};
-    batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
+    change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
     const char *dest = argv[argc - 1];
     /* `mv DIR NEW/` names a directory that is about to be. */
     int rc = target_remote (move.dfs, dest, n > 1, &target, &err);
@@ -221,7 +221,7 @@ int verb_mv (int argc, char **argv)
         free (from);
         free (to);
     }
-    batch_end (&batch);
+    change_batch_finish (&batch);
     target_clear (&target);
     claims_clear (&move.claims);
     dfs_close (&move.dfs);
@@ -233,7 +233,7 @@ static void make_done (const dfs_change_t *change, void *arg)
     run_t *run = arg;
     if (change->err.code < 0)
         tool_worst (&run->status,
-                    obstacle_fail (run->dfs, NULL, change->path, &change->err));
+                    error_path_report (run->dfs, NULL, change->path, &change->err));
 }
 
 int verb_mkdir (int argc, char **argv)
@@ -256,17 +256,17 @@ int verb_mkdir (int argc, char **argv)
     int n = argc - optind;
     char **paths = path_remotes (argv + optind, n);
     run_t make = {.dfs = tool_open ()};
-    batch_t batch = {.dfs = make.dfs, .done = make_done, .arg = &make};
+    change_batch_t batch = {.dfs = make.dfs, .done = make_done, .arg = &make};
     for (int i = 0; i < n; i++) {
         dfs_error_t err = {0};
         if (!parents)
-            batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
+            change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
                                                .path = paths[i],
                                                .mode = mode});
         else if (path_make (make.dfs, paths[i], mode, &err) < 0)
-            tool_worst (&make.status, obstacle_fail (make.dfs, NULL, paths[i], &err));
+            tool_worst (&make.status, error_path_report (make.dfs, NULL, paths[i], &err));
     }
-    batch_end (&batch);
+    change_batch_finish (&batch);
     path_free (paths, n);
     dfs_close (&make.dfs);
     return make.status;
@@ -285,13 +285,13 @@ int verb_rmdir (int argc, char **argv)
         continue;
     tool_operands (argc, 1, INT32_MAX);
     run_t run = {.dfs = tool_open ()};
-    batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
+    change_batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
     for (; optind < argc; optind++) {
         char *path = path_remote (argv[optind]);
-        batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
+        change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
         free (path);
     }
-    batch_end (&batch);
+    change_batch_finish (&batch);
     dfs_close (&run.dfs);
     return run.status;
 }

@@ -83,7 +83,7 @@ int verb_stat (int argc, char **argv)
     int n = argc - optind;
     char **paths = path_remotes (argv + optind, n);
     dfs_t *dfs = tool_open ();
-    lookups_t lookups = {.dfs = dfs,
+    stat_batch_t lookups = {.dfs = dfs,
                          .operands = argv + optind,
                          .paths = paths,
                          .n = (size_t)n,
@@ -92,7 +92,7 @@ int verb_stat (int argc, char **argv)
         const char *path = paths[i];
         dfs_stat_t st = {0};
         dfs_error_t err = {0};
-        if (lookups_get (&lookups, (size_t)i, &st, &err) < 0)
+        if (stat_batch_get (&lookups, (size_t)i, &st, &err) < 0)
             tool_worst (&status, tool_fail (path, &err));
         else if (!tool_common.json)
             stat_text (path, &st);
@@ -102,7 +102,7 @@ int verb_stat (int argc, char **argv)
             out_array_add (&array, stat_json (path, &st));
         dfs_stat_clear (&st);
     }
-    lookups_clear (&lookups);
+    stat_batch_clear (&lookups);
     path_free (paths, n);
     if (tool_common.json && n > 1)
         out_array_end (&array);

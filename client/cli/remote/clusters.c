@@ -121,7 +121,7 @@ static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
 }
 
 /* The user as whom another cluster comes in: NAME, made if need be. */
-static int invite (dfs_t *dfs, const people_wish_t *wish, const char *name, char **line,
+static int invite (dfs_t *dfs, const users_options_t *wish, const char *name, char **line,
                    dfs_error_t *err)
 {
     const dfs_user_options_t options = {.admin = wish->admin, .for_ns = wish->for_ns};
@@ -141,7 +141,7 @@ static int invite (dfs_t *dfs, const people_wish_t *wish, const char *name, char
     return rc;
 }
 
-static int card (const people_wish_t *wish, const char *name)
+static int card (const users_options_t *wish, const char *name)
 {
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
@@ -153,7 +153,7 @@ static int card (const people_wish_t *wish, const char *name)
      * follows. */
     if (invite (dfs, wish, name, &line, &err) < 0 ||
         dfs_rights (dfs, "/", name, &rights, NULL, NULL, &err) < 0 ||
-        (rights.admin && admin_tree_user (dfs, &err) < 0))
+        (rights.admin && mirror_admin_ensure_user (dfs, &err) < 0))
         status = tool_fail (name, &err);
     else {
         if (tool_common.json)
@@ -256,7 +256,7 @@ static int add_card (const char *operand, const char *as, bool users)
     }
     bool good = invitation && check_name (config, name, invitation, &err) == 0;
     if (good && invitation->guests)
-        status = clusters_enter (invitation, name);
+        status = clusters_users_join (invitation, name);
     else if (!good || dfs_join (text, path, NULL, NULL, &err) < 0) {
         status = tool_fail (strncmp (operand, "dfs1_", 5) == 0 ? NULL : operand, &err);
         if (path)
@@ -266,7 +266,7 @@ static int add_card (const char *operand, const char *as, bool users)
             "added cluster %s; to copy from it, try: dfs-client cp -r %s:/docs /docs\n",
             name, name);
     if (users && status == 0)
-        status = clusters_let_in (name);
+        status = clusters_users_admit (name);
     explicit_bzero (text, sizeof text);
     invitation_free (invitation);
     free (config);
@@ -276,13 +276,13 @@ static int add_card (const char *operand, const char *as, bool users)
 }
 
 /* One that is known needs no card to have its users let in. */
-static int add (const people_wish_t *wish, const char *operand, const char *as)
+static int add (const users_options_t *wish, const char *operand, const char *as)
 {
     char *config = own_config ();
     bool known = wish->users && known_check (config, operand, NULL) == 0;
 
     free (config);
-    return known ? clusters_let_in (operand) : add_card (operand, as, wish->users);
+    return known ? clusters_users_admit (operand) : add_card (operand, as, wish->users);
 }
 
 /* --- those that are known --- */
@@ -333,7 +333,7 @@ static int forget_cluster (const char *name)
 
     if (known_check (config, name, &err) < 0)
         status = tool_fail (NULL, &err);
-    else if ((status = clusters_shut_out (name)) == 0) {
+    else if ((status = clusters_users_revoke (name)) == 0) {
         forget (path);
         tool_say (
             "removed cluster %s; to revoke the key that was used there, run "
@@ -345,7 +345,7 @@ static int forget_cluster (const char *name)
     return status;
 }
 
-int admin_cluster (const people_wish_t *wish, char **operands, int n)
+int clusters_run (const users_options_t *wish, char **operands, int n)
 {
     const char *what = n ? operands[0] : "list";
 

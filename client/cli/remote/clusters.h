@@ -20,9 +20,9 @@ int clusters_check (const char *name, dfs_error_t *err);
 /* Of those in NAMES, between spaces, which this cluster knows or is, the one for something
  * new: well, with the most room; of several with nearly as much the nearest. Returns owned;
  * NULL: none answers that has room. */
-char *clusters_best (const char *names);
+char *clusters_choose (const char *names);
 
 /* OPERANDS behind "cluster", N of them. Returns the exit status. */
-int admin_cluster (const people_wish_t *wish, char **operands, int n);
+int clusters_run (const users_options_t *wish, char **operands, int n);
 
 #endif

@@ -236,7 +236,7 @@ static bool is_better (const row_t *row, const row_t *best)
     return room > most;
 }
 
-char *clusters_best (const char *names)
+char *clusters_choose (const char *names)
 {
     const row_t *best = NULL;
     size_t n;

@@ -52,7 +52,7 @@ static int note (dfs_t *dfs, const char *name, const char *path, dfs_error_t *er
                                : rc; /* a dfs-link has noted something: it was there */
 }
 
-int clusters_let_in (const char *name)
+int clusters_users_admit (const char *name)
 {
     char *config = clusters_config (NULL), *path = record_of (name), *line = NULL;
     dfs_t *dfs = tool_open ();
@@ -61,7 +61,7 @@ int clusters_let_in (const char *name)
     int rc = guests_renew (dfs, config, name, &n, &err);
 
     if (rc == 0)
-        rc = admin_tree_user (dfs, &err);
+        rc = mirror_admin_ensure_user (dfs, &err);
     if (rc == 0)
         rc = note (dfs, name, path, &err);
     if (rc == 0 && !(line = guest_card (dfs, name, &err)))
@@ -82,7 +82,7 @@ int clusters_let_in (const char *name)
     return status;
 }
 
-int clusters_shut_out (const char *name)
+int clusters_users_revoke (const char *name)
 {
     char *path = record_of (name);
     dfs_t *dfs = tool_open ();
@@ -105,7 +105,7 @@ int clusters_shut_out (const char *name)
 
 /* --- coming in elsewhere --- */
 
-int clusters_enter (const Dfs__Invitation *card, const char *name)
+int clusters_users_join (const Dfs__Invitation *card, const char *name)
 {
     char *config = clusters_config (NULL), *path = clusters_config (name), *as = NULL;
     dfs_error_t err = {0};

@@ -8,11 +8,11 @@
 
 /* Who is in the cluster NAME comes in from now on, and a dfs-link keeps that so. Returns the
  * exit status. */
-int clusters_let_in (const char *name);
+int clusters_users_admit (const char *name);
 /* Nobody from there does any more. */
-int clusters_shut_out (const char *name);
+int clusters_users_revoke (const char *name);
 /* CARD is for all people of this cluster: the other one is called NAME here from now on, and
  * this user comes in there. */
-int clusters_enter (const Dfs__Invitation *card, const char *name);
+int clusters_users_join (const Dfs__Invitation *card, const char *name);
 
 #endif

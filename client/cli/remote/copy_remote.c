@@ -20,7 +20,7 @@
 #define REMOVE_MAX 1000
 
 typedef struct copying {
-    const copy_far_t *wish;
+    const copy_remote_options_t *wish;
     dfs_t *from, *to;
     int status;
     link_done_t sum; /* of the operands that are done */
@@ -28,7 +28,7 @@ typedef struct copying {
 
 /* --- telling --- */
 
-int copy_far_progress (const link_done_t *done, void *arg)
+int copy_remote_progress (const link_done_t *done, void *arg)
 {
     const dfs_progress_t now = {.bytes = done->bytes,
                                 .bytes_total = done->bytes_total,
@@ -93,7 +93,7 @@ static void copy (copying_t *self, const char *from, const char *to,
     const link_tree_t source = {self->from, from}, dest = {self->to, to};
     const link_options_t options = {.remove = self->wish->remove,
                                     .no_clobber = self->wish->no_clobber,
-                                    .progress = copy_far_progress,
+                                    .progress = copy_remote_progress,
                                     .failed = on_failure,
                                     .arg = self};
     link_plan_t found = {0};
@@ -221,7 +221,7 @@ static void pin (dfs_t *dfs)
     dfs_read_at (dfs, moment.version);
 }
 
-bool copy_far (const copy_far_t *self, char **operands, int n, int *status)
+bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int *status)
 {
     copying_t copying = {.wish = self};
     const char **paths = calloc ((size_t)n, sizeof *paths);

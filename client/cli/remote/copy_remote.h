@@ -9,17 +9,17 @@
 
 enum { COPY_DELETE = 256, COPY_DELETE_MAX };
 
-typedef struct copy_far {
+typedef struct copy_remote {
     bool recursive, no_clobber;
     bool remove;         /* names that are gone at the source */
     uint64_t remove_max; /* 0: 1000, or a third of what is there */
-} copy_far_t;
+} copy_remote_options_t;
 
 /* Does it when one of N operands is of another cluster ("b:/docs"), and says so. */
-bool copy_far (const copy_far_t *self, char **operands, int n, int *status);
+bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int *status);
 
 /* As link_options_t wants it: the progress bar, and whether somebody has interrupted. */
 struct link_done;
-int copy_far_progress (const struct link_done *done, void *arg);
+int copy_remote_progress (const struct link_done *done, void *arg);
 
 #endif

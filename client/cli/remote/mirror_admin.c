@@ -23,16 +23,16 @@
 #include "common/error.h"
 #include "msgs/cluster.h"
 
-void trees_wish (trees_wish_t *wish, int key, const char *value)
+void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const char *value)
 {
     dfs_error_t err;
     int from, to;
 
-    if (key == TREES_LOST) {
+    if (key == MIRROR_ADMIN_LOST) {
         wish->lost = true;
         return;
     }
-    if (key == TREES_BANDWIDTH) {
+    if (key == MIRROR_ADMIN_BANDWIDTH) {
         uint64_t bandwidth = tool_size ("--bandwidth", value);
         if (bandwidth > 0 && bandwidth < PACE_LEAST)
             tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
@@ -48,7 +48,7 @@ void trees_wish (trees_wish_t *wish, int key, const char *value)
 
 /* --- following --- */
 
-int admin_tree_user (dfs_t *dfs, dfs_error_t *err)
+int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_user_options_t options = {.admin = true, .here = true};
     const dfs_options_t as = {.config = tool_common.config, .user = CLUSTER_LINK_USER};
@@ -107,7 +107,7 @@ static int check_place (dfs_t *dfs, const char *name, const char *source,
     return rc;
 }
 
-static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
                         const char *source, const char *path, dfs_error_t *err)
 {
     tree_t tree = {0};
@@ -123,7 +123,7 @@ static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
     if (wish->hours && bandwidth == 0)
         tool_usage ("--hours requires a bandwidth limit; set one with --bandwidth");
     if (rc == DFS_ENOENT || late || (rc == 0 && tree.home && !other)) {
-        rc = tree_return (dfs, name, source, path, late, err);
+        rc = takeover_rejoin (dfs, name, source, path, late, err);
         if (rc == 0 && tree.home)
             rc = fail (err, DFS_EEXIST,
                        "%s is the primary; run 'admin tree follow' on the other "
@@ -139,7 +139,7 @@ static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
                    tree.home ? "is already the primary of" : "is already a mirror of",
                    tree.cluster, tree.source);
     if (rc >= 0)
-        rc = admin_tree_user (dfs, err);
+        rc = mirror_admin_ensure_user (dfs, err);
     if (rc == 0)
         rc = clusters_id (name, id, err);
     if (rc == 0) {
@@ -162,7 +162,7 @@ static int follow_once (dfs_t *dfs, const trees_wish_t *wish, const char *name,
 }
 
 /* A dfs-link that copies the tree notes there how far it is. */
-static int follow (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+static int follow (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
                    const char *source, const char *path, dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
@@ -173,7 +173,7 @@ static int follow (dfs_t *dfs, const trees_wish_t *wish, const char *name,
 }
 
 /* What is there stays there, and PATH leads to it. */
-static int mount (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+static int mount (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
                   const char *source, const char *path, dfs_error_t *err)
 {
     dfs_t *there = clusters_open (name);
@@ -200,11 +200,11 @@ static int mount (dfs_t *dfs, const trees_wish_t *wish, const char *name,
     return rc;
 }
 
-typedef int (pair_f) (dfs_t *dfs, const trees_wish_t *wish, const char *name,
+typedef int (pair_f) (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
                       const char *source, const char *path, dfs_error_t *err);
 
 /* WHAT, done by RUN, is about a path of another cluster and one of this. */
-static int do_pair (dfs_t *dfs, const trees_wish_t *wish, const char *what, pair_f *run,
+static int do_pair (dfs_t *dfs, const mirror_admin_options_t *wish, const char *what, pair_f *run,
                     char **operands, int n)
 {
     dfs_error_t err = {0};
@@ -226,7 +226,7 @@ static int do_pair (dfs_t *dfs, const trees_wish_t *wish, const char *what, pair
 
 /* --- ending it --- */
 
-static int forget (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+static int forget (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
                    dfs_error_t *err)
 {
     tree_t tree;
@@ -258,23 +258,23 @@ static int allow_removal (tree_t *tree, void *arg, dfs_error_t *err)
     return 0;
 }
 
-static int go (dfs_t *dfs, const trees_wish_t *wish, const char *path, dfs_error_t *err)
+static int go (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path, dfs_error_t *err)
 {
     (void)wish;
     return tree_change (dfs, path, allow_removal, NULL, err);
 }
 
-static int take (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+static int take (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
                  dfs_error_t *err)
 {
-    return tree_take (dfs, path, wish->lost, err);
+    return takeover_run (dfs, path, wish->lost, err);
 }
 
-static int check (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+static int check (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
                   dfs_error_t *err)
 {
     (void)wish;
-    return tree_check (dfs, path, err);
+    return mirror_check_run (dfs, path, err);
 }
 
 /* OPERANDS: a path, and clusters. */
@@ -284,17 +284,17 @@ static int spread (dfs_t *dfs, char **operands, int n)
     dfs_error_t err = {0};
     int status = 0;
 
-    if (spread_over (dfs, path, operands + 1, n - 1, &err) < 0)
+    if (spread_configure (dfs, path, operands + 1, n - 1, &err) < 0)
         status = tool_fail (path, &err);
     free (path);
     return status;
 }
 
-int admin_tree (const trees_wish_t *wish, char **operands, int n)
+int mirror_admin_run (const mirror_admin_options_t *wish, char **operands, int n)
 {
     static const struct {
         const char *name;
-        int (*run) (dfs_t *dfs, const trees_wish_t *wish, const char *path,
+        int (*run) (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
                     dfs_error_t *err);
     } actions[] = {{"take", take}, {"check", check}, {"forget", forget}, {"go", go}};
     const char *what = operands[0];

@@ -9,17 +9,17 @@
 #include "client/lib/dfs.h"
 
 /* As typed; NULL: not said. */
-typedef struct trees_wish {
+typedef struct mirror_admin_parse_option {
     const char *bandwidth, *hours;
     bool lost;
-} trees_wish_t;
+} mirror_admin_options_t;
 
 /* Options, and taking them: ends the program with a message when VALUE is wrong. */
-enum { TREES_BANDWIDTH = 450, TREES_HOURS, TREES_LOST };
-void trees_wish (trees_wish_t *wish, int key, const char *value);
+enum { MIRROR_ADMIN_BANDWIDTH = 450, MIRROR_ADMIN_HOURS, MIRROR_ADMIN_LOST };
+void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const char *value);
 /* Makes the user of dfs-link, unless it is there: nobody else changes what that brings. */
-int admin_tree_user (dfs_t *dfs, dfs_error_t *err);
+int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err);
 /* OPERANDS behind "tree", N of them. Returns the exit status. */
-int admin_tree (const trees_wish_t *wish, char **operands, int n);
+int mirror_admin_run (const mirror_admin_options_t *wish, char **operands, int n);
 
 #endif

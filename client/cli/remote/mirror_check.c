@@ -63,7 +63,7 @@ static int compare (const tree_t *tree, link_checked_t *checked, dfs_error_t *er
     return rc;
 }
 
-int tree_check (dfs_t *dfs, const char *path, dfs_error_t *err)
+int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     link_checked_t checked = {0};
     char when[64];

@@ -7,6 +7,6 @@
 
 /* Compares PATH at the last moment of its home that was whole here, and says what is not the
  * same: then it fails, and dfs-link compares all of it again. */
-int tree_check (dfs_t *dfs, const char *path, dfs_error_t *err);
+int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err);
 
 #endif

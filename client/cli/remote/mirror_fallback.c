@@ -80,7 +80,7 @@ static bool has_path (const tree_t *tree, const char *id, const char *path)
            path_is_within (path, tree->source);
 }
 
-const tree_t *abroad_find (const char *id, const char *path, const char **cluster)
+const tree_t *mirror_fallback_find (const char *id, const char *path, const char **cluster)
 {
     const tree_t *best = NULL;
     const char *only = *cluster;
@@ -97,7 +97,7 @@ const tree_t *abroad_find (const char *id, const char *path, const char **cluste
     return best;
 }
 
-char *abroad_path (const tree_t *tree, const char *path)
+char *mirror_fallback_path (const tree_t *tree, const char *path)
 {
     const char *rest = path + strlen (tree->source);
 
@@ -132,8 +132,8 @@ static char *translate (const char *id, const char *operand, const char **cluste
     char *plain = strndup (operand, len - cut);
     assert (plain);
     char *path = path_remote (plain);
-    *tree = abroad_find (id, path, cluster);
-    char *there = *tree ? abroad_path (*tree, path) : NULL;
+    *tree = mirror_fallback_find (id, path, cluster);
+    char *there = *tree ? mirror_fallback_path (*tree, path) : NULL;
     if (there && asprintf (&out, "%s%s", there, operand + len - cut) < 0)
         abort ();
     free (there);
@@ -162,7 +162,7 @@ static bool translate_all (const char *id, char **operands, int n, const char **
     return found;
 }
 
-bool abroad_instead (const char *verb, char **operands, int n, const dfs_error_t *err)
+bool mirror_fallback_redirect (const char *verb, char **operands, int n, const dfs_error_t *err)
 {
     const char *cluster = NULL;
     const tree_t *tree = NULL;

@@ -17,7 +17,7 @@
 #include "client/tool/tool.h"
 #include "common/error.h"
 
-const tree_t *copies_find (const trees_t *trees, const char *name, const char *path)
+const tree_t *mirror_routing_find (const trees_t *trees, const char *name, const char *path)
 {
     const tree_t *best = NULL;
     size_t longest = 0;
@@ -57,11 +57,11 @@ static char *find_abroad (const char *name, const char *path)
     dfs_error_t err = {0};
     char id[33], *copy = NULL;
     const tree_t *tree =
-        clusters_id (name, id, &err) < 0 ? NULL : abroad_find (id, path, &cluster);
+        clusters_id (name, id, &err) < 0 ? NULL : mirror_fallback_find (id, path, &cluster);
 
     if (!tree)
         return NULL;
-    char *there = abroad_path (tree, path);
+    char *there = mirror_fallback_path (tree, path);
     if (asprintf (&copy, "%s:%s", cluster, there) < 0)
         abort ();
     free (there);
@@ -75,9 +75,9 @@ static char *find (dfs_t *dfs, const char *name, const char *path)
     char *copy = NULL;
 
     trees_load (dfs, &trees, NULL); /* who may not read them has others' */
-    const tree_t *tree = copies_find (&trees, name, path);
+    const tree_t *tree = mirror_routing_find (&trees, name, path);
     if (tree) {
-        copy = abroad_path (tree, path);
+        copy = mirror_fallback_path (tree, path);
         tell (name, NULL, tree);
     }
     trees_clear (&trees);
@@ -92,7 +92,7 @@ static char *text_copy (const char *text)
     return copy;
 }
 
-const trees_t *copies_trees (dfs_t *dfs)
+const trees_t *mirror_routing_records (dfs_t *dfs)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static trees_t trees;
@@ -108,7 +108,7 @@ const trees_t *copies_trees (dfs_t *dfs)
 static bool find_home (dfs_t *dfs, const char *path, char **top, char **name,
                        char **source)
 {
-    const tree_t *tree = copies_find (copies_trees (dfs), NULL, path);
+    const tree_t *tree = mirror_routing_find (mirror_routing_records (dfs), NULL, path);
     bool below = tree && tree->path[1] && strcmp (tree->path, path) != 0;
     if (below) {
         *top = text_copy (tree->path);
@@ -118,14 +118,14 @@ static bool find_home (dfs_t *dfs, const char *path, char **top, char **name,
     return below;
 }
 
-void copies_use (dfs_t *dfs)
+void mirror_routing_enable (dfs_t *dfs)
 {
-    static const route_trees_t trees = {find, find_home, spread_make};
+    static const route_trees_t trees = {find, find_home, spread_mkdir};
 
     route_trees (dfs, &trees);
 }
 
-int copies_moment (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err)
+int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err)
 {
     char *top = path_remote (path);
     tree_t tree = {0};

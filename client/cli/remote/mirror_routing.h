@@ -8,17 +8,17 @@
 
 /* Of TREES the one whose copy has PATH of cluster NAME, the nearest one; NULL: none is whole.
  * With NAME NULL: the one here that PATH of this cluster is in. Returns borrowed. */
-const tree_t *copies_find (const trees_t *trees, const char *name, const char *path);
+const tree_t *mirror_routing_find (const trees_t *trees, const char *name, const char *path);
 
 /* Those of this cluster, asked for once: each file of an upload may want to know. Borrowed;
  * any thread. */
-const trees_t *copies_trees (dfs_t *dfs);
+const trees_t *mirror_routing_records (dfs_t *dfs);
 
 /* From now on DFS reads them while their homes are silent, and the user is told of when they
  * are. What is changed in them is changed at their homes. */
-void copies_use (dfs_t *dfs);
+void mirror_routing_enable (dfs_t *dfs);
 
 /* The last moment at which all of the copy PATH was as its home at one moment. */
-int copies_moment (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err);
+int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err);
 
 #endif

@@ -85,7 +85,7 @@ static void adopt (const link_setting_t *setting, void *arg)
     free (path);
 }
 
-int tree_settings_adopt (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
+int mirror_settings_adopt (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
 {
     link_settings_t *settings = link_settings_load (dfs, tree->path, err);
 
@@ -115,7 +115,7 @@ static void print_omitted (const link_setting_t *setting, void *top)
     free (path);
 }
 
-void tree_settings_print_omitted (dfs_t *dfs, const tree_t *tree)
+void mirror_settings_print_omitted (dfs_t *dfs, const tree_t *tree)
 {
     dfs_error_t err; /* only administrators may read the names */
     link_settings_t *settings = link_settings_load (dfs, tree->path, &err);
@@ -133,7 +133,7 @@ typedef struct sender {
 
 static void send_omitted (const link_setting_t *setting, void *arg)
 {
-    const link_options_t options = {.no_clobber = true, .progress = copy_far_progress};
+    const link_options_t options = {.no_clobber = true, .progress = copy_remote_progress};
     sender_t *self = arg;
 
     if (!setting->omitted || self->code < 0)
@@ -153,7 +153,7 @@ static void send_omitted (const link_setting_t *setting, void *arg)
     free (dest);
 }
 
-int tree_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
+int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
                                 dfs_error_t *err)
 {
     link_settings_t *settings = link_settings_load (theirs->dfs, theirs->path, err);

@@ -30,7 +30,7 @@ static bool is_silent (const tree_t *tree)
     return !tree->home && !tree->late && clock_wall () > tree->seen_ns + SILENT;
 }
 
-const char *trees_state (const tree_t *tree)
+const char *mirror_status_state (const tree_t *tree)
 {
     return tree->spread       ? "spread"
            : tree->home       ? "home"
@@ -117,14 +117,14 @@ static void clock_text (uint64_t ns, char *out, size_t cap)
                   &tm);
 }
 
-/* JSON keeps the values of trees_state. The table uses the terms of the manual. */
+/* JSON keeps the values of mirror_status_state. The table uses the terms of the manual. */
 static const char *state_text (const tree_t *tree)
 {
     static const char *const terms[][2] = {{"home", "primary"},
                                            {"late", "old primary"},
                                            {"follower", "mirror"},
                                            {"first copy", "initial sync"}};
-    const char *state = trees_state (tree);
+    const char *state = mirror_status_state (tree);
 
     for (size_t i = 0; i < sizeof terms / sizeof *terms; i++)
         if (strcmp (state, terms[i][0]) == 0)
@@ -170,7 +170,7 @@ static json_t *as_json (const row_t *row)
     const tree_t *far = copy ? copy : &none;
     json_t *o = json_pack (
         "{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "path", out_text (tree->path),
-        "here", trees_state (tree), "cluster", out_text (tree->cluster), "source",
+        "here", mirror_status_state (tree), "cluster", out_text (tree->cluster), "source",
         out_text (tree->source), "version", out_number (tree->version), "files_left",
         out_number (far->files_left), "bytes_left", out_number (far->bytes_left),
         "bytes_per_second", out_number (far->rate));
@@ -181,7 +181,7 @@ static json_t *as_json (const row_t *row)
     if (has_other (row))
         json_object_set_new (o, "other",
                              json_string (row->err.code    ? "silent"
-                                          : copy           ? trees_state (copy)
+                                          : copy           ? mirror_status_state (copy)
                                           : row->copy.late ? "late"
                                                            : "home"));
     json_object_set_new (o, "omitted", out_number (far->omitted));
@@ -256,7 +256,7 @@ static void tell_more (dfs_t *dfs, const row_t *row)
                 " director%s that it has no permission to read\n",
                 path, copy->omitted, copy->omitted == 1 ? "y" : "ies");
     if (tree->omitted && !tree->home)
-        tree_settings_print_omitted (dfs, tree);
+        mirror_settings_print_omitted (dfs, tree);
     if (has_other (row) && row->err.code)
         printf ("%s: cannot get the state of the mirror: %s\n", path, row->err.text);
     else if (has_other (row) && !copy)
@@ -295,7 +295,7 @@ static const char *stuck_by (const tree_t *tree)
     return is_silent (tree) ? "no dfs-link is running for this mirror" : tree->trouble;
 }
 
-json_t *trees_stuck (dfs_t *dfs)
+json_t *mirror_status_stuck (dfs_t *dfs)
 {
     json_t *array = json_array ();
     trees_t trees;
@@ -313,7 +313,7 @@ json_t *trees_stuck (dfs_t *dfs)
     return array;
 }
 
-void trees_print_stuck (const json_t *stuck)
+void mirror_status_print_stuck (const json_t *stuck)
 {
     const json_t *tree;
     size_t i;

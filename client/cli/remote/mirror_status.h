@@ -8,11 +8,11 @@
 #include "client/link/trees.h"
 
 /* "follower", "stuck", "home" … */
-const char *trees_state (const tree_t *tree);
+const char *mirror_status_state (const tree_t *tree);
 
 /* Those of DFS that have been getting nowhere for a minute, and why: for `status`. Returns
  * owned. */
-json_t *trees_stuck (dfs_t *dfs);
-void trees_print_stuck (const json_t *stuck);
+json_t *mirror_status_stuck (dfs_t *dfs);
+void mirror_status_print_stuck (const json_t *stuck);
 
 #endif

@@ -35,7 +35,7 @@ static int join_names (char *const *names, int n, char **joined, dfs_error_t *er
     return rc;
 }
 
-int spread_over (dfs_t *dfs, const char *path, char *const *names, int n,
+int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
                  dfs_error_t *err)
 {
     tree_t tree = {0};
@@ -70,7 +70,7 @@ int spread_over (dfs_t *dfs, const char *path, char *const *names, int n,
 /* The directory that is spread and has PATH below it; NULL: none. */
 static const tree_t *spread_above (dfs_t *dfs, const char *path)
 {
-    const trees_t *trees = copies_trees (dfs);
+    const trees_t *trees = mirror_routing_records (dfs);
 
     for (size_t i = 0; i < trees->n; i++)
         if (trees->all[i].spread && strcmp (path, trees->all[i].path) != 0 &&
@@ -106,7 +106,7 @@ static int make_there (dfs_t *dfs, const char *name, const char *path, uint32_t 
     return rc;
 }
 
-int spread_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
+int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
 {
     const tree_t *tree = spread_above (dfs, path);
     dfs_stat_t st = {0};
@@ -119,7 +119,7 @@ int spread_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
     char *unit = strndup (path, len);
     assert (unit);
     if (dfs_stat (dfs, unit, false, &st, NULL) == DFS_ENOENT) {
-        char *name = clusters_best (tree->cluster), *own = clusters_own_name ();
+        char *name = clusters_choose (tree->cluster), *own = clusters_own_name ();
         if (!name)
             rc = fail (err, DFS_ENOSPC,
                        "none of these clusters is reachable and has free space: %.200s",

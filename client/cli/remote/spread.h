@@ -8,10 +8,10 @@
 
 /* New directories in PATH are made in the clusters NAMES, N of them, which this one knows or
  * is. Again: in these instead. */
-int spread_over (dfs_t *dfs, const char *path, char *const *names, int n,
+int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
                  dfs_error_t *err);
 
 /* route_make_f: of the new directory PATH. */
-int spread_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
+int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
 
 #endif

@@ -77,7 +77,7 @@ static int take_here (dfs_t *dfs, const tree_t *tree, bool lost, dfs_error_t *er
     if (rc == 0)
         rc = wait_quiet (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
-        rc = tree_settings_adopt (dfs, tree, err);
+        rc = mirror_settings_adopt (dfs, tree, err);
     return rc < 0 ? rc : home_set (dfs, tree->path, "", err);
 }
 
@@ -90,7 +90,7 @@ static int show_left (link_done_t *bar, const tree_t *now)
         bar->files_total = now->files_left;
     bar->bytes = bar->bytes_total - now->bytes_left;
     bar->files = bar->files_total - now->files_left;
-    return copy_far_progress (bar, NULL);
+    return copy_remote_progress (bar, NULL);
 }
 
 /* The home takes no more changes, and all that it has is here. */
@@ -246,7 +246,7 @@ static void report_old_primary (const tree_t *tree)
     dfs_close (&there);
 }
 
-int tree_take (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
+int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
 {
     tree_t tree;
     char when[64];
@@ -328,7 +328,7 @@ static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const tree_t *i
                                     .parents = true,
                                     .then = planned,
                                     .base = &base,
-                                    .progress = copy_far_progress};
+                                    .progress = copy_remote_progress};
     link_plan_t plan = {0};
     link_done_t done = {0};
     dfs_moment_t now = {0};
@@ -356,7 +356,7 @@ static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const tree_t *i
     return rc;
 }
 
-int tree_return (dfs_t *dfs, const char *name, const char *source, const char *path,
+int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
                  bool late, dfs_error_t *err)
 {
     dfs_t *there = clusters_open (name), *planned = NULL;
@@ -374,7 +374,7 @@ int tree_return (dfs_t *dfs, const char *name, const char *source, const char *p
         progress_begin ("follow", tool_common.quiet);
         rc = home_set (dfs, path, home, err); /* nothing new comes meanwhile */
         if (rc == 0 && its.omitted)
-            rc = tree_settings_send_omitted (&(link_tree_t){dfs, path},
+            rc = mirror_settings_send_omitted (&(link_tree_t){dfs, path},
                                              &(link_tree_t){there, its.path}, err);
         for (int i = 1; rc == 0; i++) {
             rc = carry_over (dfs, there, planned, &its, path, err);

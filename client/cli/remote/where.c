@@ -24,7 +24,7 @@ static int look (dfs_t *dfs, const trees_t *trees, found_t *found, dfs_error_t *
     if (rc == 0) {
         rc = dfs_stat (dfs, found->path, false, &st, err);
         dfs_stat_clear (&st);
-        found->copy = copies_find (trees, NULL, found->path);
+        found->copy = mirror_routing_find (trees, NULL, found->path);
     }
     return rc < 0 ? rc : 0;
 }

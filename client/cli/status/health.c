@@ -85,23 +85,23 @@ int verb_status (int argc, char **argv)
     dfs_t *dfs = status_ask (&status, &err);
     if (!dfs)
         return tool_fail (NULL, &err);
-    programs_t programs;
-    programs_ask (dfs, &programs, &err); /* the rest is worth showing without them */
-    json_t *stuck = is_led (&status) ? trees_stuck (dfs) : json_array ();
+    node_versions_t programs;
+    node_versions_query (dfs, &programs, &err); /* the rest is worth showing without them */
+    json_t *stuck = is_led (&status) ? mirror_status_stuck (dfs) : json_array ();
     if (json_array_size (stuck) > 0 && strcmp (status.health, "ok") == 0)
         snprintf (status.health, sizeof status.health, "degraded");
     if (tool_common.json) {
         json_t *o = out_status_json (&status);
-        programs_put (&programs, o);
+        node_versions_add_json (&programs, o);
         json_object_set (o, "trees_stuck", stuck);
         out_json (o);
     } else {
         out_status (&status);
-        programs_print (&programs);
-        trees_print_stuck (stuck);
+        node_versions_print (&programs);
+        mirror_status_print_stuck (stuck);
     }
     json_decref (stuck);
-    programs_clear (&programs);
+    node_versions_clear (&programs);
     dfs_status_clear (&status);
     dfs_close (&dfs);
     return 0;

@@ -374,13 +374,13 @@ int verb_verify (int argc, char **argv)
     progress_end ();
     if (rc < 0 && rc != DFS_ECANCELED)
         tool_worst (&v.status, tool_fail (top, &err));
-    programs_t programs = {0};
+    node_versions_t programs = {0};
     if (rc == 0 || v.files) {
         dfs_error_t why = {0};
-        programs_ask (dfs, &programs, &why);
-        verify_report (&v, programs_cipher (&programs));
+        node_versions_query (dfs, &programs, &why);
+        verify_report (&v, node_versions_cipher (&programs));
     }
-    programs_clear (&programs);
+    node_versions_clear (&programs);
     dfs_stat_clear (&st);
     dfs_close (&dfs);
     free (v.seen.slots);

@@ -53,7 +53,7 @@ typedef struct copy {
     descend_t way;         /* of the tree under way */
     bool told;             /* why it ended early */
     claims_t claims;
-    batch_t clones;
+    change_batch_t clones;
     int status;
     later_t *later;
 } copy_t;
@@ -62,7 +62,7 @@ static void clone_done (const dfs_change_t *change, void *arg)
 {
     copy_t *copy = arg;
     dfs_error_t target = {.code = change->err.code};
-    if (obstacle_is_target (target.code))
+    if (error_path_is_target (target.code))
         tool_worst (&copy->status, tool_fail (change->other, &target));
     else if (target.code < 0)
         tool_worst (&copy->status,
@@ -72,7 +72,7 @@ static void clone_done (const dfs_change_t *change, void *arg)
 
 static void clone (copy_t *copy, const char *from, const char *to)
 {
-    batch_add (&copy->clones, &(dfs_change_t){.kind = DFS_CHANGE_CLONE,
+    change_batch_add (&copy->clones, &(dfs_change_t){.kind = DFS_CHANGE_CLONE,
                                               .path = from,
                                               .other = to,
                                               .option = copy->no_replace});
@@ -93,7 +93,7 @@ static void copy_leaf (copy_t *copy, const char *from, const char *to,
     else
         rc = dfs_clone (copy->source, from, to, copy->no_replace, &err);
     if (rc < 0)
-        tool_worst (&copy->status, obstacle_fail (copy->dfs, from, to, &err));
+        tool_worst (&copy->status, error_path_report (copy->dfs, from, to, &err));
     else
         claims_take (&copy->claims, to);
 }
@@ -111,7 +111,7 @@ static void keep_time (copy_t *copy, const char *to, const dfs_stat_t *st)
 
 static void finish (copy_t *copy)
 {
-    batch_flush (&copy->clones);
+    change_batch_flush (&copy->clones);
     tool_finish (copy->source);
     if (copy->dfs != copy->source)
         tool_finish (copy->dfs);
@@ -148,7 +148,7 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
         break;
     }
     if (rc < 0)
-        tool_worst (&copy->status, obstacle_fail (copy->dfs, NULL, to, &err));
+        tool_worst (&copy->status, error_path_report (copy->dfs, NULL, to, &err));
     else
         keep_time (copy, to, st);
     return rc;
@@ -234,7 +234,7 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
 }
 
 /* Number I of LOOKUPS, which is called NAME in its new place. */
-static void copy_one (copy_t *copy, lookups_t *lookups, size_t i, const char *name,
+static void copy_one (copy_t *copy, stat_batch_t *lookups, size_t i, const char *name,
                       const target_t *target)
 {
     const char *from = lookups->paths[i];
@@ -243,14 +243,14 @@ static void copy_one (copy_t *copy, lookups_t *lookups, size_t i, const char *na
     dfs_error_t err = {0};
     if (!claims_operand (&copy->claims, from, from, to))
         ;
-    else if (lookups_get (lookups, i, &st, &err) < 0)
+    else if (stat_batch_get (lookups, i, &st, &err) < 0)
         tool_worst (&copy->status, tool_fail (from, &err));
     else if (st.type != DFS_DIRECTORY)
         copy_leaf (copy, from, to, &st);
     else if (copy->recursive) {
         if (*name && target->into)
-            again_warn ("cp", &(again_place_t){copy->source, from},
-                        &(again_place_t){copy->dfs, target->path});
+            resume_hint_if_repeated ("cp", &(resume_hint_location_t){copy->source, from},
+                        &(resume_hint_location_t){copy->dfs, target->path});
         copy_tree (copy, from, to, !target->into || !*name, &st);
     } else {
         tool_error (from, "is a directory; use -r to copy directories");
@@ -263,7 +263,7 @@ static void copy_one (copy_t *copy, lookups_t *lookups, size_t i, const char *na
 static void copy_all (copy_t *copy, char **operands, int n, const target_t *target)
 {
     const char **names = memory_zalloc ((size_t)n * sizeof *names);
-    lookups_t lookups = {.dfs = copy->source,
+    stat_batch_t lookups = {.dfs = copy->source,
                          .operands = operands,
                          .paths = memory_zalloc ((size_t)n * sizeof *lookups.paths),
                          .n = (size_t)n,
@@ -273,7 +273,7 @@ static void copy_all (copy_t *copy, char **operands, int n, const target_t *targ
     for (int i = 0; i < n; i++)
         copy_one (copy, &lookups, (size_t)i, names[i], target);
     finish (copy);
-    lookups_clear (&lookups);
+    stat_batch_clear (&lookups);
     path_free (lookups.paths, n);
     free (names);
 }
@@ -281,7 +281,7 @@ static void copy_all (copy_t *copy, char **operands, int n, const target_t *targ
 int verb_cp (int argc, char **argv)
 {
     copy_t copy = {0};
-    copy_far_t far = {0};
+    copy_remote_options_t far = {0};
     target_t target = {0};
     dfs_error_t err = {0};
     const char *value;
@@ -299,18 +299,18 @@ int verb_cp (int argc, char **argv)
     int n = argc - optind - 1;
     far.recursive = copy.recursive;
     far.no_clobber = copy.no_replace;
-    if (copy_far (&far, argv + optind, n + 1, &copy.status))
+    if (copy_remote (&far, argv + optind, n + 1, &copy.status))
         return copy.status;
     const char *dest = argv[argc - 1];
     copy.claims.many = n > 1;
     copy.source = tool_open ();
     copy.dfs = tool_common.at ? tool_open_now () : copy.source;
-    copy.clones = (batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
+    copy.clones = (change_batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
     if (target_remote (copy.dfs, dest, n > 1, &target, &err) < 0)
         copy.status = tool_fail (dest, &err);
     else
         copy_all (&copy, argv + optind, n, &target);
-    batch_end (&copy.clones);
+    change_batch_finish (&copy.clones);
     target_clear (&target);
     claims_clear (&copy.claims);
     if (copy.dfs != copy.source)

@@ -83,8 +83,8 @@ static void get_directory (get_batch_t *batch, const char *operand, const char *
                            const target_t *target, const char *dest)
 {
     if (*name && target->into)
-        again_warn ("get", &(again_place_t){batch->dfs, source},
-                    &(again_place_t){NULL, target->path});
+        resume_hint_if_repeated ("get", &(resume_hint_location_t){batch->dfs, source},
+                    &(resume_hint_location_t){NULL, target->path});
     else if (*name && !target->exists)
         batch->first_copy = operand;
     get_tree (batch, source, st, dest, !target->into || !*name);
@@ -180,7 +180,7 @@ static int run (const order_t *order, char **operands, int n, const char *dest)
     }
     progress_end ();
     if (batch.first_copy && (batch.canceled || progress_interrupted ()))
-        again_stopped ("get", batch.first_copy, dest);
+        resume_hint_after_stop ("get", batch.first_copy, dest);
     progress_sum (batch.files, batch.bytes, "");
     int status = batch.status;
     target_clear (&target);

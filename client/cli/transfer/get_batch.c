@@ -69,7 +69,7 @@ static void finish (get_batch_t *self, dfs_get_item_t *item)
         self->canceled = true;
     else if (tool_names (&item->error, item->dest))
         tool_worst (&self->status,
-                    obstacle_fail (NULL, NULL, item->dest, &item->error));
+                    error_path_report (NULL, NULL, item->dest, &item->error));
     else if (item->code == DFS_EISDIR && item->dest) {
         tool_error (item->source, "is a directory; use -r to download directories");
         tool_worst (&self->status, dfs_error_status (item->code));

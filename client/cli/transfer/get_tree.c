@@ -37,7 +37,7 @@ static void local_error (tree_t *tree, const char *path)
 {
     dfs_error_t err = {0};
     fail_errno (&err, "%s", path);
-    tool_worst (&tree->batch->status, obstacle_fail (NULL, NULL, path, &err));
+    tool_worst (&tree->batch->status, error_path_report (NULL, NULL, path, &err));
 }
 
 static void times_of (uint64_t mtime_ns, struct timespec times[2])

@@ -121,8 +121,8 @@ static void put_directory (put_batch_t *batch, const char *source, const char *n
                            const target_t *target, const char *dest)
 {
     if (*name && target->into)
-        again_warn ("put", &(again_place_t){NULL, source},
-                    &(again_place_t){batch->dfs, target->path});
+        resume_hint_if_repeated ("put", &(resume_hint_location_t){NULL, source},
+                    &(resume_hint_location_t){batch->dfs, target->path});
     else if (*name && !target->exists)
         batch->first_copy = source;
     put_tree (batch, source, dest, !target->into || !*name);
@@ -208,7 +208,7 @@ static int find_target (dfs_t *dfs, int flags, const char *dest, bool many,
     rc = strcmp (dir, "/") == 0 ? 0 : path_make (dfs, dir, 0777 & ~io_umask (), &err);
     if (rc == DFS_EEXIST)
         rc = fail (&err, DFS_ENOTDIR, "not a directory");
-    int status = rc < 0 ? obstacle_fail (dfs, NULL, dir, &err) : 0;
+    int status = rc < 0 ? error_path_report (dfs, NULL, dir, &err) : 0;
     free (dir);
     return status;
 }
@@ -249,7 +249,7 @@ static int run (order_t *order, char **sources, int n, const char *dest)
     }
     progress_end ();
     if (batch.first_copy && (batch.canceled || progress_interrupted ()))
-        again_stopped ("put", batch.first_copy, dest);
+        resume_hint_after_stop ("put", batch.first_copy, dest);
     if (tool_common.json)
         out_array_end (&batch.json);
     warn_copies (&batch);

@@ -122,7 +122,7 @@ static void finish (put_batch_t *self, dfs_put_item_t *item)
             if (item->code == DFS_ECHANGED || tool_names (&item->error, item->source))
                 status = tool_fail (source_name (item), &item->error);
             else
-                status = obstacle_fail (self->dfs, NULL, item->dest, &item->error);
+                status = error_path_report (self->dfs, NULL, item->dest, &item->error);
             tool_worst (&self->status, self->tree && is_local (item->code)
                                            ? TOOL_EXIT_FAILED
                                            : status);

@@ -92,6 +92,6 @@ uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path
     if (rc < 0)
         exit (tool_fail (path, &err));
     if (first && find_policy (dfs, self->variant, NULL, &policy, &err) > 0)
-        admin_warn_few (dfs, &policy);
+        status_warn_few_workers (dfs, &policy);
     return self->variant;
 }

@@ -129,7 +129,7 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
     }
     if (rc < 0)
         tool_worst (top ? &tree->batch->status : &tree->status,
-                    obstacle_fail (dfs, NULL, dest, &err));
+                    error_path_report (dfs, NULL, dest, &err));
     free (dest);
     return rc < 0 ? WALK_SKIP : go_on (tree);
 }

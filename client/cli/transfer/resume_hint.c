@@ -14,12 +14,12 @@
 #define ENOUGH 16 /* entries tell what a directory is */
 
 typedef struct look {
-    const again_place_t *source;
+    const resume_hint_location_t *source;
     size_t same;
     bool other;
 } look_t;
 
-static bool has (const again_place_t *place, const char *name)
+static bool has (const resume_hint_location_t *place, const char *name)
 {
     char *path = path_join (place->path, name);
     struct stat local;
@@ -77,8 +77,8 @@ static char *command (const char *verb, const char *source, const char *dest)
     return line;
 }
 
-void again_warn (const char *verb, const again_place_t *source,
-                 const again_place_t *dir)
+void resume_hint_if_repeated (const char *verb, const resume_hint_location_t *source,
+                 const resume_hint_location_t *dir)
 {
     dfs_list_options_t options = {.brief = true};
     look_t look = {.source = source};
@@ -98,7 +98,7 @@ void again_warn (const char *verb, const again_place_t *source,
     free (line);
 }
 
-void again_stopped (const char *verb, const char *source, const char *dest)
+void resume_hint_after_stop (const char *verb, const char *source, const char *dest)
 {
     if (tool_common.quiet)
         return;

@@ -6,17 +6,17 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct again_place {
+typedef struct resume_hint_location {
     dfs_t *dfs; /* NULL: a local path */
     const char *path;
-} again_place_t;
+} resume_hint_location_t;
 
 /* Says so when DIR, which is there and takes the tree SOURCE under its name, looks like
  * an earlier copy: it holds nothing but what SOURCE has, or nothing and has its name.
  * VERB is for the command that goes on with that one. */
-void again_warn (const char *verb, const again_place_t *source,
-                 const again_place_t *dir);
+void resume_hint_if_repeated (const char *verb, const resume_hint_location_t *source,
+                 const resume_hint_location_t *dir);
 /* The first copy of SOURCE to DEST was stopped: says how to go on. */
-void again_stopped (const char *verb, const char *source, const char *dest);
+void resume_hint_after_stop (const char *verb, const char *source, const char *dest);
 
 #endif

@@ -16,7 +16,7 @@ static const char *next_name (const char **path, size_t *len)
     return *len ? name : NULL;
 }
 
-static bool touches (const batch_t *self, const char *path)
+static bool touches (const change_batch_t *self, const char *path)
 {
     uint64_t id = idset_text (0, "/", 1);
     bool found = idset_has (&self->names, id);
@@ -30,7 +30,7 @@ static bool touches (const batch_t *self, const char *path)
     return found || idset_has (&self->above, id);
 }
 
-static void note (batch_t *self, const char *path)
+static void note (change_batch_t *self, const char *path)
 {
     uint64_t id = idset_text (0, "/", 1);
     const char *name;
@@ -50,20 +50,20 @@ static char *copy (const char *text)
     return text ? memcpy (memory_zalloc (size), text, size) : NULL;
 }
 
-void batch_before (batch_t *self, const char *path, const char *other)
+void change_batch_flush_overlap (change_batch_t *self, const char *path, const char *other)
 {
     if (self->n > 0 && (touches (self, path) || (other && touches (self, other))))
-        batch_flush (self);
+        change_batch_flush (self);
 }
 
-void batch_add (batch_t *self, const dfs_change_t *change)
+void change_batch_add (change_batch_t *self, const dfs_change_t *change)
 {
     /* Only a symlink's target is no name here. */
     const char *other = change->kind == DFS_CHANGE_SYMLINK ? NULL : change->other;
 
-    batch_before (self, change->path, other);
+    change_batch_flush_overlap (self, change->path, other);
     if (!self->changes)
-        self->changes = memory_zalloc (BATCH_MOST * sizeof *self->changes);
+        self->changes = memory_zalloc (CHANGE_BATCH_MAX * sizeof *self->changes);
     dfs_change_t *own = &self->changes[self->n++];
     *own = *change;
     own->path = copy (change->path);
@@ -71,11 +71,11 @@ void batch_add (batch_t *self, const dfs_change_t *change)
     note (self, change->path);
     if (other)
         note (self, other);
-    if (self->n == BATCH_MOST)
-        batch_flush (self);
+    if (self->n == CHANGE_BATCH_MAX)
+        change_batch_flush (self);
 }
 
-void batch_flush (batch_t *self)
+void change_batch_flush (change_batch_t *self)
 {
     size_t n = self->n;
 
@@ -93,9 +93,9 @@ void batch_flush (batch_t *self)
     }
 }
 
-void batch_end (batch_t *self)
+void change_batch_finish (change_batch_t *self)
 {
-    batch_flush (self);
+    change_batch_flush (self);
     free (self->changes);
     self->changes = NULL;
 }

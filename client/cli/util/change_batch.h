@@ -7,7 +7,7 @@
 #include "client/cli/util/idset.h"
 #include "client/lib/dfs.h"
 
-#define BATCH_MOST 512
+#define CHANGE_BATCH_MAX 512
 
 typedef struct batch {
     dfs_t *dfs;
@@ -17,15 +17,15 @@ typedef struct batch {
     dfs_change_t *changes; /* own their names */
     size_t n;
     idset_t names, above; /* of all that wait: what they name, and what that lies in */
-} batch_t;
+} change_batch_t;
 
 /* Makes what waits if PATH or OTHER (may be NULL) touches it. */
-void batch_before (batch_t *self, const char *path, const char *other);
+void change_batch_flush_overlap (change_batch_t *self, const char *path, const char *other);
 /* Copies its names. Makes what waits, sooner or later. */
-void batch_add (batch_t *self, const dfs_change_t *change);
+void change_batch_add (change_batch_t *self, const dfs_change_t *change);
 /* Makes all that waits. */
-void batch_flush (batch_t *self);
+void change_batch_flush (change_batch_t *self);
 /* Flushes, and frees what it has. */
-void batch_end (batch_t *self);
+void change_batch_finish (change_batch_t *self);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "client/tool/tool.h"
 
-bool obstacle_is_target (int code)
+bool error_path_is_target (int code)
 {
     return code == DFS_EEXIST || code == DFS_ENOTEMPTY || code == DFS_EISDIR;
 }
@@ -51,10 +51,10 @@ static bool find_break (dfs_t *dfs, char *path, dfs_error_t *err)
     return false;
 }
 
-int obstacle_fail (dfs_t *dfs, const char *from, const char *to, const dfs_error_t *err)
+int error_path_report (dfs_t *dfs, const char *from, const char *to, const dfs_error_t *err)
 {
     dfs_error_t why = {.code = err->code};
-    if (obstacle_is_target (err->code))
+    if (error_path_is_target (err->code))
         return tool_fail (to, &why);
     if (err->code == DFS_EQUOTA)
         return tool_fail (to, err);

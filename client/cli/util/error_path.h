@@ -7,11 +7,11 @@
 #include "client/lib/dfs.h"
 
 /* CODE is about what is at the new name of something, not about the thing itself. */
-bool obstacle_is_target (int code);
+bool error_path_is_target (int code);
 /* As tool_fail, for what should have come from FROM (NULL: it is new) to TO: names
  * FROM, TO, or what is missing or no directory above TO. DFS NULL: TO is local, FROM
  * NULL. */
-int obstacle_fail (dfs_t *dfs, const char *from, const char *to,
+int error_path_report (dfs_t *dfs, const char *from, const char *to,
                    const dfs_error_t *err);
 
 #endif

@@ -8,7 +8,7 @@
 
 #define MANY 1024
 
-void lookups_clear (lookups_t *self)
+void stat_batch_clear (stat_batch_t *self)
 {
     for (size_t i = self->first; i < self->end; i++)
         dfs_stat_clear (&self->st[i - self->first]);
@@ -20,10 +20,10 @@ void lookups_clear (lookups_t *self)
 }
 
 /* Those from I on. */
-static void ask (lookups_t *self, size_t i)
+static void ask (stat_batch_t *self, size_t i)
 {
     size_t n = self->n - i < MANY ? self->n - i : MANY;
-    lookups_clear (self);
+    stat_batch_clear (self);
     self->st = memory_zalloc (n * sizeof *self->st);
     self->codes = memory_zalloc (n * sizeof *self->codes);
     self->first = i;
@@ -32,7 +32,7 @@ static void ask (lookups_t *self, size_t i)
                    self->st, self->codes, NULL);
 }
 
-int lookups_get (lookups_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err)
+int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err)
 {
     bool directory = path_means_directory (self->operands[i]);
     if (i >= self->end && self->n - i > 1)

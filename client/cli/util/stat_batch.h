@@ -15,11 +15,11 @@ typedef struct lookups {
     size_t first, end; /* of those that are here, by number */
     dfs_stat_t *st;
     int *codes;
-} lookups_t;
+} stat_batch_t;
 
 /* Number I, each once, in rising order; ST is then the caller's. DFS_ENOTDIR: it means
  * a directory and is none. */
-int lookups_get (lookups_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err);
-void lookups_clear (lookups_t *self);
+int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err);
+void stat_batch_clear (stat_batch_t *self);
 
 #endif
