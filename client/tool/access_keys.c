@@ -9,7 +9,7 @@
 #define FILE_MAX (4 * 1024 * 1024)
 #define TRIES    10 /* others may change keys at the same time */
 
-void access_clear (access_keys_t *keys)
+void access_keys_clear (access_keys_t *keys)
 {
     for (size_t i = 0; i < keys->n; i++) {
         free (keys->all[i].name);
@@ -60,9 +60,9 @@ static int parse (access_keys_t *keys, const char *text, size_t len, dfs_error_t
     return rc;
 }
 
-int access_load (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
+int access_keys_load_legacy (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
 {
-    dfs_get_item_t item = {.source = ACCESS_FILE, .length = UINT64_MAX};
+    dfs_get_item_t item = {.source = ACCESS_KEYS_FILE, .length = UINT64_MAX};
     dfs_error_t why = {0};
     void *text = NULL;
     *keys = (access_keys_t){0};
@@ -73,8 +73,8 @@ int access_load (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
     keys->version = item.version;
     if (rc == 0 || rc == DFS_ENOENT)
         return 0;
-    access_clear (keys);
-    return fail (err, rc, "%s: %s", ACCESS_FILE, why.text);
+    access_keys_clear (keys);
+    return fail (err, rc, "%s: %s", ACCESS_KEYS_FILE, why.text);
 }
 
 static int save (dfs_t *dfs, const access_keys_t *keys, dfs_error_t *err)
@@ -90,7 +90,7 @@ static int save (dfs_t *dfs, const access_keys_t *keys, dfs_error_t *err)
     char *text = json_dumps (array, JSON_INDENT (2));
     assert (text);
     json_decref (array);
-    dfs_put_item_t item = {.dest = ACCESS_FILE,
+    dfs_put_item_t item = {.dest = ACCESS_KEYS_FILE,
                            .mode = 0600,
                            .mtime_ns = UINT64_MAX,
                            .if_version = keys->version};
@@ -105,7 +105,7 @@ static int remove_old (dfs_t *dfs, const char *name, dfs_error_t *err)
     int rc = DFS_ECONFLICT;
     for (int i = 0; i < TRIES && rc == DFS_ECONFLICT; i++) {
         access_keys_t keys = {0};
-        if ((rc = access_load (dfs, &keys, err)) < 0)
+        if ((rc = access_keys_load_legacy (dfs, &keys, err)) < 0)
             return rc;
         size_t k = 0;
         while (k < keys.n && strcmp (keys.all[k].name, name) != 0)
@@ -117,7 +117,7 @@ static int remove_old (dfs_t *dfs, const char *name, dfs_error_t *err)
             keys.all[keys.n++] = found;
         } else
             rc = fail (err, DFS_ENOENT, "no such key");
-        access_clear (&keys);
+        access_keys_clear (&keys);
     }
     return rc;
 }
@@ -150,10 +150,10 @@ static int take (const dfs_user_t *user, void *arg)
     return 0;
 }
 
-int access_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
+int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
 {
     dfs_error_t why = {0};
-    int rc = access_load (dfs, keys, &why);
+    int rc = access_keys_load_legacy (dfs, keys, &why);
     if (rc < 0 && rc != DFS_EPERM) /* the file is for administrators */
         return fail (err, rc, "%s", why.text);
     listing_t listing = {.keys = keys};
@@ -162,11 +162,11 @@ int access_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
         free (listing.names[i]);
     free (listing.names);
     if (rc < 0)
-        access_clear (keys);
+        access_keys_clear (keys);
     return rc;
 }
 
-int access_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
+int access_keys_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     dfs_error_t why;
     int rc = dfs_program_remove (dfs, name, err);

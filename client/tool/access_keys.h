@@ -9,7 +9,7 @@
 #include "client/lib/dfs_people.h"
 #include "common/error.h"
 
-#define ACCESS_FILE "/.dfs/s3-keys"
+#define ACCESS_KEYS_FILE "/.dfs/s3-keys"
 
 typedef struct access_key {
     char *name; /* for people */
@@ -26,11 +26,11 @@ typedef struct access_keys {
 } access_keys_t;
 
 /* Those of the file. */
-int access_load (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
+int access_keys_load_legacy (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
 /* All keys of programs that the user of DFS may see, those of the file as well. */
-int access_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
-void access_clear (access_keys_t *keys);
+int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
+void access_keys_clear (access_keys_t *keys);
 /* DFS_ENOENT: there is no key NAME. */
-int access_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
+int access_keys_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
 
 #endif

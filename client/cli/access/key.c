@@ -40,7 +40,7 @@ static json_t *key_json (const access_key_t *key)
 static int list_keys (dfs_t *dfs, dfs_error_t *err)
 {
     access_keys_t keys = {0};
-    int rc = access_list (dfs, &keys, err);
+    int rc = access_keys_list (dfs, &keys, err);
     if (rc < 0)
         return rc;
     if (tool_common.json) {
@@ -62,7 +62,7 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
         }
         table_destroy (&table);
     }
-    access_clear (&keys);
+    access_keys_clear (&keys);
     return 0;
 }
 
@@ -147,7 +147,7 @@ int verb_key (int argc, char **argv)
     dfs_t *dfs = tool_open ();
     int rc = adds   ? add (dfs, name, &options, &err)
              : list ? list_keys (dfs, &err)
-                    : access_remove (dfs, name, &err);
+                    : access_keys_remove (dfs, name, &err);
     int status = rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
     return status;

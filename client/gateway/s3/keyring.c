@@ -44,7 +44,7 @@ void keyring_destroy (keyring_t **self_p)
     if (!self)
         return;
     *self_p = NULL;
-    access_clear (&self->keys);
+    access_keys_clear (&self->keys);
     for (size_t i = 0; i < self->n_known; i++)
         free (self->known[i].access.dir);
     free (self->known);
@@ -61,12 +61,12 @@ static int load (const keyring_t *self, uint64_t version, access_keys_t *keys,
     dfs_t *dfs = store_dfs (self->store, err);
     if (!dfs)
         return err->code;
-    int rc = dfs_stat (dfs, ACCESS_FILE, true, &st, err);
+    int rc = dfs_stat (dfs, ACCESS_KEYS_FILE, true, &st, err);
     bool none = rc == DFS_ENOENT || rc == DFS_EPERM;
     bool same = rc == 0 ? st.version == version : none && version == 0;
     dfs_stat_clear (&st);
     if (!same && rc == 0)
-        rc = access_load (dfs, keys, err);
+        rc = access_keys_load_legacy (dfs, keys, err);
     return same ? 1 : none ? 0 : rc;
 }
 
@@ -95,7 +95,7 @@ static int refresh (keyring_t *self, dfs_error_t *err)
     }
     self->looked = now;
     pthread_mutex_unlock (&self->lock);
-    access_clear (&keys);
+    access_keys_clear (&keys);
     return 0;
 }
 

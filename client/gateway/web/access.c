@@ -21,7 +21,7 @@ void keys_list (const gateway_t *gateway, request_t *request)
     access_keys_t keys = {0};
     dfs_error_t err = {0};
     dfs_t *dfs = store_dfs (gateway->store, &err);
-    int rc = dfs ? access_list (dfs, &keys, &err) : err.code;
+    int rc = dfs ? access_keys_list (dfs, &keys, &err) : err.code;
     if (rc < 0) {
         files_failed (request, &err);
         return;
@@ -33,7 +33,7 @@ void keys_list (const gateway_t *gateway, request_t *request)
                                    key_json (keys.all[i].name, keys.all[i].id,
                                              keys.all[i].dir,
                                              keys.all[i].most));
-    access_clear (&keys);
+    access_keys_clear (&keys);
     files_json (request, 200,
                 json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
 }
@@ -70,7 +70,7 @@ void keys_remove (const gateway_t *gateway, request_t *request)
     dfs_error_t err = {0};
     char *name = files_query (request, "name");
     dfs_t *dfs = store_dfs (gateway->store, &err);
-    if (!dfs || access_remove (dfs, name, &err) < 0)
+    if (!dfs || access_keys_remove (dfs, name, &err) < 0)
         files_failed (request, &err);
     else
         reply_whole (request, 204, NULL, "", 0);
