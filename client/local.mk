@@ -1,4 +1,5 @@
 include client/lib/local.mk
+include client/tool/local.mk
 include client/cli/local.mk
 include client/link/local.mk
 include client/cluster/local.mk

@@ -1,76 +1,80 @@
-# What dfs-client and dfs-cluster share.
-noinst_LIBRARIES += client/cli/libcli.a
-client_cli_libcli_a_SOURCES = \
-	client/tool/access_keys.c client/tool/access_keys.h \
-	client/tool/output.c client/tool/output.h \
-	client/tool/output_status.c \
-	client/tool/node_versions.c client/tool/node_versions.h \
-	client/tool/progress.c client/tool/progress.h \
-	client/tool/table.c client/tool/table.h \
-	client/tool/tool.c client/tool/tool.h client/tool/tool_open.c \
-	client/tool/tool_help.c client/tool/tool_private.h client/tool/tool_commands.c \
-	client/tool/trace_print.c client/tool/trace_print.h
-
-# dfs-client's verbs.
+# The commands of dfs-client, in the order of t/lint/layers.
 noinst_LIBRARIES += client/cli/libverbs.a
 client_cli_libverbs_a_SOURCES = \
-	client/cli/remote/mirror_fallback.c client/cli/remote/mirror_fallback.h \
-	client/cli/admin/admin.c client/cli/admin/admin_assign.c \
-	client/cli/admin/admin_backup.c client/cli/admin/admin_backup.h \
-	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
-	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
-	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
-	client/cli/admin/admin_commands_access.c client/cli/admin/admin_commands_mirrors.c \
-	client/cli/admin/admin_brokers.c client/cli/history/retention.c client/cli/history/retention.h \
-	client/cli/remote/mirror_admin.c client/cli/remote/mirror_admin.h \
-	client/cli/admin/admin_upgrade.c \
 	client/cli/util/change_batch.c client/cli/util/change_batch.h \
-	client/cli/transfer/change.c client/cli/transfer/change.h \
 	client/cli/util/claims.c client/cli/util/claims.h \
-	client/cli/remote/clusters.c client/cli/remote/clusters.h client/cli/remote/clusters_health.c \
-	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
+	client/cli/util/error_path.c client/cli/util/error_path.h \
+	client/cli/util/idset.c client/cli/util/idset.h \
+	client/cli/util/omitted.c client/cli/util/omitted.h \
+	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
+	client/cli/util/status_query.c client/cli/util/status_query.h \
 	client/cli/history/diff.c client/cli/history/diff.h \
-	client/cli/remote/conflicts.c client/cli/status/contents.c client/cli/status/contents.h \
-	client/cli/transfer/descend.c client/cli/transfer/descend.h \
-	client/cli/remote/mirror_routing.c client/cli/remote/mirror_routing.h \
-	client/cli/transfer/copy.c client/cli/remote/copy_remote.c client/cli/remote/copy_remote.h \
-	client/cli/status/explain.c \
+	client/cli/history/history.c client/cli/history/history.h \
+	client/cli/history/history_lock.c client/cli/history/history_lock.h \
+	client/cli/history/restore.c \
+	client/cli/history/retention.c client/cli/history/retention.h \
+	client/cli/history/snapshot.c \
+	client/cli/access/audit.c client/cli/access/audit.h \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
+	client/cli/access/join.c \
+	client/cli/access/key.c \
+	client/cli/access/login.c \
+	client/cli/access/quota.c client/cli/access/quota.h \
+	client/cli/access/share.c \
+	client/cli/access/users.c client/cli/access/users.h \
+	client/cli/remote/clusters.c client/cli/remote/clusters.h \
+	client/cli/remote/clusters_health.c \
+	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
+	client/cli/remote/conflicts.c \
+	client/cli/remote/copy_remote.c client/cli/remote/copy_remote.h \
+	client/cli/remote/mirror_admin.c client/cli/remote/mirror_admin.h \
+	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
+	client/cli/remote/mirror_fallback.c client/cli/remote/mirror_fallback.h \
+	client/cli/remote/mirror_routing.c client/cli/remote/mirror_routing.h \
+	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
+	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
+	client/cli/remote/spread.c client/cli/remote/spread.h \
+	client/cli/remote/takeover.c client/cli/remote/takeover.h \
+	client/cli/remote/where.c \
+	client/cli/namespace/list.c \
+	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
+	client/cli/namespace/names.c \
+	client/cli/namespace/stat.c \
+	client/cli/transfer/change.c client/cli/transfer/change.h \
+	client/cli/transfer/copy.c \
+	client/cli/transfer/descend.c client/cli/transfer/descend.h \
 	client/cli/transfer/get.c \
 	client/cli/transfer/get_batch.c client/cli/transfer/get_batch.h \
 	client/cli/transfer/get_tree.c client/cli/transfer/get_tree.h \
-	client/cli/status/analyze.c client/cli/access/audit.c \
-	client/cli/status/health.c client/cli/history/history.c \
-	client/cli/util/idset.c client/cli/util/idset.h \
-	client/cli/access/join.c client/cli/access/key.c \
-	client/cli/namespace/list.c client/cli/history/history_lock.c client/cli/history/history_lock.h \
-	client/cli/access/login.c \
-	client/tool/look.c client/tool/look.h \
-	client/cli/status/monitor.c client/cli/access/quota.c client/cli/access/quota.h \
-	client/cli/namespace/names.c \
-	client/cli/util/error_path.c client/cli/util/error_path.h \
-	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
-	client/tool/paths.c client/tool/paths.h \
-	client/cli/access/users.c client/cli/access/users.h \
 	client/cli/transfer/put.c \
-	client/cli/util/omitted.c client/cli/util/omitted.h \
 	client/cli/transfer/put_batch.c client/cli/transfer/put_batch.h \
 	client/cli/transfer/put_replicas.c client/cli/transfer/put_replicas.h \
 	client/cli/transfer/put_tree.c client/cli/transfer/put_tree.h \
-	client/cli/history/history.h client/cli/history/restore.c \
-	client/cli/access/share.c client/cli/history/snapshot.c client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
-	client/cli/remote/spread.c client/cli/remote/spread.h client/cli/namespace/stat.c \
+	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
+	client/cli/transfer/walk.c client/cli/transfer/walk.h \
+	client/cli/status/analyze.c \
+	client/cli/status/contents.c client/cli/status/contents.h \
+	client/cli/status/explain.c \
+	client/cli/status/health.c \
+	client/cli/status/monitor.c \
 	client/cli/status/terminal.c client/cli/status/terminal.h \
-	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
-	client/cli/remote/mirror_settings.c client/cli/remote/mirror_settings.h \
-	client/cli/remote/takeover.c client/cli/remote/takeover.h \
-	client/cli/remote/mirror_status.c client/cli/remote/mirror_status.h \
-	client/cli/verbs.c client/cli/verbs.h \
-	client/cli/commands_access.c client/cli/commands_files.c client/cli/commands_history.c \
-	client/cli/commands_mirrors.c client/cli/commands_status.c \
-	client/cli/status/verify.c client/cli/remote/where.c \
+	client/cli/status/verify.c \
 	client/cli/status/view.c client/cli/status/view.h \
-	client/cli/transfer/walk.c client/cli/transfer/walk.h
+	client/cli/admin/admin.c \
+	client/cli/admin/admin_assign.c \
+	client/cli/admin/admin_backup.c client/cli/admin/admin_backup.h \
+	client/cli/admin/admin_brokers.c \
+	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
+	client/cli/admin/admin_commands_access.c \
+	client/cli/admin/admin_commands_mirrors.c \
+	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
+	client/cli/admin/admin_upgrade.c \
+	client/cli/commands_access.c \
+	client/cli/commands_files.c \
+	client/cli/commands_history.c \
+	client/cli/commands_mirrors.c \
+	client/cli/commands_status.c \
+	client/cli/verbs.c client/cli/verbs.h
 
 cli_fake = t/unit/cli_fake.c t/unit/cli_fake.h t/unit/cli_fake_private.h \
 	t/unit/cli_fake_admin.c t/unit/cli_fake_data.c t/unit/cli_fake_link.c \
@@ -78,7 +82,7 @@ cli_fake = t/unit/cli_fake.c t/unit/cli_fake.h t/unit/cli_fake_private.h \
 UNIT_TESTS += t/unit/cli_verbs
 t_unit_cli_verbs_SOURCES = t/unit/cli_verbs.c $(cli_fake) \
 	t/unit/cli_client.c t/unit/cli_client.h t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/cli/libcli.a msgs/libmsgs.la \
+t_unit_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
 UNIT_TESTS += t/unit/cli_habits
 t_unit_cli_habits_SOURCES = t/unit/cli_habits.c $(cli_fake) \
@@ -98,5 +102,5 @@ t_unit_cli_output_LDADD = $(t_unit_cli_verbs_LDADD)
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).
 bin_PROGRAMS += client/dfs-client
 client_dfs_client_SOURCES = client/cli/main.c
-client_dfs_client_LDADD = client/cli/libverbs.a client/link/liblink.a client/cli/libcli.a client/libdfs-internal.la \
+client_dfs_client_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a client/libdfs-internal.la \
 	msgs/libmsgs.la $(JANSSON_LIBS) -lm

@@ -51,16 +51,6 @@ int verb_unshare (int argc, char **argv);
 int verb_join (int argc, char **argv);
 int verb_key (int argc, char **argv);
 int verb_admin (int argc, char **argv);
-/* Ends the program with a message when there is no answer. Clear *STATUS. */
-dfs_t *status_need (dfs_status_t *status);
-/* Status of the broker that leads, or of any when none does; NULL when nobody answers.
- * Clear *STATUS. */
-dfs_t *status_ask (dfs_status_t *status, dfs_error_t *err);
-/* The same of the cluster that WHERE says; its time-out 0: some seconds. */
-dfs_t *status_of (const dfs_options_t *where, dfs_status_t *status, dfs_error_t *err);
-/* Bytes of files that still fit, in the default number of copies on different workers
- * that take them. */
-uint64_t df_room (const dfs_status_t *status);
 /* admin brokers: list, transfer [NAME], replace NAME. */
 int admin_brokers (char **operands, int n);
 int admin_upgrade (dfs_t *dfs, bool dry_run);

@@ -24,11 +24,11 @@ client_cluster_libcluster_a_SOURCES = \
 
 bin_PROGRAMS += client/dfs-cluster
 client_dfs_cluster_SOURCES = client/cluster/main.c
-client_dfs_cluster_LDADD = client/cluster/libcluster.a client/cli/libcli.a \
+client_dfs_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm
 
 UNIT_TESTS += t/unit/cli_cluster
 t_unit_cli_cluster_SOURCES = t/unit/cli_cluster.c $(cli_fake) \
 	t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_cluster_LDADD = client/cluster/libcluster.a client/cli/libcli.a \
+t_unit_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
 	msgs/libmsgs.la $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm

@@ -11,7 +11,6 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/ring.c client/gateway/http/ring.h \
 	client/gateway/http/send.c client/gateway/http/send.h \
 	client/gateway/http/server.c client/gateway/http/server.h \
-	client/gateway/http/threads.c client/gateway/http/threads.h \
 	client/gateway/http/tls.c client/gateway/http/tls.h \
 	client/gateway/http/url.c client/gateway/http/url.h \
 	client/gateway/metrics/counts.c client/gateway/metrics/counts.h \
@@ -89,7 +88,7 @@ bin_PROGRAMS += client/dfs-gateway
 client_dfs_gateway_SOURCES = client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
-gateway_libs = client/gateway/libgateway.a client/cli/libverbs.a client/cli/libcli.a \
+gateway_libs = client/gateway/libgateway.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
 UNIT_TESTS += t/unit/gateway_http

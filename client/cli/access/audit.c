@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* admin audit: who changed users, rights, quotas, members, policies and holds. */
+#include "client/cli/access/audit.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "client/cli/access/users.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"

@@ -28,8 +28,6 @@ enum {
 void users_parse_option (users_options_t *wish, int key, const char *value);
 /* OPERANDS behind "user", N of them. Returns the exit status. */
 int users_run (const users_options_t *wish, char **operands, int n);
-/* What was changed since SINCE, a time as people write it; NULL: all that is known. */
-int audit_show (const char *since);
 /* The same behind "group". */
 int users_run_group (char **operands, int n);
 

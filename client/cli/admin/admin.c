@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/audit.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_backup.h"
 #include "client/cli/admin/admin_commands.h"
@@ -14,6 +15,7 @@
 #include "client/cli/history/retention.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"

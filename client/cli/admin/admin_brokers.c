@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "common/units.h"

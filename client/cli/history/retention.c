@@ -211,23 +211,3 @@ int retention_prune (const char *operand, const retention_options_t *wish, bool 
     dfs_close (&dfs);
     return status;
 }
-
-void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
-{
-    dfs_status_t status;
-    dfs_error_t err;
-    size_t n = 0;
-
-    if (dfs_status (dfs, &status, &err) < 0)
-        return;
-    for (size_t i = 0; i < status.n_workers; i++)
-        n += strcmp (status.workers[i].state, "removed") != 0 &&
-             strcmp (status.workers[i].state, "draining") != 0;
-    dfs_status_clear (&status);
-    if (policy->replicas > n)
-        tool_error (
-            policy->name,
-            "warning: the policy requires %u replicas, but the cluster has only %zu "
-            "worker%s; its chunks stay under-replicated until you add workers",
-            policy->replicas, n, n == 1 ? "" : "s");
-}

@@ -25,8 +25,6 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
 void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
 /* Runs "history prune OPERAND". Returns the exit status. */
 int retention_prune (const char *operand, const retention_options_t *wish, bool dry_run);
-/* A policy is taken as it is: workers may be added later. */
-void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy);
 /* Gives a new POLICY its history. Ends the program with a message if WISH contradicts
  * itself. */
 void retention_init_policy (dfs_policy_t *policy, const retention_options_t *wish);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/link/known.h"
 #include "client/tool/output.h"

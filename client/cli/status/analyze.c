@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/status/contents.h"
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* status and df. */
-#include <assert.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,63 +8,14 @@
 
 #include "client/cli/access/quota.h"
 #include "client/cli/remote/mirror_status.h"
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
-#include "common/clock.h"
 #include "common/units.h"
-
-#define LEADER_MS  6000 /* to find one that leads */
-#define ANYBODY_MS 3000
-
-dfs_t *status_need (dfs_status_t *status)
-{
-    dfs_error_t err = {0};
-    memset (status, 0, sizeof *status);
-    dfs_t *dfs = tool_open ();
-    if (dfs_status (dfs, status, &err) < 0)
-        exit (tool_fail (NULL, &err));
-    return dfs;
-}
-
-/* A cluster that nobody leads has a state, too: any broker tells what it knows. */
-dfs_t *status_of (const dfs_options_t *where, dfs_status_t *status, dfs_error_t *err)
-{
-    dfs_options_t options = *where;
-    uint32_t timeout_ms = options.timeout_ms ? options.timeout_ms : LEADER_MS;
-    uint64_t begun = clock_mono ();
-
-    options.timeout_ms = timeout_ms;
-    dfs_t *dfs = dfs_open (&options, err);
-
-    memset (status, 0, sizeof *status);
-    if (dfs && dfs_status (dfs, status, err) == 0)
-        return dfs;
-    dfs_close (&dfs);
-    if (err->code != DFS_EUNAVAIL && err->code != DFS_ETIMEOUT)
-        return NULL;
-    if (clock_mono () - begun < timeout_ms * MS) /* given up early: there is nobody */
-        return NULL;
-    dfs_error_t why = {0};
-    options.timeout_ms = ANYBODY_MS;
-    options.stale = true;
-    dfs = dfs_open (&options, &why);
-    if (dfs && dfs_status (dfs, status, &why) < 0)
-        dfs_close (&dfs);
-    return dfs;
-}
-
-dfs_t *status_ask (dfs_status_t *status, dfs_error_t *err)
-{
-    dfs_options_t options = tool_options (tool_common.timeout_ms);
-
-    options.config = tool_common.config;
-    options.user = tool_common.user;
-    return status_of (&options, status, err);
-}
 
 static bool is_led (const dfs_status_t *status)
 {
@@ -124,37 +74,6 @@ static void df_row (table_t *table, const char *name, const char *state, uint64_
                units_format_size (d, sizeof d, held),
                units_format_size (c, sizeof c, left), NULL);
     table_add (table, "%u%%", size ? (unsigned)((double)used / (double)size * 100) : 0);
-}
-
-static int larger_first (const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? 1 : x > y ? -1 : 0;
-}
-
-/* The copies of a chunk are on different workers: what the largest have beyond the
- * others is no room. */
-uint64_t df_room (const dfs_status_t *s)
-{
-    uint64_t *left = calloc (s->n_workers + 1, sizeof *left), sum = 0;
-    size_t n = 0, copies = s->replicas ? s->replicas : 1;
-
-    assert (left);
-    for (size_t i = 0; i < s->n_workers; i++) {
-        const dfs_worker_info_t *w = &s->workers[i];
-        if (strcmp (w->state, "up") == 0 && strcmp (w->condition, "ok") == 0)
-            sum += left[n++] = w->bytes_free;
-    }
-    qsort (left, n, sizeof *left, larger_first);
-    uint64_t room = sum / copies;
-    for (size_t i = 0; i + 1 < copies;
-         i++) { /* a copy of everything on each of those */
-        sum -= i < n ? left[i] : 0;
-        if (sum / (copies - i - 1) < room)
-            room = sum / (copies - i - 1);
-    }
-    free (left);
-    return room;
 }
 
 /* Whether two live workers are on one host, by their endpoints. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/history/retention.h"
+#include "client/cli/util/status_query.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 

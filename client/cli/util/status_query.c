@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the status requests, and the estimates that derive from their replies. */
+#include "client/cli/util/status_query.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/tool/tool.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define LEADER_MS     6000 /* default timeout for finding the leader */
+#define ANY_BROKER_MS 3000
+
+dfs_t *status_need (dfs_status_t *status)
+{
+    dfs_error_t err = {0};
+    memset (status, 0, sizeof *status);
+    dfs_t *dfs = tool_open ();
+    if (dfs_status (dfs, status, &err) < 0)
+        exit (tool_fail (NULL, &err));
+    return dfs;
+}
+
+dfs_t *status_of (const dfs_options_t *where, dfs_status_t *status, dfs_error_t *err)
+{
+    dfs_options_t options = *where;
+    uint32_t timeout_ms = options.timeout_ms ? options.timeout_ms : LEADER_MS;
+    uint64_t begun = clock_mono ();
+
+    options.timeout_ms = timeout_ms;
+    dfs_t *dfs = dfs_open (&options, err);
+
+    memset (status, 0, sizeof *status);
+    if (dfs && dfs_status (dfs, status, err) == 0)
+        return dfs;
+    dfs_close (&dfs);
+    if (err->code != DFS_EUNAVAIL && err->code != DFS_ETIMEOUT)
+        return NULL;
+    /* libdfs gives up before the timeout if no broker is reachable at all. */
+    if (clock_mono () - begun < timeout_ms * MS)
+        return NULL;
+    dfs_error_t why = {0};
+    options.timeout_ms = ANY_BROKER_MS;
+    options.stale = true;
+    dfs = dfs_open (&options, &why);
+    if (dfs && dfs_status (dfs, status, &why) < 0)
+        dfs_close (&dfs);
+    return dfs;
+}
+
+dfs_t *status_ask (dfs_status_t *status, dfs_error_t *err)
+{
+    dfs_options_t options = tool_options (tool_common.timeout_ms);
+
+    options.config = tool_common.config;
+    options.user = tool_common.user;
+    return status_of (&options, status, err);
+}
+
+static int larger_first (const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return x < y ? 1 : x > y ? -1 : 0;
+}
+
+/* The replicas of a chunk must be on different workers, so free space on the largest
+ * workers counts only as far as the other workers can match it. */
+uint64_t df_room (const dfs_status_t *s)
+{
+    uint64_t *left = calloc (s->n_workers + 1, sizeof *left), sum = 0;
+    size_t n = 0, replicas = s->replicas ? s->replicas : 1;
+
+    assert (left);
+    for (size_t i = 0; i < s->n_workers; i++) {
+        const dfs_worker_info_t *w = &s->workers[i];
+        if (strcmp (w->state, "up") == 0 && strcmp (w->condition, "ok") == 0)
+            sum += left[n++] = w->bytes_free;
+    }
+    qsort (left, n, sizeof *left, larger_first);
+    uint64_t available = sum / replicas;
+    /* Each of the I + 1 largest workers can hold at most one replica of every chunk. */
+    for (size_t i = 0; i + 1 < replicas; i++) {
+        sum -= i < n ? left[i] : 0;
+        if (sum / (replicas - i - 1) < available)
+            available = sum / (replicas - i - 1);
+    }
+    free (left);
+    return available;
+}
+
+void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
+{
+    dfs_status_t status;
+    dfs_error_t err;
+    size_t n = 0;
+
+    if (dfs_status (dfs, &status, &err) < 0)
+        return;
+    for (size_t i = 0; i < status.n_workers; i++)
+        n += strcmp (status.workers[i].state, "removed") != 0 &&
+             strcmp (status.workers[i].state, "draining") != 0;
+    dfs_status_clear (&status);
+    if (policy->replicas > n)
+        tool_error (
+            policy->name,
+            "warning: the policy requires %u replicas, but the cluster has only %zu "
+            "worker%s; its chunks stay under-replicated until you add workers",
+            policy->replicas, n, n == 1 ? "" : "s");
+}

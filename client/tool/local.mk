@@ -1,0 +1,18 @@
+# The command-line framework and the output code that dfs-client, dfs-cluster and
+# dfs-gateway share. It must not depend on any of these programs.
+noinst_LIBRARIES += client/tool/libdfstool.a
+client_tool_libdfstool_a_SOURCES = \
+	client/tool/access_keys.c client/tool/access_keys.h \
+	client/tool/look.c client/tool/look.h \
+	client/tool/node_versions.c client/tool/node_versions.h \
+	client/tool/output.c client/tool/output.h \
+	client/tool/output_status.c \
+	client/tool/paths.c client/tool/paths.h \
+	client/tool/progress.c client/tool/progress.h \
+	client/tool/table.c client/tool/table.h \
+	client/tool/tool.c client/tool/tool.h \
+	client/tool/tool_commands.c \
+	client/tool/tool_help.c \
+	client/tool/tool_open.c \
+	client/tool/tool_private.h \
+	client/tool/trace_print.c client/tool/trace_print.h
