@@ -56,13 +56,13 @@ static void send_welcome (links_t *self, const action_t *action)
     message_set (&env, seq, conn->hello_seq);
     message_set (&env, session, conn->sender);
     envelope_put (&env, &w->base);
-    if (back_send (self, conn, &env) == DFS_EUNAVAIL) {
+    if (backend_send (self, conn, &env) == DFS_EUNAVAIL) {
         /* Its monitor's event may have come before its hello, and comes only once. */
-        back_forget (self, conn);
+        backend_disconnect (self, conn);
         return;
     }
     conn->welcomed = true;
-    keyring_welcome (self, a->worker);
+    keyring_send_to_worker (self, a->worker);
 }
 
 static void send_ack (links_t *self, const action_t *action)
@@ -74,7 +74,7 @@ static void send_ack (links_t *self, const action_t *action)
     ack.marks = &mark;
     ack.n_marks = 1;
     if (conn)
-        back_tell (self, conn, &ack.base);
+        backend_notify (self, conn, &ack.base);
 }
 
 static void send_replicate (links_t *self, const action_t *action)
@@ -88,7 +88,7 @@ static void send_replicate (links_t *self, const action_t *action)
     order.grant = links_grant (self, &a->grant);
     order.targets = &target;
     order.n_targets = 1;
-    back_order (self, a->worker, &order.base, NULL);
+    backend_order (self, a->worker, &order.base, NULL);
 }
 
 static void send_verify_order (links_t *self, const action_t *action)
@@ -100,7 +100,7 @@ static void send_verify_order (links_t *self, const action_t *action)
     order.has_peek = order.peek = a->peek;
     for (size_t i = 0; i < a->n; i++)
         links_add (self, &order, keys, links_key (self, &a->keys[i]));
-    back_order (self, a->worker, &order.base, NULL);
+    backend_order (self, a->worker, &order.base, NULL);
 }
 
 static void send_drop_order (links_t *self, const action_t *action)
@@ -116,7 +116,7 @@ static void send_drop_order (links_t *self, const action_t *action)
         item->key = links_key (self, &a->items[i].key);
         item->birth_limit = a->items[i].limit;
     }
-    back_order (self, a->worker, &order.base, NULL);
+    backend_order (self, a->worker, &order.base, NULL);
 }
 
 static void send_send_order (links_t *self, const action_t *action)
@@ -141,7 +141,7 @@ static void send_send_order (links_t *self, const action_t *action)
         message_tell (piece, keep, a->pieces[i].keep);
     }
     message_tell (&order, cipher, session ? session->cipher : 0);
-    back_order (self, a->worker, &order.base, session);
+    backend_order (self, a->worker, &order.base, session);
 }
 
 static void send_cancel_order (links_t *self, const action_t *action)
@@ -155,7 +155,7 @@ static void send_cancel_order (links_t *self, const action_t *action)
     order.session = a->session;
     order.pieces = (uint64_t *)(uintptr_t)a->pieces;
     order.n_pieces = a->n;
-    back_order (self, a->worker, &order.base, NULL);
+    backend_order (self, a->worker, &order.base, NULL);
 }
 
 static void send_yield_order (links_t *self, const action_t *action)
@@ -163,7 +163,7 @@ static void send_yield_order (links_t *self, const action_t *action)
     Dfs__YieldOrder order = DFS__YIELD_ORDER__INIT;
 
     order.bytes = action->u.yield.bytes;
-    back_order (self, action->u.yield.worker, &order.base, NULL);
+    backend_order (self, action->u.yield.worker, &order.base, NULL);
 }
 
 /* Kept as well: a Welcome carries it. */
@@ -175,7 +175,7 @@ static void send_directory (links_t *self, const action_t *action)
 
     arena_reset (self->directory_arena);
     self->scratch = self->directory_arena;
-    self->directory = links_need (self, a->n * sizeof *self->directory);
+    self->directory = links_alloc (self, a->n * sizeof *self->directory);
     for (size_t i = 0; i < a->n; i++)
         self->directory[i] = links_worker (self, &a->workers[i]);
     self->scratch = scratch;
@@ -183,7 +183,7 @@ static void send_directory (links_t *self, const action_t *action)
     directory.workers = self->directory;
     directory.n_workers = self->n_directory;
     if (self->leads)
-        back_order_all (self, &directory.base);
+        backend_order_all (self, &directory.base);
 }
 
 /* Who leads, under which epoch, log time, which workers are lost: hints, numbered. */
@@ -199,7 +199,7 @@ static void announce (links_t *self, const action_t *action)
     a.number = what->number;
     a.broker = self->config.broker->name;
     a.epoch = links_epoch (self);
-    a.leader = leader ? links_text (self, leader) : NULL;
+    a.leader = leader ? links_strdup (self, leader) : NULL;
     message_set (&a, log_time_ns, links_log_time (self));
     message_set (&a, log_index, self->log_index);
     message_set (&a, directory_version, what->directory_version);
@@ -231,7 +231,7 @@ static void close_conn (links_t *self, const action_t *action)
     conn_t *conn = map_get (self->back.by_number, action->u.close.conn);
 
     if (conn)
-        back_forget (self, conn);
+        backend_disconnect (self, conn);
 }
 
 static void write_log (links_t *self, const action_t *action)
@@ -258,7 +258,7 @@ static act_f *const acts[] = {
     [ACTION_PLACED] = act_placed,
     [ACTION_DURABLE] = act_durable,
     [ACTION_FETCHING] = act_fetching,
-    [ACTION_VERIFY_REPLY] = front_verified,
+    [ACTION_VERIFY_REPLY] = frontend_verify_done,
     [ACTION_PROPOSE] = act_propose,
     [ACTION_LOG] = write_log,
 };

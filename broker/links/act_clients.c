@@ -7,7 +7,7 @@
 #define put_code(self, item, failure)                                                  \
     (message_tell (item, code, failure),                                               \
      (item)->text =                                                                    \
-         (failure) < 0 ? links_text (self, dfs_error_text (failure)) : NULL)
+         (failure) < 0 ? links_strdup (self, dfs_error_text (failure)) : NULL)
 
 static Dfs__PlacedItem *one_placed (links_t *self, const core_placed_t *p)
 {
@@ -41,7 +41,7 @@ void act_placed (links_t *self, const action_t *action)
         links_add (self, &placed, items, one_placed (self, &a->items[i]));
     for (size_t i = 0; i < a->n_workers; i++)
         links_add (self, &placed, workers, links_worker (self, &a->workers[i]));
-    front_tell (self, a->session, a->seq, &placed.base);
+    reply_to_session_id (self, a->session, a->seq, &placed.base);
 }
 
 void act_durable (links_t *self, const action_t *action)
@@ -59,7 +59,7 @@ void act_durable (links_t *self, const action_t *action)
         item->copies = d->copies;
         put_code (self, item, d->code);
     }
-    front_tell (self, a->session, 0, &durable.base);
+    reply_to_session_id (self, a->session, 0, &durable.base);
 }
 
 void act_fetching (links_t *self, const action_t *action)
@@ -84,10 +84,10 @@ void act_fetching (links_t *self, const action_t *action)
     message_tell (&env, seq, a->seq);
     if (a->code < 0) {
         status.code = a->code;
-        status.text = links_text (self, dfs_error_text (a->code));
+        status.text = links_strdup (self, dfs_error_text (a->code));
         env.status = &status;
     } else {
         envelope_put (&env, &fetching.base);
     }
-    front_send (self, session, &env);
+    reply_to_session (self, session, &env);
 }

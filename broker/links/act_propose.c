@@ -5,7 +5,7 @@
 
 static ProtobufCBinaryData packed (links_t *self, const copykey_t *key)
 {
-    uint8_t *at = links_need (self, COPYKEY_LEN);
+    uint8_t *at = links_alloc (self, COPYKEY_LEN);
 
     copykey_pack (key, at);
     return (ProtobufCBinaryData){.len = COPYKEY_LEN, .data = at};
@@ -27,7 +27,7 @@ static const ProtobufCMessage *condemn (links_t *self, const action_propose_t *a
 
 static Dfs__DropItem **drop_items (links_t *self, const action_propose_t *a)
 {
-    Dfs__DropItem **items = links_need (self, a->n * sizeof *items);
+    Dfs__DropItem **items = links_alloc (self, a->n * sizeof *items);
 
     for (size_t i = 0; i < a->n; i++) {
         Dfs__DropItem *item = items[i] = links_new_message (self, drop_item);
@@ -65,7 +65,7 @@ static const ProtobufCMessage *forget (links_t *self, const action_propose_t *a)
 {
     Dfs__OpForget *op = links_new_message (self, op_forget);
 
-    op->keys = links_need (self, a->n * sizeof *op->keys);
+    op->keys = links_alloc (self, a->n * sizeof *op->keys);
     for (size_t i = 0; i < a->n; i++)
         op->keys[op->n_keys++] = packed (self, &a->items[i].key);
     return &op->base;
@@ -76,7 +76,7 @@ static const ProtobufCMessage *hold (links_t *self, const action_propose_t *a)
     Dfs__OpReclaimHold *op = links_new_message (self, op_reclaim_hold);
 
     op->held = true;
-    op->why = a->why ? links_text (self, a->why) : NULL;
+    op->why = a->why ? links_strdup (self, a->why) : NULL;
     return &op->base;
 }
 
@@ -89,5 +89,5 @@ void act_propose (links_t *self, const action_t *action)
     };
     const action_propose_t *a = &action->u.propose;
 
-    pending_core (self, ops[a->what](self, a), a->token);
+    pending_propose_for_core (self, ops[a->what](self, a), a->token);
 }

@@ -23,12 +23,12 @@ void links_wake (links_t *self, uint64_t now)
     self->now = now;
 }
 
-uint64_t links_silence (const links_t *self, uint64_t since)
+uint64_t links_time_since (const links_t *self, uint64_t since)
 {
     return self->now - (since > self->awake ? since : self->awake);
 }
 
-void links_saw_time (links_t *self, uint64_t time)
+void links_advance_log_time (links_t *self, uint64_t time)
 {
     if (time <= self->log_time)
         return;
@@ -42,20 +42,20 @@ uint64_t links_log_time (links_t *self)
 {
     uint64_t wall = clock_wall (), boot = clock_boot ();
 
-    if (timekeeper_certain (&self->time))
-        links_saw_time (self,
-                        timekeeper_log (timekeeper_now (&self->time, wall, boot),
+    if (timekeeper_confirmed (&self->time))
+        links_advance_log_time (self,
+                        timekeeper_log_time (timekeeper_now (&self->time, wall, boot),
                                         self->log_time, boot - self->log_time_at));
     else if (self->log_time)
-        links_saw_time (self, self->log_time + (boot - self->log_time_at));
+        links_advance_log_time (self, self->log_time + (boot - self->log_time_at));
     else if (self->role == JOURNAL_LEADER)
         return wall;
     return self->log_time;
 }
 
-bool links_holds (const links_t *self)
+bool links_expiry_suspended (const links_t *self)
 {
-    return timekeeper_doubted (&self->time) || self->altered;
+    return timekeeper_untrusted (&self->time) || self->altered;
 }
 
 /* --- the core, and this broker's part --- */
@@ -73,22 +73,22 @@ void links_step (links_t *self, event_t *event)
         return;
     event->now = self->now;
     event->log_time = links_log_time (self);
-    event->clock_off = links_holds (self);
+    event->clock_off = links_expiry_suspended (self);
     storage_push (self->storage, &mail_event_new (event)->head);
 }
 
-bool links_serves (const links_t *self)
+bool links_is_serving (const links_t *self)
 {
     return self->leads && !self->stopping && !self->hangs;
 }
 
-bool links_several (const links_t *self)
+bool links_is_replicated (const links_t *self)
 {
     /* The log's voters count, whatever an edited cluster.cfg says. */
     return self->several || self->voters > 1 || self->config.cluster->n_brokers > 1;
 }
 
-bool links_other_well (const links_t *self)
+bool links_other_voter_healthy (const links_t *self)
 {
     journal_stats_t journal;
 
@@ -103,7 +103,7 @@ const char *links_leader (const links_t *self)
     return self->leader[0] ? self->leader : NULL;
 }
 
-void links_give_up (links_t *self, const char *text)
+void links_fatal (links_t *self, const char *text)
 {
     uint64_t one = 1;
     char quoted[600];
@@ -115,7 +115,7 @@ void links_give_up (links_t *self, const char *text)
 
 /* --- messages --- */
 
-void links_drop (links_t *self, const char *link, const envelope_from_t *from,
+void links_log_dropped (links_t *self, const char *link, const envelope_from_t *from,
                  const char *why)
 {
     char quoted[600];
@@ -137,12 +137,12 @@ void links_drop (links_t *self, const char *link, const envelope_from_t *from,
               log_quote (quoted, sizeof quoted, why));
 }
 
-void *links_need (links_t *self, size_t size)
+void *links_alloc (links_t *self, size_t size)
 {
     return arena_need (self->scratch, size);
 }
 
-char *links_text (links_t *self, const char *text)
+char *links_strdup (links_t *self, const char *text)
 {
     char *copy = arena_dup (self->scratch, text, strlen (text));
 
@@ -150,7 +150,7 @@ char *links_text (links_t *self, const char *text)
     return copy;
 }
 
-char *links_print (const links_t *self, const char *fmt, ...)
+char *links_printf (const links_t *self, const char *fmt, ...)
 {
     va_list args;
 
@@ -166,7 +166,7 @@ char *links_print (const links_t *self, const char *fmt, ...)
 
 Dfs__CopyKey *links_key (links_t *self, const copykey_t *key)
 {
-    Dfs__CopyKey *wire = links_need (self, sizeof *wire);
+    Dfs__CopyKey *wire = links_alloc (self, sizeof *wire);
 
     check_put_copykey (key, wire);
     return wire;
@@ -184,7 +184,7 @@ Dfs__Epoch *links_epoch (links_t *self)
 ProtobufCBinaryData links_grant (links_t *self, const grant_t *grant)
 {
     grant_t mine = *grant;
-    uint8_t *sealed = links_need (self, GRANT_LEN_MAX);
+    uint8_t *sealed = links_alloc (self, GRANT_LEN_MAX);
 
     mine.key_id = GRANT_KEY_ID;
     return (ProtobufCBinaryData){
@@ -197,13 +197,13 @@ Dfs__Worker *links_worker (links_t *self, const core_address_t *address)
     const core_member_t *a = &address->member;
 
     w->id = a->id;
-    w->name = links_text (self, a->name);
-    w->host = links_text (self, a->host);
+    w->name = links_strdup (self, a->name);
+    w->host = links_strdup (self, a->host);
     w->port = a->port;
     w->has_sealed_port = w->has_cipher = a->sealed_port > 0 && a->cipher > 0;
     w->sealed_port = a->sealed_port;
     w->cipher = a->cipher;
-    w->location = links_text (self, a->location);
+    w->location = links_strdup (self, a->location);
     w->has_key = self->config.cluster->secure;
     w->key.data = arena_dup (self->scratch, a->key, sizeof a->key);
     w->key.len = sizeof a->key;

@@ -44,7 +44,7 @@ struct links {
     int stop_fd; /* eventfd: links_stop was called */
     bool stopping;
     uint64_t stop_by; /* monotonic */
-    int serving_fd;   /* eventfd: links_serves has become true */
+    int serving_fd;   /* eventfd: links_is_serving has become true */
     bool served;      /* it said so to serving_fd */
     bool blocked;     /* some peer's queue is full: try again soon */
 
@@ -98,20 +98,20 @@ struct links {
     list_t errands; /* of operators, with brokers (frontend_brokers.c) */
 };
 
-enum link_right {
-    LINK_ANYBODY, /* before the hello */
-    LINK_PEERS,   /* who has said it */
+enum link_access {
+    LINK_PUBLIC, /* before the hello */
+    LINK_AUTHENTICATED,   /* who has said it */
     LINK_ADMINS,
 };
 
 /* What becomes of a kind of message; tables of these are indexed by it. What a handler
  * fails with is the answer: JOB->err has the text. */
 typedef int (link_handler_f) (links_t *self, conn_t *conn, job_t *job);
-typedef struct link_row {
+typedef struct link_handler_entry {
     link_handler_f *handler; /* NULL: nobody sends that there */
-    enum link_right right;
+    enum link_access right;
     bool stale; /* who does not lead answers it, too, where that will do */
-} link_row_t;
+} link_handler_entry_t;
 
 /* The thread (reactor.c); ARG is the links_t. */
 void *links_run (void *arg);
@@ -119,36 +119,36 @@ void *links_run (void *arg);
 void links_wake (links_t *self, uint64_t now);
 /* How long somebody was silent who was heard at SINCE: what came while this broker
  * stood still waits to be read. */
-uint64_t links_silence (const links_t *self, uint64_t since);
+uint64_t links_time_since (const links_t *self, uint64_t since);
 /* Log time now: the wall clock, but never before an entry. */
 uint64_t links_log_time (links_t *self);
 /* The log is at TIME at least. */
-void links_saw_time (links_t *self, uint64_t time);
+void links_advance_log_time (links_t *self, uint64_t time);
 /* What may not be taken back (pruning, expiring, condemning) must wait. */
-bool links_holds (const links_t *self);
+bool links_expiry_suspended (const links_t *self);
 /* The broker cannot go on, because of TEXT: it ends. */
-void links_give_up (links_t *self, const char *text);
+void links_fatal (links_t *self, const char *text);
 /* The core hears EVENT (its times are set here); what it wants comes by mail. */
 void links_step (links_t *self, event_t *event);
 /* A line about a peer's message that was dropped, unless there were too many of them.
  */
-void links_drop (links_t *self, const char *link, const envelope_from_t *from,
+void links_log_dropped (links_t *self, const char *link, const envelope_from_t *from,
                  const char *why);
 /* This broker leads, and its namespace has its seed and all that was committed under
  * leaders before it, and goes on. */
-bool links_serves (const links_t *self);
+bool links_is_serving (const links_t *self);
 /* The cluster has other brokers. */
-bool links_several (const links_t *self);
+bool links_is_replicated (const links_t *self);
 /* Another voter is there and has no trouble. */
-bool links_other_well (const links_t *self);
+bool links_other_voter_healthy (const links_t *self);
 /* Name of the broker that leads, as far as this one knows; NULL: not known. */
 const char *links_leader (const links_t *self);
 
 /* Zeroed memory of the scratch arena: messages that are built and sent at once. It is
  * emptied before the next message, mail or action is taken. */
-void *links_need (links_t *self, size_t size);
-char *links_text (links_t *self, const char *text);
-char *links_print (const links_t *self, const char *fmt, ...)
+void *links_alloc (links_t *self, size_t size);
+char *links_strdup (links_t *self, const char *text);
+char *links_printf (const links_t *self, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));
 /* An empty message of KIND (store_mark, …) there; one more in the LIST of MESSAGE. */
 #define links_new_message(self, kind) message_new ((self)->scratch, kind)

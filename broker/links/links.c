@@ -78,9 +78,9 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
         link_init (door (self, i), doors[i].name);
     self->clients = clients_new ();
     self->pending = pending_new ();
-    self->lost_files = lost_new ();
+    self->lost_files = lost_files_new ();
     self->reads = reads_new ();
-    self->roster = roster_new ();
+    self->roster = registry_new ();
     self->programs = map_new (0);
     self->check = memory_zalloc (sizeof *self->check);
     self->stall = memory_zalloc (sizeof *self->stall);
@@ -93,9 +93,9 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     if (config->directory) {
         self->level = config->directory->level;
         self->bounds = config->directory->bounds;
-        roster_take (self->roster, config->directory);
+        registry_replace (self->roster, config->directory);
     }
-    keyring_read (self);
+    keyring_reload (self);
     if (self->stop_fd < 0 || self->serving_fd < 0)
         fail_errno (err, "cannot create an eventfd");
     else if (bind_all (self, err) == DFS_OK)
@@ -120,7 +120,7 @@ int links_start (links_t *self, journal_t *journal, storage_t *storage,
     if (pthread_create (&self->thread, NULL, links_run, self))
         return fail (err, DFS_ESYS, "cannot start the network thread");
     self->running = true;
-    if (links_several (self))
+    if (links_is_replicated (self))
         return DFS_OK;
     int rc = poll (fds, 2, START_MS);
     if (rc > 0 && fds[0].revents)
@@ -166,11 +166,11 @@ void links_destroy (links_t **self_p)
     }
     pending_destroy (&self->pending);
     feed_destroy (&self->feed);
-    lost_destroy (&self->lost_files);
+    lost_files_destroy (&self->lost_files);
     reads_destroy (&self->reads);
-    errands_clear (self);
+    frontend_broker_ops_clear (self);
     clients_destroy (&self->clients);
-    roster_destroy (&self->roster);
+    registry_destroy (&self->roster);
     keyring_destroy (&self->keyring);
     map_destroy (&self->programs, free);
     for (int i = 0; i < DOORS; i++)

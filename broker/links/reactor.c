@@ -45,10 +45,10 @@ static void check_serving (links_t *self)
 static void applied (links_t *self, const mail_applied_t *mail)
 {
     self->log_index = mail->index;
-    links_saw_time (self, mail->time_ns);
+    links_advance_log_time (self, mail->time_ns);
     self->bounds = mail->bounds;
     if (pending_applied (self, mail))
-        upkeep_look (self);
+        maintenance_scan (self);
     feed_applied (self, mail);
     reads_applied (self);
     state_check_applied (self, mail);
@@ -77,7 +77,7 @@ static void set_role (links_t *self, enum journal_role role, uint64_t term,
     }
     bool other = role != self->role || term != self->term;
     if (leads)
-        state_check_clocks (self); /* what time it is, before it is told */
+        state_check_compare_clocks (self); /* what time it is, before it is told */
     if (other || strcmp (self->leader, leader) != 0)
         self->role_at = self->now;
     self->role = role;
@@ -86,14 +86,14 @@ static void set_role (links_t *self, enum journal_role role, uint64_t term,
     count_voters (self);
     if (!other)
         return;
-    upkeep_role (self);
+    maintenance_role_changed (self);
     /* Also those go who only wanted what a follower knows: the core begins anew. */
     if (led || leads)
-        front_leave (self);
+        reply_end_all_sessions (self);
     if (led) {
-        pending_leave (self);
-        reads_leave (self);
-        errands_clear (self);
+        pending_step_down (self);
+        reads_step_down (self);
+        frontend_broker_ops_clear (self);
         self->served = false;
     }
 }
@@ -133,19 +133,19 @@ static void reload (links_t *self, mail_reload_t *mail)
     self->config.cluster = mail->cluster;
     self->config.broker = broker;
     log_info ("reloaded", "workers=%zu", mail->cluster->n_workers);
-    keyring_read (self);
-    roster_refresh (self);
+    keyring_reload (self);
+    registry_refresh (self);
 }
 
 /* JOB comes back to whoever asked. */
 static void take_job (links_t *self, job_t *job)
 {
     if (job->worker)
-        back_answered (self, job);
+        backend_backup_done (self, job);
     else if (job->session)
-        front_answered (self, job);
+        frontend_lookup_done (self, job);
     else
-        lost_found (self, job);
+        lost_files_page_done (self, job);
 }
 
 static void take_mail (links_t *self, mail_t *mail)
@@ -160,10 +160,10 @@ static void take_mail (links_t *self, mail_t *mail)
         act_run (self, (mail_actions_t *)mail);
         break;
     case MAIL_TOTALS:
-        front_totals (self, (mail_totals_t *)mail);
+        frontend_totals_done (self, (mail_totals_t *)mail);
         break;
     case MAIL_CHORES:
-        upkeep_found (self, (mail_chores_t *)mail);
+        maintenance_scan_done (self, (mail_chores_t *)mail);
         break;
     case MAIL_CHANGE:
         pending_checked (self, (mail_change_t *)mail);
@@ -175,10 +175,10 @@ static void take_mail (links_t *self, mail_t *mail)
         journal_applied (self->journal, ((mail_durable_t *)mail)->index);
         break;
     case MAIL_CHECKED:
-        state_check_found (self, (mail_checked_t *)mail);
+        state_check_disk_result (self, (mail_checked_t *)mail);
         break;
     case MAIL_DIRECTORY:
-        upkeep_directory (self, (mail_directory_t *)mail);
+        maintenance_directory_received (self, (mail_directory_t *)mail);
         check_serving (self);
         return;
     case MAIL_ROLE:
@@ -186,10 +186,10 @@ static void take_mail (links_t *self, mail_t *mail)
                   ((mail_journal_t *)mail)->text);
         break;
     case MAIL_READ:
-        reads_point (self, (mail_journal_t *)mail);
+        reads_confirmed (self, (mail_journal_t *)mail);
         break;
     case MAIL_ANSWERED:
-        errands_answered (self, (mail_journal_t *)mail);
+        frontend_broker_op_done (self, (mail_journal_t *)mail);
         break;
     case MAIL_MEMBERS:
         count_voters (self);
@@ -198,7 +198,7 @@ static void take_mail (links_t *self, mail_t *mail)
         pending_dropped (self, (mail_dropped_t *)mail);
         break;
     case MAIL_FORGOTTEN:
-        back_forget_all (self);
+        backend_disconnect_all (self);
         break;
     case MAIL_PROBE:
         probed (self, (mail_probe_t *)mail);
@@ -227,7 +227,7 @@ static void drain_mail (links_t *self)
 
 static void look_at_clock (links_t *self)
 {
-    if (!timekeeper_look (&self->time, clock_wall (), clock_boot ()))
+    if (!timekeeper_check_jump (&self->time, clock_wall (), clock_boot ()))
         return;
     if (self->time.off)
         log_error ("clock_jumped", "seconds=%lld",
@@ -240,12 +240,12 @@ static void forget_sessions (links_t *self)
 {
     session_t *gone[1024]; /* the rest a second later */
 
-    if (links_silence (self, 0) < SESSION_GRACE_NS)
+    if (links_time_since (self, 0) < SESSION_GRACE_NS)
         return;
     size_t n = clients_expired (self->clients, self->now, gone, 1024);
 
     for (size_t i = 0; i < n; i++)
-        front_forget (self, gone[i]);
+        links_end_session (self, gone[i]);
 }
 
 static void tick (links_t *self)
@@ -261,9 +261,9 @@ static void tick (links_t *self)
     forget_sessions (self);
     stall_tick (self);
     state_check_tick (self);
-    upkeep_look (self);
+    maintenance_scan (self);
     reads_tick (self);
-    lost_tick (self);
+    lost_files_tick (self);
     look_at_fitness (self);
 }
 
@@ -309,7 +309,7 @@ static void watch_doors (links_t *self)
 /* Of heartbeats and announcements, whose connections nobody else follows. */
 static void read_monitor (links_t *self, link_t *door)
 {
-    while (link_ended (door, self->now))
+    while (link_next_closed (door, self->now))
         continue;
 }
 
@@ -361,20 +361,20 @@ void *links_run (void *arg)
             items[ITEM_STOP].events = 0;
         }
         if (items[ITEM_FRONT_MONITOR].revents)
-            front_closed (self);
+            frontend_reap_closed (self);
         if (items[ITEM_BACK_MONITOR].revents)
-            back_closed (self);
+            backend_reap_closed (self);
         if (items[ITEM_PULSE_MONITOR].revents)
             read_monitor (self, &self->pulse);
         if (items[ITEM_ANNOUNCE_MONITOR].revents)
             read_monitor (self, &self->announce);
         drain_mail (self);
         if (items[ITEM_PULSE].revents)
-            pulse_drain (self);
+            backend_receive_heartbeats (self);
         if (items[ITEM_BACK].revents)
-            back_drain (self);
+            backend_receive (self);
         if (n == ITEMS && items[ITEM_FRONT].revents)
-            front_drain (self);
+            frontend_receive (self);
         watch_doors (self);
         tick (self);
         pending_flush (self);

@@ -217,7 +217,7 @@ static void each_message_has_its_senders (void **state)
             if (!(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
                 continue;
             enum who who = may_send (body);
-            assert_int_equal (front_row (body) != NULL, who != NOBODY);
+            assert_int_equal (frontend_find_handler (body) != NULL, who != NOBODY);
             if (who <= ANYBODY || who == CHANGERS)
                 continue;
             fields.path =

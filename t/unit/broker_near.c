@@ -31,7 +31,7 @@ static void common_places (void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char place[64];
         strcpy (place, cases[i].a);
-        near_common (place, cases[i].b);
+        locality_common_prefix (place, cases[i].b);
         assert_string_equal (place, cases[i].want);
     }
 }
@@ -72,7 +72,7 @@ static void who_is_near (void **state)
     assert_int_equal (getsockname (listener, (struct sockaddr *)&at, &len), 0);
     for (int i = 0; i < CONNS; i++)
         conns[i].fd = connected (listener, &at, (uint8_t)(1 + i % HOSTS), &others[i]);
-    assert_false (near_address (nowhere.fd, nowhere.address));
+    assert_false (locality_peer_address (nowhere.fd, nowhere.address));
     map_put (map, CONNS, &nowhere);
     rng_seed (&rng, 3);
     for (int step = 0; step < 2000; step++) {
@@ -83,13 +83,13 @@ static void who_is_near (void **state)
 
         there[i] = rng_below (&rng, 2);
         if (there[i]) {
-            assert_true (near_address (conns[i].fd, conns[i].address));
+            assert_true (locality_peer_address (conns[i].fd, conns[i].address));
             map_put (map, i, &conns[i]);
         } else {
             map_remove (map, i);
         }
-        assert_true (near_address (conns[host].fd, address));
-        while ((conn = near_find (map, address, &pos))) {
+        assert_true (locality_peer_address (conns[host].fd, address));
+        while ((conn = locality_next_worker (map, address, &pos))) {
             assert_true (there[conn - conns]);
             assert_int_equal ((size_t)(conn - conns) % HOSTS, host);
             n++;

@@ -33,12 +33,12 @@ static void who_is_who (void **state)
     Dfs__Member *all[N];
     Dfs__User *people[N];
     mail_directory_t *mail = mail_new (MAIL_DIRECTORY, sizeof *mail);
-    roster_t *roster = roster_new ();
+    registry_t *roster = registry_new ();
 
     (void)state;
-    assert_null (roster_worker_id (roster, 1));
-    assert_null (roster_worker (roster, "w1"));
-    assert_null (roster_user (roster, "w1"));
+    assert_null (registry_worker_by_id (roster, 1));
+    assert_null (registry_worker (roster, "w1"));
+    assert_null (registry_user (roster, "w1"));
     for (uint32_t k = 0; k < N; k++) {
         uint32_t i = k * 7 % N;
 
@@ -59,25 +59,25 @@ static void who_is_who (void **state)
     mail->members = all;
     mail->users = people;
     mail->n_members = mail->n_users = N;
-    roster_take (roster, mail);
+    registry_replace (roster, mail);
     for (uint32_t i = 0; i < N; i++) {
         bool worker = i % 10 != 3, removed = worker && i % 10 == 4;
         const Dfs__Member *want = worker && !removed ? &members[i] : NULL;
 
-        assert_ptr_equal (roster_worker_id (roster, i + 1), want);
-        assert_ptr_equal (roster_worker (roster, names[i]), want);
-        assert_int_equal (roster_was_worker (roster, names[i]), removed);
-        assert_ptr_equal (roster_user (roster, names[i]), &users[i]);
-        assert_int_equal (roster_admin (roster, 1000 - i), i % 3 == 0);
+        assert_ptr_equal (registry_worker_by_id (roster, i + 1), want);
+        assert_ptr_equal (registry_worker (roster, names[i]), want);
+        assert_int_equal (registry_worker_removed (roster, names[i]), removed);
+        assert_ptr_equal (registry_user (roster, names[i]), &users[i]);
+        assert_int_equal (registry_is_admin (roster, 1000 - i), i % 3 == 0);
     }
-    assert_null (roster_worker_id (roster, N + 1));
-    assert_null (roster_worker (roster, "w"));
-    assert_false (roster_admin (roster, 1001));
+    assert_null (registry_worker_by_id (roster, N + 1));
+    assert_null (registry_worker (roster, "w"));
+    assert_false (registry_is_admin (roster, 1001));
     /* The next directory has none of them. */
-    roster_take (roster, mail_new (MAIL_DIRECTORY, sizeof *mail));
-    assert_null (roster_worker_id (roster, 1));
-    assert_null (roster_user (roster, "w1"));
-    roster_destroy (&roster);
+    registry_replace (roster, mail_new (MAIL_DIRECTORY, sizeof *mail));
+    assert_null (registry_worker_by_id (roster, 1));
+    assert_null (registry_user (roster, "w1"));
+    registry_destroy (&roster);
 }
 
 static void ping (Dfs__Envelope *env, uint64_t seq)
@@ -136,9 +136,9 @@ static void talk_begin (talk_t *self)
     ping (&env, 1);
     assert_int_equal (envelope_send (self->peer, NULL, 0, &env), 0);
     assert_non_null (receive (router, true, self->arena, &self->from, 60000));
-    self->conn = link_hello (&self->link, &self->from);
+    self->conn = link_register (&self->link, &self->from);
     assert_non_null (self->conn);
-    assert_ptr_equal (link_conn (&self->link, &self->from.route), self->conn);
+    assert_ptr_equal (link_by_route (&self->link, &self->from.route), self->conn);
 }
 
 static void talk_end (talk_t *self)
@@ -185,7 +185,7 @@ static void slow_peer (void **state)
     /* Gone with something kept: nothing is left of it. */
     while (outbox_send (&talk.link, talk.conn, &env) == 0 && talk.conn->n_kept < 10)
         ;
-    link_drop (&talk.link, &talk.conn);
+    link_remove_conn (&talk.link, &talk.conn);
     assert_true (list_empty (&talk.link.blocked));
     talk_end (&talk);
 }
@@ -211,7 +211,7 @@ static void an_unconfirmed_read (void **state)
     job->link = &talk.link;
     job->from = talk.from;
     envelope_answer (&job->answer, &env);
-    reads_add (&links, job);
+    reads_submit_linearizable (&links, job);
     job_release (job);
     reads_flush (&links);
     assert_int_equal (silent.queues[0].n_reads, 1);
@@ -245,26 +245,26 @@ static void a_lost_user (void **state)
     links.storage = &storage;
     links.level = 1;
     links.pending = pending_new ();
-    links.roster = roster_new ();
+    links.roster = registry_new ();
     user.id = 1;
     user.name = name;
     set.user = &user;
-    pending_own (&links, &set.base, NULL, false);
-    upkeep_look (&links);
+    pending_propose_internal (&links, &set.base, NULL, false);
+    maintenance_scan (&links);
     assert_null (mailbox_pop (storage.in));
     mail_dropped_t *lost = mail_dropped_new (&links.pending->last, 1, DFS_ENOTLEADER);
     pending_dropped (&links, lost);
     mail_free (&lost->head);
     assert_int_equal (links.pending->own_members, 0);
-    upkeep_look (&links);
+    maintenance_scan (&links);
     mail_t *mail = mailbox_pop (storage.in);
     assert_non_null (mail);
     assert_int_equal (mail->kind, MAIL_DIRECTORY);
     mail_free (mail);
-    upkeep_look (&links);
+    maintenance_scan (&links);
     assert_null (mailbox_pop (storage.in));
     pending_destroy (&links.pending);
-    roster_destroy (&links.roster);
+    registry_destroy (&links.roster);
     mailbox_destroy (&storage.in, NULL);
 }
 
@@ -279,23 +279,23 @@ static void clock_that_jumps (void **state)
     for (int i = 0; i < 100; i++) {
         wall += SEC + SEC / 10; /* a second too fast every ten */
         boot += SEC;
-        assert_false (timekeeper_look (&t, wall, boot));
+        assert_false (timekeeper_check_jump (&t, wall, boot));
         assert_int_equal (t.off, 0);
         assert_int_equal (timekeeper_now (&t, wall, boot), wall);
     }
     uint64_t true_wall = wall;
     wall += 86400 * SEC;
-    assert_true (timekeeper_look (&t, wall, boot));
+    assert_true (timekeeper_check_jump (&t, wall, boot));
     assert_int_equal (t.off, 86400 * SEC);
     wall += 10 * SEC;
     boot += 10 * SEC;
     true_wall += 10 * SEC;
-    assert_false (timekeeper_look (&t, wall, boot));
+    assert_false (timekeeper_check_jump (&t, wall, boot));
     assert_int_equal (timekeeper_now (&t, wall, boot), true_wall);
     wall = true_wall - 3600 * SEC;
-    assert_false (timekeeper_look (&t, wall, boot));
+    assert_false (timekeeper_check_jump (&t, wall, boot));
     assert_int_equal (timekeeper_now (&t, wall, boot), true_wall);
-    assert_true (timekeeper_look (&t, true_wall + SEC, boot));
+    assert_true (timekeeper_check_jump (&t, true_wall + SEC, boot));
     assert_int_equal (t.off, 0);
 }
 
@@ -339,13 +339,13 @@ static void a_descriptor_has_one_connection (void **state)
 
     (void)state;
     link_init (&link, "front");
-    conn_t *conn = link_hello (&link, &newer);
+    conn_t *conn = link_register (&link, &newer);
     assert_non_null (conn);
-    assert_null (link_hello (&link, &old));
+    assert_null (link_register (&link, &old));
     assert_ptr_equal (link_by_fd (&link, 5), conn);
-    assert_ptr_equal (link_hello (&link, &newer), conn);
+    assert_ptr_equal (link_register (&link, &newer), conn);
     newer = from_route (10, 5);
-    conn_t *next = link_hello (&link, &newer);
+    conn_t *next = link_register (&link, &newer);
     assert_non_null (next);
     assert_ptr_equal (link_by_fd (&link, 5), next);
     link_clear (&link);
@@ -365,16 +365,16 @@ static void a_worker_is_back (void **state)
     links.clients = clients_new ();
     links.workers = map_new (1);
     link_init (&links.back, "back");
-    conn_t *old = link_hello (&links.back, &before);
-    conn_t *conn = link_hello (&links.back, &now);
+    conn_t *old = link_register (&links.back, &before);
+    conn_t *conn = link_register (&links.back, &now);
     old->worker = conn->worker = 3;
     old->sender = conn->sender = 1000;
     map_put (links.workers, 3, conn);
     map_put (links.clients->senders, 1000, conn);
-    back_forget (&links, old);
+    backend_disconnect (&links, old);
     assert_ptr_equal (map_get (links.workers, 3), conn);
     assert_ptr_equal (map_get (links.clients->senders, 1000), conn);
-    back_forget (&links, conn);
+    backend_disconnect (&links, conn);
     assert_null (map_get (links.workers, 3));
     assert_null (map_get (links.clients->senders, 1000));
     link_clear (&links.back);
@@ -403,11 +403,11 @@ static void a_worker_is_gone (void **state)
     links.scratch = arena_new (ENVELOPE_ARENA);
     links.clients = clients_new ();
     links.workers = map_new (1);
-    links.roster = roster_new ();
+    links.roster = registry_new ();
     talk_t talk;
     talk_begin (&talk);
     links.back = talk.link;
-    conn_t *conn = link_hello (&links.back, &from);
+    conn_t *conn = link_register (&links.back, &from);
     conn->worker = 3;
     map_put (links.workers, 3, conn);
     actions_add (mail.actions, ACTION_WELCOME)->u.welcome =
@@ -418,7 +418,7 @@ static void a_worker_is_gone (void **state)
     talk.link = links.back;
     talk_end (&talk);
     actions_destroy (&mail.actions);
-    roster_destroy (&links.roster);
+    registry_destroy (&links.roster);
     map_destroy (&links.workers, NULL);
     clients_destroy (&links.clients);
     arena_destroy (&links.scratch);
@@ -433,12 +433,12 @@ static void a_broker_that_stood_still (void **state)
     (void)state;
     for (uint64_t s = 1; s <= 40; s++)
         links_wake (&links, s * SEC);
-    assert_int_equal (links_silence (&links, 0), 40 * SEC);
-    assert_int_equal (links_silence (&links, 30 * SEC), 10 * SEC);
+    assert_int_equal (links_time_since (&links, 0), 40 * SEC);
+    assert_int_equal (links_time_since (&links, 30 * SEC), 10 * SEC);
     links_wake (&links, 100 * SEC);
-    assert_int_equal (links_silence (&links, 30 * SEC), 0);
+    assert_int_equal (links_time_since (&links, 30 * SEC), 0);
     links_wake (&links, 101 * SEC);
-    assert_int_equal (links_silence (&links, 30 * SEC), SEC);
+    assert_int_equal (links_time_since (&links, 30 * SEC), SEC);
 }
 
 int main (void)

@@ -44,8 +44,8 @@ static void clocks_of_others (void **state)
         assert_int_equal (t.shift, cases[i].shift * s);
         assert_int_equal (t.lonely, cases[i].lonely);
         assert_int_equal (other, cases[i].ahead != 0);
-        assert_int_equal (timekeeper_doubted (&t), cases[i].ahead || cases[i].lonely);
-        assert_int_equal (timekeeper_certain (&t),
+        assert_int_equal (timekeeper_untrusted (&t), cases[i].ahead || cases[i].lonely);
+        assert_int_equal (timekeeper_confirmed (&t),
                           !cases[i].lonely && (!cases[i].ahead || cases[i].shift));
         assert_int_equal (timekeeper_now (&t, 10000 * SEC, 9010 * SEC),
                           (10000 + cases[i].shift) * s);
@@ -53,7 +53,7 @@ static void clocks_of_others (void **state)
         memset (offsets, 0, sizeof offsets);
         other = timekeeper_compare (&t, offsets, cases[i].voters - 1, cases[i].voters);
         assert_int_equal (other, cases[i].ahead != 0);
-        assert_false (timekeeper_doubted (&t));
+        assert_false (timekeeper_untrusted (&t));
     }
 }
 
@@ -62,14 +62,14 @@ static void log_time_goes_on (void **state)
 {
     const uint64_t year = 365ULL * 24 * 3600 * SEC, now = 1000 * SEC;
     (void)state;
-    assert_int_equal (timekeeper_log (now, 0, 0), now);
-    assert_int_equal (timekeeper_log (now, now - SEC, 2 * SEC), now);
-    assert_int_equal (timekeeper_log (now, now + year, 0), now + year);
-    assert_int_equal (timekeeper_log (now, now + year, 800 * SEC),
+    assert_int_equal (timekeeper_log_time (now, 0, 0), now);
+    assert_int_equal (timekeeper_log_time (now, now - SEC, 2 * SEC), now);
+    assert_int_equal (timekeeper_log_time (now, now + year, 0), now + year);
+    assert_int_equal (timekeeper_log_time (now, now + year, 800 * SEC),
                       now + year + 700 * SEC);
     uint64_t last = now + 60 * SEC; /* ahead by so much it is caught up with */
     for (uint64_t s = 0; s < 8 * 60; s++)
-        last = timekeeper_log (now + s * SEC, last, SEC);
+        last = timekeeper_log_time (now + s * SEC, last, SEC);
     assert_in_range (last, now + 479 * SEC, now + 481 * SEC);
 }
 
@@ -92,44 +92,44 @@ static void witnesses (void **state)
     hash_votes_t w = {0};
     hash_vote_t o[4] = {{0}};
     (void)state;
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     add (&w, 10, 1, 1);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     /* one other is odd, not this one */
     o[0] = word (10, 2);
     assert_true (hash_votes_differs (&w, &o[0]));
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     o[1] = word (10, 1);
     assert_false (hash_votes_differs (&w, &o[1]));
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     /* this one wrote the log, and the others agree on something else */
     o[1] = word (10, 2);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_ODD);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_DIVERGED);
     o[1] = word (10, 3);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     /* not like the log: in doubt until a majority is with it, or against it */
     add (&w, 20, 1, 2);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_DOUBT);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     o[0] = word (20, 2);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_DOUBT);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     o[1] = word (15, 1); /* after an entry that told nothing here */
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_DOUBT);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     o[1] = word (20, 1);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
-    assert_int_equal (hash_votes_judge (&w, o, 4), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
+    assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_OK);
     /* what was the same long ago does not lift a later doubt */
     add (&w, 30, 1, 2);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_DOUBT);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     /* others are behind: old words are remembered, and the newest that all know counts
      */
     o[0] = word (20, 7);
     o[1] = word (20, 7);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_ODD);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_DIVERGED);
     for (uint64_t i = 31; i < 100; i++)
         add (&w, i, 1, 1);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_DOUBT); /* forgotten */
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT); /* forgotten */
     o[0] = word (99, 1);
-    assert_int_equal (hash_votes_judge (&w, o, 2), HASH_SOUND);
+    assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
 }
 
 int main (void)

@@ -23,21 +23,21 @@ static void lose (links_t *self, conn_t *conn)
         conn->session->conn = NULL;
         conn->session->gone_at = self->now;
     }
-    link_drop (&self->front, &conn);
+    link_remove_conn (&self->front, &conn);
 }
 
-void front_closed (links_t *self)
+void frontend_reap_closed (links_t *self)
 {
     conn_t *conn;
 
-    while ((conn = link_ended (&self->front, self->now)))
+    while ((conn = link_next_closed (&self->front, self->now)))
         lose (self, conn);
 }
 
 /* A question of SESSION came: its answer tells how long it took, if that is wanted. */
 static void note_question (links_t *self, session_t *session, const Dfs__Envelope *env)
 {
-    size_t i = session->n_asked++ % SESSION_ASKED;
+    size_t i = session->n_asked++ % SESSION_RECENT;
 
     session->traced = env->traced;
     session->asked[i].seq = env->seq;
@@ -47,37 +47,37 @@ static void note_question (links_t *self, session_t *session, const Dfs__Envelop
 }
 
 /* What clients may ask, who answers it, and who may ask. */
-static const link_row_t front_rows[] = {
-    [DFS__ENVELOPE__BODY_HELLO] = {front_hello, LINK_ANYBODY, false},
-    [DFS__ENVELOPE__BODY_PING] = {front_ping, LINK_ANYBODY, false},
-    [DFS__ENVELOPE__BODY_CHANGE] = {front_change, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_STAT] = {front_ask, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_MOMENT] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_SNAPSHOTS] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_USERS] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_RIGHTS] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_AUDIT] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_HISTORY] = {front_ask, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_LIST] = {front_list, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_WATCH] = {front_watch, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_OPEN] = {front_ask, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_EXTENTS] = {front_look_up, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_LOCATE] = {front_look_up, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_VERIFY] = {front_look_up, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_FETCH] = {front_fetch, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_CANCEL] = {front_cancel, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_PLACE] = {front_place, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_CLUSTER_STATUS] = {front_status, LINK_PEERS, true},
-    [DFS__ENVELOPE__BODY_BACKUP] = {front_look_up, LINK_ADMINS, true},
-    [DFS__ENVELOPE__BODY_ADMIN] = {front_admin, LINK_ADMINS, false},
-    [DFS__ENVELOPE__BODY_SCRUB] = {front_scrub, LINK_ADMINS, false},
+static const link_handler_entry_t handlers[] = {
+    [DFS__ENVELOPE__BODY_HELLO] = {frontend_hello, LINK_PUBLIC, false},
+    [DFS__ENVELOPE__BODY_PING] = {frontend_ping, LINK_PUBLIC, false},
+    [DFS__ENVELOPE__BODY_CHANGE] = {frontend_change, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_STAT] = {frontend_query, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_MOMENT] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_SNAPSHOTS] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_USERS] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_RIGHTS] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_AUDIT] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_HISTORY] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_LIST] = {frontend_list, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_WATCH] = {frontend_watch, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_OPEN] = {frontend_query, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_EXTENTS] = {frontend_lookup, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_LOCATE] = {frontend_lookup, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_VERIFY] = {frontend_lookup, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_FETCH] = {frontend_fetch, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_CANCEL] = {frontend_cancel, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_PLACE] = {frontend_place, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_CLUSTER_STATUS] = {frontend_status, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_BACKUP] = {frontend_lookup, LINK_ADMINS, true},
+    [DFS__ENVELOPE__BODY_ADMIN] = {frontend_admin, LINK_ADMINS, false},
+    [DFS__ENVELOPE__BODY_SCRUB] = {frontend_scrub, LINK_ADMINS, false},
 };
 
-const link_row_t *front_row (Dfs__Envelope__BodyCase body)
+const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
 {
-    bool known = body < sizeof front_rows / sizeof front_rows[0];
+    bool known = body < sizeof handlers / sizeof handlers[0];
 
-    return known && front_rows[body].handler ? &front_rows[body] : NULL;
+    return known && handlers[body].handler ? &handlers[body] : NULL;
 }
 
 /* This broker answers SESSION: it leads, or what it knows will do. */
@@ -86,28 +86,28 @@ static bool may_answer (const links_t *self, const session_t *session,
 {
     bool believed = !self->unfit && !self->hangs;
 
-    return links_serves (self) ||
-           (session->stale && front_rows[body].stale &&
+    return links_is_serving (self) ||
+           (session->stale && handlers[body].stale &&
             (believed || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
 }
 
-static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row)
+static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_entry_t *row)
 {
     Dfs__Envelope__BodyCase body = job->env->body_case;
     session_t *session = conn ? conn->session : NULL;
 
     if (session)
         session->heard = self->now;
-    if (row->right == LINK_ANYBODY)
+    if (row->right == LINK_PUBLIC)
         return DFS_OK;
-    if (!session && !links_several (self))
+    if (!session && !links_is_replicated (self))
         return fail (&job->err, DFS_ESTALE,
                      "the connection has no session: send Hello first");
     /* It ended with the leadership: the client says hello to whoever leads. */
     if (!session || !may_answer (self, session, body))
-        return front_not_leader (self, job);
+        return reply_not_leader (self, job);
     if (session->invited && body != DFS__ENVELOPE__BODY_CHANGE)
-        return fail (&job->err, DFS_EPERM, ONLY_JOIN);
+        return fail (&job->err, DFS_EPERM, ONLY_JOIN_TEXT);
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
@@ -118,16 +118,16 @@ static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row
     if (session->trace)
         log_debug ("request", "req=%016" PRIx64 " kind=%s session=%016" PRIx64,
                    session->trace, envelope_kind (job->env), job->session);
-    if (upgrade_ask (self, job->env, &job->err) < 0)
+    if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
-    if (row->right == LINK_ADMINS && !roster_admin (self->roster, job->user))
+    if (row->right == LINK_ADMINS && !registry_is_admin (self->roster, job->user))
         return fail (&job->err, DFS_EPERM, "only administrators can do this");
     return DFS_OK;
 }
 
-void front_drain (links_t *self)
+void frontend_receive (links_t *self)
 {
-    answer_link (self, &self->front, front_row, check);
+    dispatch_messages (self, &self->front, frontend_find_handler, check);
 }
 
 /* --- hello --- */
@@ -168,7 +168,7 @@ static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *h
     conn->session = session;
     if (left) { /* by its own will: it does not come back */
         left->conn = NULL;
-        front_forget (self, left);
+        links_end_session (self, left);
     }
     return session;
 }
@@ -194,7 +194,7 @@ static void welcome (links_t *self, session_t *session, job_t *job)
     message_set (&job->answer, session, session->id);
     envelope_put (&job->answer, &w->base);
     /* It has gone since, and its monitor's event came before its hello. */
-    if (front_reply (self, job) == DFS_EUNAVAIL)
+    if (reply_send (self, job) == DFS_EUNAVAIL)
         lose (self, session->conn);
 }
 
@@ -207,55 +207,55 @@ static void find_place (links_t *self, int fd, char place[CORE_LOCATION_MAX])
     size_t pos = 0;
     bool found = false;
 
-    if (!near_address (fd, client))
+    if (!locality_peer_address (fd, client))
         return;
-    while ((conn = near_find (self->workers, client, &pos))) {
-        const Dfs__Member *m = roster_worker_id (self->roster, conn->worker);
+    while ((conn = locality_next_worker (self->workers, client, &pos))) {
+        const Dfs__Member *m = registry_worker_by_id (self->roster, conn->worker);
 
         if (!m || !m->location)
             continue;
         if (found)
-            near_common (place, m->location);
+            locality_common_prefix (place, m->location);
         else
             snprintf (place, CORE_LOCATION_MAX, "%s", m->location);
         found = true;
     }
 }
 
-int front_hello (links_t *self, conn_t *conn, job_t *job)
+int frontend_hello (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Hello *hello = job->env->hello;
 
     int rc = hello_check (self, job, DFS__ROLE__ROLE_CLIENT, "front", &job->err);
     if (rc < 0 && rc != DFS_EPROTO)
-        links_drop (self, "front", &job->from, job->err.text);
+        links_log_dropped (self, "front", &job->from, job->err.text);
     if (rc < 0)
         return rc;
-    const Dfs__User *user = roster_user (self->roster, hello->name);
+    const Dfs__User *user = registry_user (self->roster, hello->name);
     bool stale = hello->stale && self->roster->directory->seeded;
-    if (!links_serves (self) && !stale)
-        return front_not_leader (self, job);
+    if (!links_is_serving (self) && !stale)
+        return reply_not_leader (self, job);
     if (!user)
         return fail (&job->err, DFS_EAUTH, "no such user");
-    enum keyring_use use = keyring_use (self, user, job->from.key);
-    if (use == KEYRING_OFF)
+    enum keyring_status use = keyring_status (self, user, job->from.key);
+    if (use == KEYRING_DISABLED)
         return fail (&job->err, DFS_EAUTH, "an administrator has disabled user %s",
                      user->name);
-    if (use == KEYRING_NO)
+    if (use == KEYRING_UNKNOWN)
         return fail (&job->err, DFS_EAUTH, "this key is no longer valid for user %s",
                      user->name);
     const Dfs__User *who =
-        hello->as ? login_who (self, user, hello->as, &job->err) : NULL;
+        hello->as ? login_resolve_user (self, user, hello->as, &job->err) : NULL;
     if (hello->as && !who)
         return job->err.code;
     /* The monitor has told by now if this descriptor had another connection before. */
-    front_closed (self);
-    conn = link_hello (&self->front, &job->from);
+    frontend_reap_closed (self);
+    conn = link_register (&self->front, &job->from);
     uint32_t speaks = who ? who->id : 0;
     session_t *session =
         conn ? find_session (self, conn, hello, user->id, speaks) : NULL;
     if (!session) {
-        links_drop (self, "front", &job->from, "cannot open a session for this Hello");
+        links_log_dropped (self, "front", &job->from, "cannot open a session for this Hello");
         return !conn || clients_full (self->clients)
                    ? fail (&job->err, DFS_EAGAIN,
                            "the broker has too many client sessions")
@@ -273,11 +273,11 @@ int front_hello (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-int front_ping (links_t *self, conn_t *conn, job_t *job)
+int frontend_ping (links_t *self, conn_t *conn, job_t *job)
 {
     static Dfs__Ping ping = DFS__PING__INIT;
 
-    return links_several (self) && (!conn || !conn->session)
-               ? front_not_leader (self, job)
-               : front_answer (self, job, &ping.base);
+    return links_is_replicated (self) && (!conn || !conn->session)
+               ? reply_not_leader (self, job)
+               : reply_with (self, job, &ping.base);
 }

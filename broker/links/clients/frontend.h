@@ -5,33 +5,33 @@
 
 #include "broker/links/context.h"
 
-#define ONLY_JOIN "an invitation token can be used only with 'dfs-client join'"
+#define ONLY_JOIN_TEXT "an invitation token can be used only with 'dfs-client join'"
 
-void front_drain (links_t *self);
+void frontend_receive (links_t *self);
 /* Connections that ended. */
-void front_closed (links_t *self);
+void frontend_reap_closed (links_t *self);
 
 /* NULL: no client asks that. */
-const link_row_t *front_row (Dfs__Envelope__BodyCase body);
-link_handler_f front_hello, front_ping, front_ask, front_look_up, front_list,
-    front_fetch, front_cancel, front_change, front_place, front_status, front_admin,
-    front_scrub, front_watch;
+const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body);
+link_handler_f frontend_hello, frontend_ping, frontend_query, frontend_lookup, frontend_list,
+    frontend_fetch, frontend_cancel, frontend_change, frontend_place, frontend_status, frontend_admin,
+    frontend_scrub, frontend_watch;
 /* Came back from where the tables are: a look-up or listing, totals; or from the
  * workers. */
-void front_answered (links_t *self, job_t *job);
-void front_totals (links_t *self, mail_totals_t *mail);
+void frontend_lookup_done (links_t *self, job_t *job);
+void frontend_totals_done (links_t *self, mail_totals_t *mail);
 /* A transfer or an exchange of brokers has ended; none of them is of interest any more.
  */
-void errands_answered (links_t *self, const mail_journal_t *mail);
-void errands_clear (links_t *self);
-void front_verified (links_t *self, const action_t *action);
+void frontend_broker_op_done (links_t *self, const mail_journal_t *mail);
+void frontend_broker_ops_clear (links_t *self);
+void frontend_verify_done (links_t *self, const action_t *action);
 
-/* What an administrator asks for by front_admin; fails as a handler does. */
-typedef int (front_admin_f) (links_t *self, job_t *job);
-front_admin_f front_policies, front_policy_set, front_policy_remove, front_rebalance,
-    front_reclaim_resume, front_reclaim_undo, front_reclaim_explain, front_brokers;
+/* What an administrator asks for by frontend_admin; fails as a handler does. */
+typedef int (frontend_admin_f) (links_t *self, job_t *job);
+frontend_admin_f frontend_policy_list, frontend_policy_set, frontend_policy_remove, frontend_rebalance,
+    frontend_reclaim_resume, frontend_reclaim_undo, frontend_reclaim_explain, frontend_brokers;
 /* The totals that JOB asked for; likewise. */
-typedef int (front_totals_f) (links_t *self, job_t *job, const mail_totals_t *mail);
-front_totals_f front_reclaim_totals, front_worker_checked, front_policy_looked;
+typedef int (frontend_totals_f) (links_t *self, job_t *job, const mail_totals_t *mail);
+frontend_totals_f frontend_reclaim_undo_round, frontend_worker_remove_checked, frontend_policy_remove_round;
 
 #endif

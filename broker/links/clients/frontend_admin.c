@@ -36,13 +36,13 @@ static int propose_worker (links_t *self, job_t *job, Dfs__Member *member)
     set.member = member;
     log_info ("admin_worker", "name=%s draining=%d removed=%d", member->name,
               member->draining, member->removed);
-    return pending_own (self, &set.base, job, true);
+    return pending_propose_internal (self, &set.base, job, true);
 }
 
-int front_worker_checked (links_t *self, job_t *job, const mail_totals_t *mail)
+int frontend_worker_remove_checked (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     const Dfs__Admin *ask = job->env->admin;
-    const Dfs__Member *found = roster_worker (self->roster, ask->worker);
+    const Dfs__Member *found = registry_worker (self->roster, ask->worker);
     Dfs__Member member;
     int state = WORKER_REMOVED;
 
@@ -50,7 +50,7 @@ int front_worker_checked (links_t *self, job_t *job, const mail_totals_t *mail)
         if (mail->workers[i].member.id == mail->worker)
             state = mail->workers[i].state;
     if (!self->leads)
-        return front_not_leader (self, job);
+        return reply_not_leader (self, job);
     if (!found || found->id != mail->worker)
         return fail (&job->err, DFS_EAGAIN,
                      "the set of workers changed during the request: try again");
@@ -70,21 +70,21 @@ static int set_worker (links_t *self, job_t *job)
 
     if (check_text (ask->worker, NAME_MAX_LEN, "the worker name", &job->err) < 0)
         return job->err.code;
-    found = roster_worker (self->roster, ask->worker);
+    found = registry_worker (self->roster, ask->worker);
     /* The answer may have been lost: it is asked again. */
-    if (!found && remove && roster_was_worker (self->roster, ask->worker))
-        return front_admin_done (self, job);
+    if (!found && remove && registry_worker_removed (self->roster, ask->worker))
+        return reply_admin_done (self, job);
     if (!found)
         return fail (&job->err, DFS_ENOENT, "no such worker");
     if (remove) {
         /* Whether data depends on it is known where the core is. */
         job->refs++;
-        reads_totals (self, job, found->id);
+        reads_request_totals (self, job, found->id);
         return DFS_OK;
     }
     member = *found;
     message_set (&member, draining, ask->action == DFS__ADMIN_ACTION__ADMIN_DRAIN);
-    return member.draining == found->draining ? front_admin_done (self, job)
+    return member.draining == found->draining ? reply_admin_done (self, job)
                                               : propose_worker (self, job, &member);
 }
 
@@ -96,14 +96,14 @@ static int set_level (links_t *self, job_t *job)
     Dfs__OpLevel what = DFS__OP_LEVEL__INIT;
 
     if (level <= self->level) /* its answer may have been lost */
-        return front_admin_done (self, job);
-    if (upgrade_may (self, level, &job->err) < 0)
+        return reply_admin_done (self, job);
+    if (upgrade_check_level (self, level, &job->err) < 0)
         return job->err.code;
     what.level = level;
     what.needs = (char *)(uintptr_t)level_version (level);
     log_info ("admin_upgrade", "level=%u", level);
-    upkeep_users (self);
-    return pending_own (self, &what.base, job, true);
+    maintenance_import_users (self);
+    return pending_propose_internal (self, &what.base, job, true);
 }
 
 static int resume_repair (links_t *self, job_t *job)
@@ -111,27 +111,27 @@ static int resume_repair (links_t *self, job_t *job)
     event_t event = {.type = EVENT_REPAIR_RESUME};
 
     links_step (self, &event);
-    return front_admin_done (self, job);
+    return reply_admin_done (self, job);
 }
 
-static front_admin_f *const actions[] = {
+static frontend_admin_f *const actions[] = {
     [DFS__ADMIN_ACTION__ADMIN_DRAIN] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_UNDRAIN] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_REMOVE] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_REPAIR_RESUME] = resume_repair,
-    [DFS__ADMIN_ACTION__ADMIN_POLICIES] = front_policies,
-    [DFS__ADMIN_ACTION__ADMIN_POLICY_SET] = front_policy_set,
-    [DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE] = front_policy_remove,
-    [DFS__ADMIN_ACTION__ADMIN_REBALANCE] = front_rebalance,
-    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_RESUME] = front_reclaim_resume,
-    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_UNDO] = front_reclaim_undo,
-    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_EXPLAIN] = front_reclaim_explain,
-    [DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER] = front_brokers,
-    [DFS__ADMIN_ACTION__ADMIN_BROKERS_REPLACE] = front_brokers,
+    [DFS__ADMIN_ACTION__ADMIN_POLICIES] = frontend_policy_list,
+    [DFS__ADMIN_ACTION__ADMIN_POLICY_SET] = frontend_policy_set,
+    [DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE] = frontend_policy_remove,
+    [DFS__ADMIN_ACTION__ADMIN_REBALANCE] = frontend_rebalance,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_RESUME] = frontend_reclaim_resume,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_UNDO] = frontend_reclaim_undo,
+    [DFS__ADMIN_ACTION__ADMIN_RECLAIM_EXPLAIN] = frontend_reclaim_explain,
+    [DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER] = frontend_brokers,
+    [DFS__ADMIN_ACTION__ADMIN_BROKERS_REPLACE] = frontend_brokers,
     [DFS__ADMIN_ACTION__ADMIN_UPGRADE] = set_level,
 };
 
-int front_admin (links_t *self, conn_t *conn, job_t *job)
+int frontend_admin (links_t *self, conn_t *conn, job_t *job)
 {
     size_t action = (size_t)job->env->admin->action;
 

@@ -11,7 +11,7 @@
 #include "msgs/check.h"
 
 /* A transfer or an exchange that goes on, or has ended and was not told yet. */
-typedef struct broker_errand {
+typedef struct broker_op {
     list_t node;
     uint64_t cookie;
     bool ended;
@@ -19,18 +19,18 @@ typedef struct broker_errand {
     char text[256];
     Dfs__AdminAction action;
     char broker[CORE_NAME_MAX];
-} broker_errand_t;
+} broker_op_t;
 
-void errands_clear (links_t *self)
+void frontend_broker_ops_clear (links_t *self)
 {
-    LIST_EACH (broker_errand_t, errand, &self->errands, node)
+    LIST_EACH (broker_op_t, errand, &self->errands, node)
         free (errand);
     list_init (&self->errands);
 }
 
-void errands_answered (links_t *self, const mail_journal_t *mail)
+void frontend_broker_op_done (links_t *self, const mail_journal_t *mail)
 {
-    LIST_EACH (broker_errand_t, e, &self->errands, node) {
+    LIST_EACH (broker_op_t, e, &self->errands, node) {
         if (e->cookie != mail->cookie)
             continue;
         e->ended = true;
@@ -41,11 +41,11 @@ void errands_answered (links_t *self, const mail_journal_t *mail)
     }
 }
 
-static broker_errand_t *begin (links_t *self, Dfs__AdminAction action,
+static broker_op_t *begin (links_t *self, Dfs__AdminAction action,
                                const char *broker)
 {
     static uint64_t last; /* reactor thread only */
-    broker_errand_t *errand = memory_zalloc (sizeof *errand);
+    broker_op_t *errand = memory_zalloc (sizeof *errand);
 
     errand->cookie = ++last;
     errand->action = action;
@@ -59,11 +59,11 @@ static broker_errand_t *begin (links_t *self, Dfs__AdminAction action,
     return errand;
 }
 
-int front_brokers (links_t *self, job_t *job)
+int frontend_brokers (links_t *self, job_t *job)
 {
     const Dfs__Admin *ask = job->env->admin;
     Dfs__AdminReply out = DFS__ADMIN_REPLY__INIT;
-    broker_errand_t *errand = NULL;
+    broker_op_t *errand = NULL;
     int rc = DFS_OK;
 
     if (check_text (ask->broker, CORE_NAME_MAX - 1, "the broker name", &job->err) < 0)
@@ -72,8 +72,8 @@ int front_brokers (links_t *self, job_t *job)
         return fail (&job->err, DFS_ENOENT, "no such broker");
     if (ask->action == DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER &&
         strcmp (ask->broker, self->config.broker->name) == 0)
-        return front_admin_done (self, job);
-    LIST_EACH (broker_errand_t, e, &self->errands, node)
+        return reply_admin_done (self, job);
+    LIST_EACH (broker_op_t, e, &self->errands, node)
         if (e->action == ask->action && strcmp (e->broker, ask->broker) == 0)
             errand = e;
     if (!errand)
@@ -86,5 +86,5 @@ int front_brokers (links_t *self, job_t *job)
         list_remove (&errand->node);
         free (errand);
     }
-    return rc < 0 ? rc : front_answer (self, job, &out.base);
+    return rc < 0 ? rc : reply_with (self, job, &out.base);
 }

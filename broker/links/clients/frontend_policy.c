@@ -14,16 +14,16 @@
 #define NAME_MAX_LEN   63
 #define DEFAULT_POLICY 1
 
-int front_policies (links_t *self, job_t *job)
+int frontend_policy_list (links_t *self, job_t *job)
 {
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
     reply.policies = self->roster->directory->policies;
     reply.n_policies = self->roster->directory->n_policies;
-    return front_answer (self, job, &reply.base);
+    return reply_with (self, job, &reply.base);
 }
 
-int front_policy_set (links_t *self, job_t *job)
+int frontend_policy_set (links_t *self, job_t *job)
 {
     const Dfs__Admin *ask = job->env->admin;
     Dfs__OpPolicySet set = DFS__OP_POLICY_SET__INIT;
@@ -51,12 +51,12 @@ int front_policy_set (links_t *self, job_t *job)
     set.policy = &policy;
     log_info ("admin_policy", "id=%u name=%s replicas=%u", policy.id, policy.name,
               policy.replicas);
-    return pending_own (self, &set.base, job, true);
+    return pending_propose_internal (self, &set.base, job, true);
 }
 
 /* --- one is removed --- */
 
-int front_policy_remove (links_t *self, job_t *job)
+int frontend_policy_remove (links_t *self, job_t *job)
 {
     const Dfs__Policy *asked = job->env->admin->policy;
 
@@ -64,12 +64,12 @@ int front_policy_remove (links_t *self, job_t *job)
         return fail (
             &job->err, DFS_EPROTO,
             "invalid Admin request: the policy is missing or has an invalid name");
-    if (!roster_policy_id (self->roster, asked->id))
+    if (!registry_policy_by_id (self->roster, asked->id))
         return fail (&job->err, DFS_ENOENT, "no such policy");
     if (asked->id == DEFAULT_POLICY)
         return fail (&job->err, DFS_EINVAL, "the default policy cannot be removed");
     job->refs++;
-    reads_round (self, job);
+    reads_next_round (self, job);
     return DFS_OK;
 }
 
@@ -86,7 +86,7 @@ static int propose (links_t *self, job_t *job, const policy_use_t *use,
     log_info ("admin_policy", "id=%" PRIu32 " remove=%d", use->policy, (int)step);
     if (step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END)
         job->round = 0;
-    return pending_own (self, &remove.base, job,
+    return pending_propose_internal (self, &remove.base, job,
                         step != DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
 }
 
@@ -113,13 +113,13 @@ static bool used (const policy_use_t *use, char *text, size_t cap)
     return len > 0;
 }
 
-int front_policy_looked (links_t *self, job_t *job, const mail_totals_t *mail)
+int frontend_policy_remove_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     const policy_use_t *use = &mail->use;
     char what[200];
 
     if (!self->leads)
-        return front_not_leader (self, job);
+        return reply_not_leader (self, job);
     if (mail->code < 0)
         return fail (&job->err, mail->code,
                      "cannot determine whether the policy is in use");

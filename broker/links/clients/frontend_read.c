@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Clients' reading: what needs the tables goes to storage and comes back to
- * front_answered; fetches go to the core. */
+ * frontend_lookup_done; fetches go to the core. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -31,9 +31,9 @@
 static void read_at (links_t *self, job_t *job, uint64_t at)
 {
     if (job->stale || (at && at <= self->log_index))
-        reads_ask (self, job);
+        reads_submit (self, job);
     else
-        reads_add (self, job);
+        reads_submit_linearizable (self, job);
 }
 
 /* BASES: numbers of inodes beside the paths, for none or for each. */
@@ -100,7 +100,7 @@ static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
     }
 }
 
-int front_ask (links_t *self, conn_t *conn, job_t *job)
+int frontend_query (links_t *self, conn_t *conn, job_t *job)
 {
     uint64_t at = 0;
     const char *wrong = check_question (job->env, &at);
@@ -109,20 +109,20 @@ int front_ask (links_t *self, conn_t *conn, job_t *job)
     if (wrong)
         return fail (&job->err, DFS_EPROTO, "%s", wrong);
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->login)
-        return front_login (self, conn, job);
+        return login_request (self, conn, job);
     read_at (self, job, at);
     return DFS_OK;
 }
 
 /* What is checked where the tables are. */
-int front_look_up (links_t *self, conn_t *conn, job_t *job)
+int frontend_lookup (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
-    reads_ask (self, job);
+    reads_submit (self, job);
     return DFS_OK;
 }
 
-int front_list (links_t *self, conn_t *conn, job_t *job)
+int frontend_list (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__List *ask = job->env->list;
 
@@ -139,21 +139,21 @@ int front_list (links_t *self, conn_t *conn, job_t *job)
     ask->has_limit = true;
     job->index = self->log_index;
     if (ask->lost && !self->leads)
-        return front_not_leader (self, job);
+        return reply_not_leader (self, job);
     if (ask->has_index && ask->index > 0)
-        reads_ask (self, job); /* the next page of what was confirmed */
+        reads_submit (self, job); /* the next page of what was confirmed */
     else
         read_at (self, job, ask->at);
     return DFS_OK;
 }
 
-int front_watch (links_t *self, conn_t *conn, job_t *job)
+int frontend_watch (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Touched begun = DFS__TOUCHED__INIT;
 
     conn->watches = self->feed->watched = true;
     begun.index = self->log_index;
-    return front_answer (self, job, &begun.base);
+    return reply_with (self, job, &begun.base);
 }
 
 /* --- fetch --- */
@@ -171,7 +171,7 @@ static int take_handles (links_t *self, const job_t *job, handle_t *out,
         if (out[i].user != job->user)
             return fail (err, DFS_EPERM, "the file handle belongs to another user");
         if (out[i].expiry_ns < links_log_time (self) ||
-            roster_lost_rights (self->roster, job->user, out[i].since))
+            registry_permissions_revoked (self->roster, job->user, out[i].since))
             return fail (err, DFS_ESTALE,
                          "the file handle has expired: open the file again");
     }
@@ -201,7 +201,7 @@ static int take_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_h
     return DFS_OK;
 }
 
-int front_fetch (links_t *self, conn_t *conn, job_t *job)
+int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Fetch *ask = job->env->fetch;
     handle_t *handles;
@@ -213,8 +213,8 @@ int front_fetch (links_t *self, conn_t *conn, job_t *job)
         return fail (
             &job->err, DFS_EPROTO,
             "invalid Fetch request: the number of handles or pieces is out of range");
-    handles = links_need (self, ask->n_handles * sizeof *handles);
-    pieces = links_need (self, ask->n_pieces * sizeof *pieces);
+    handles = links_alloc (self, ask->n_handles * sizeof *handles);
+    pieces = links_alloc (self, ask->n_pieces * sizeof *pieces);
     int rc = take_handles (self, job, handles, &job->err);
     for (size_t i = 0; rc == DFS_OK && i < ask->n_pieces; i++)
         rc =
@@ -233,7 +233,7 @@ int front_fetch (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-int front_cancel (links_t *self, conn_t *conn, job_t *job)
+int frontend_cancel (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Cancel *ask = job->env->cancel;
 
@@ -269,7 +269,7 @@ static void name_replicas (links_t *self, job_t *job)
 
         for (size_t k = 0; k < chunk->n_replicas; k++) {
             Dfs__Replica *r = chunk->replicas[k];
-            const Dfs__Member *m = roster_worker_id (self->roster, r->worker);
+            const Dfs__Member *m = registry_worker_by_id (self->roster, r->worker);
 
             if (!m)
                 continue; /* of a worker that was removed */
@@ -292,7 +292,7 @@ static void start_verify (links_t *self, job_t *job)
         waiting++;
     if (waiting >= VERIFY_MAX) {
         /* asked again a little later; others' have room meanwhile */
-        front_refuse (self, job, DFS_EAGAIN,
+        reply_error (self, job, DFS_EAGAIN,
                       "this client has too many verifications in progress");
         return;
     }
@@ -307,7 +307,7 @@ static void start_verify (links_t *self, job_t *job)
     links_step (self, &event);
 }
 
-void front_answered (links_t *self, job_t *job)
+void frontend_lookup_done (links_t *self, job_t *job)
 {
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         listing_done (self, job);
@@ -320,7 +320,7 @@ void front_answered (links_t *self, job_t *job)
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);
-        front_reply (self, job);
+        reply_send (self, job);
     }
     job_release (job);
 }
@@ -333,7 +333,7 @@ static job_t *find_verify (const session_t *session, uint64_t seq)
     return NULL;
 }
 
-void front_verified (links_t *self, const action_t *action)
+void frontend_verify_done (links_t *self, const action_t *action)
 {
     const action_verify_reply_t *reply = &action->u.verify_reply;
     session_t *session = clients_get (self->clients, reply->session);
@@ -350,10 +350,10 @@ void front_verified (links_t *self, const action_t *action)
         Dfs__VerifiedReplica *r =
             links_add (self, out, replicas, links_new_message (self, verified_replica));
         const core_verified_t *v = &reply->replicas[i];
-        const Dfs__Member *m = roster_worker_id (self->roster, v->worker);
+        const Dfs__Member *m = registry_worker_by_id (self->roster, v->worker);
         r->key = links_key (self, &v->key);
         r->worker = v->worker;
-        r->name = m ? m->name : links_text (self, "?");
+        r->name = m ? m->name : links_strdup (self, "?");
         r->code = v->code;
         message_set (r, bytes, v->bytes);
         message_set (r, verified_at_ns, v->verified_at);
@@ -363,6 +363,6 @@ void front_verified (links_t *self, const action_t *action)
     else {
         envelope_put (&job->answer, &out->base);
     }
-    front_reply (self, job);
+    reply_send (self, job);
     job_release (job);
 }

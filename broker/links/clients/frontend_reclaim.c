@@ -19,13 +19,13 @@ static int hold (links_t *self, job_t *job, bool held, char *why)
     set.held = held;
     set.why = why;
     log_info ("admin_reclaim", "held=%d", held);
-    return pending_own (self, &set.base, job, job->round == 0);
+    return pending_propose_internal (self, &set.base, job, job->round == 0);
 }
 
 /* First nothing more goes, then the marks are lifted: one entry after the other, each
  * when the one before is applied. What one request does not come to the client asks
  * for again. */
-int front_reclaim_totals (links_t *self, job_t *job, const mail_totals_t *mail)
+int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     static char why[] = "undone by an operator"; /* stored: see namespace/reword.h */
     uint64_t left = mail->totals.condemned;
@@ -33,43 +33,43 @@ int front_reclaim_totals (links_t *self, job_t *job, const mail_totals_t *mail)
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
     if (!self->leads)
-        return front_not_leader (self, job);
+        return reply_not_leader (self, job);
     if (job->round > 1 && (left == 0 || job->round > UNDO_ROUNDS)) {
         message_tell (&reply, left, left);
-        return front_answer (self, job, &reply.base);
+        return reply_with (self, job, &reply.base);
     }
     if (job->round == 1 && !(mail->hold.held && strcmp (mail->hold.why, why) == 0))
         hold (self, job, true, why);
     undo.max_records = UNDO_RECORDS;
-    return pending_own (self, &undo.base, job, true);
+    return pending_propose_internal (self, &undo.base, job, true);
 }
 
-int front_rebalance (links_t *self, job_t *job)
+int frontend_rebalance (links_t *self, job_t *job)
 {
     event_t event = {.type = EVENT_REBALANCE};
 
     log_info ("admin_rebalance", "begin=1");
     links_step (self, &event);
-    return front_admin_done (self, job);
+    return reply_admin_done (self, job);
 }
 
-int front_reclaim_resume (links_t *self, job_t *job)
+int frontend_reclaim_resume (links_t *self, job_t *job)
 {
     return hold (self, job, false, NULL);
 }
 
-int front_reclaim_undo (links_t *self, job_t *job)
+int frontend_reclaim_undo (links_t *self, job_t *job)
 {
     job->refs++;
-    reads_round (self, job);
+    reads_next_round (self, job);
     return DFS_OK;
 }
 
-int front_reclaim_explain (links_t *self, job_t *job)
+int frontend_reclaim_explain (links_t *self, job_t *job)
 {
     if (job->env->admin->n_keys > KEYS_MAX)
         return fail (&job->err, DFS_ETOOBIG, "too many chunks in one request");
     job->grace_ns = self->config.cluster->reclaim_grace_ns;
-    reads_ask (self, job);
+    reads_submit (self, job);
     return DFS_OK;
 }

@@ -10,15 +10,15 @@ static void order_scrub (links_t *self, conn_t *conn, Dfs__ScrubReply *reply)
 {
     Dfs__ScrubOrder order = DFS__SCRUB_ORDER__INIT;
 
-    links_add (self, reply, workers, links_text (self, conn->name));
-    back_order (self, conn->worker, &order.base, NULL);
+    links_add (self, reply, workers, links_strdup (self, conn->name));
+    backend_order (self, conn->worker, &order.base, NULL);
 }
 
 /* The order is given to who is there; one that is away hears nothing of it. */
-int front_scrub (links_t *self, conn_t *conn, job_t *job)
+int frontend_scrub (links_t *self, conn_t *conn, job_t *job)
 {
     const char *name = job->env->scrub->worker;
-    const Dfs__Member *member = name ? roster_worker (self->roster, name) : NULL;
+    const Dfs__Member *member = name ? registry_worker (self->roster, name) : NULL;
     Dfs__ScrubReply reply = DFS__SCRUB_REPLY__INIT;
     size_t pos = 0;
 
@@ -29,5 +29,5 @@ int front_scrub (links_t *self, conn_t *conn, job_t *job)
             order_scrub (self, conn, &reply);
     if (reply.n_workers == 0)
         return fail (&job->err, DFS_EUNAVAIL, "no worker to scrub is connected");
-    return front_answer (self, job, &reply.base);
+    return reply_with (self, job, &reply.base);
 }

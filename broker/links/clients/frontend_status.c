@@ -6,39 +6,39 @@
 #include "broker/links/status/status.h"
 #include "broker/links/transport/reply.h"
 
-int front_status (links_t *self, conn_t *conn, job_t *job)
+int frontend_status (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
     job->refs++;
     if (self->hangs)
-        status_answer (self, job, &self->stall->last);
+        status_reply (self, job, &self->stall->last);
     else
-        reads_totals (self, job, 0);
+        reads_request_totals (self, job, 0);
     return DFS_OK;
 }
 
-void front_totals (links_t *self, mail_totals_t *mail)
+void frontend_totals_done (links_t *self, mail_totals_t *mail)
 {
     job_t *job = mail->job;
 
     if (!job) {
-        stall_remember (self, mail);
+        stall_cache_totals (self, mail);
         return;
     }
     self->n_asked--;
     mail->job = NULL;
     if (job->env->body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS) {
-        status_answer (self, job, mail);
-        stall_remember (self, mail);
+        status_reply (self, job, mail);
+        stall_cache_totals (self, mail);
         return;
     }
     Dfs__AdminAction asked = job->env->admin->action;
     int rc = asked == DFS__ADMIN_ACTION__ADMIN_REMOVE
-                 ? front_worker_checked (self, job, mail)
+                 ? frontend_worker_remove_checked (self, job, mail)
              : asked == DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE
-                 ? front_policy_looked (self, job, mail)
-                 : front_reclaim_totals (self, job, mail);
+                 ? frontend_policy_remove_round (self, job, mail)
+                 : frontend_reclaim_undo_round (self, job, mail);
     if (rc < 0)
-        front_refuse (self, job, rc, job->err.text);
+        reply_error (self, job, rc, job->err.text);
     job_release (job);
 }

@@ -18,7 +18,7 @@ static int check_session (links_t *self, const session_t *session, const Dfs__Op
     bool joins = op->op_case == DFS__OP__OP_JOIN;
 
     if (session->invited && !joins)
-        return fail (err, DFS_EPERM, ONLY_JOIN);
+        return fail (err, DFS_EPERM, ONLY_JOIN_TEXT);
     if (joins && (!session->invited || op->join->invitation.len != 32 ||
                   memcmp (op->join->invitation.data, session->key, 32) != 0))
         return fail (err, DFS_EPERM, "joining requires a valid invitation token");
@@ -31,7 +31,7 @@ static int check_session (links_t *self, const session_t *session, const Dfs__Op
     return DFS_OK;
 }
 
-int front_change (links_t *self, conn_t *conn, job_t *job)
+int frontend_change (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Change *ask = job->env->change;
     uint64_t done_below = ask->done_below;
@@ -49,7 +49,7 @@ int front_change (links_t *self, conn_t *conn, job_t *job)
 
         int rc = check_op (request->op, false, &err);
         if (rc < 0)
-            links_drop (self, "front", &job->from, err.text);
+            links_log_dropped (self, "front", &job->from, err.text);
         else
             rc = check_session (self, conn->session, request->op, &err);
         if (rc == DFS_OK)
@@ -76,7 +76,7 @@ static int take_item (const Dfs__PlaceItem *in, event_place_item_t *out,
     return DFS_OK;
 }
 
-int front_place (links_t *self, conn_t *conn, job_t *job)
+int frontend_place (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Place *ask = job->env->place;
     event_place_item_t *items;
@@ -85,7 +85,7 @@ int front_place (links_t *self, conn_t *conn, job_t *job)
     if (ask->n_items == 0 || ask->n_items > CORE_PLACE_ITEMS)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Place request: the number of items is out of range");
-    items = links_need (self, ask->n_items * sizeof *items);
+    items = links_alloc (self, ask->n_items * sizeof *items);
     for (size_t i = 0; i < ask->n_items; i++)
         if (take_item (ask->items[i], &items[i], &job->err) < 0)
             return job->err.code;
@@ -93,7 +93,7 @@ int front_place (links_t *self, conn_t *conn, job_t *job)
                      .u.place = {.session = job->session,
                                  .seq = job->env->seq,
                                  .upload = ask->upload,
-                                 .prove = roster_sends_all (self->roster, user),
+                                 .prove = registry_must_send_chunks (self->roster, user),
                                  .look = ask->look,
                                  .policy = ask->policy,
                                  .items = items,

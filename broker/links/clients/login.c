@@ -14,19 +14,19 @@
 #define NAME_LEN      63
 #define SPEAKS        "speaks"
 
-const Dfs__User *login_who (links_t *self, const Dfs__User *gateway, const char *as,
+const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway, const char *as,
                             dfs_error_t *err)
 {
     uint32_t user =
         token_user (self->config.handle_key, SPEAKS, as, links_log_time (self) / SEC);
     const Dfs__User *who =
-        user ? roster_user_id (self->roster, user) : roster_access (self->roster, as);
+        user ? registry_user_by_id (self->roster, user) : registry_user_by_access_key (self->roster, as);
     uint64_t id = 0, expires = 0;
 
     if (user)
         token_read (as, &id, &expires);
-    if (who && roster_speaks (self->roster, gateway, who) &&
-        !roster_logged_out (who, id, expires))
+    if (who && registry_can_act_for (self->roster, gateway, who) &&
+        !registry_logged_out (who, id, expires))
         return who;
     fail (err, DFS_EAUTH,
           "the login or access key used through gateway %s is no longer valid",
@@ -39,7 +39,7 @@ static int answer (links_t *self, job_t *job, const char *token,
 {
     Dfs__UsersReply *reply = links_new_message (self, users_reply);
 
-    reply->secret = links_text (self, token);
+    reply->secret = links_strdup (self, token);
     if (node) {
         Dfs__GatewayAt *at = links_new_message (self, gateway_at);
         at->name = node->name;
@@ -49,7 +49,7 @@ static int answer (links_t *self, job_t *job, const char *token,
         message_set (at, plain, node->gateway.plain);
         reply->gateway = at;
     }
-    return front_answer (self, job, &reply->base);
+    return reply_with (self, job, &reply->base);
 }
 
 /* The gateway called NAME ("": the first one), if the configuration here has it. */
@@ -60,12 +60,12 @@ static const cluster_node_t *find (const cluster_t *cluster, const char *name)
                                  : NULL;
 }
 
-int front_login (links_t *self, conn_t *conn, job_t *job)
+int login_request (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Users *ask = job->env->users;
     const cluster_node_t *node = find (self->config.cluster, ask->login);
     const char *name = node ? node->name : ask->login;
-    const Dfs__User *asker = roster_user_id (self->roster, job->user);
+    const Dfs__User *asker = registry_user_by_id (self->roster, job->user);
     uint64_t now = links_log_time (self) / SEC;
     char purpose[NAME_LEN + 16], token[TOKEN_USER];
 
@@ -85,8 +85,8 @@ int front_login (links_t *self, conn_t *conn, job_t *job)
         return answer (self, job, token, node);
     }
     uint32_t user = token_user (self->config.handle_key, purpose, ask->link, now);
-    const Dfs__User *who = user ? roster_user_id (self->roster, user) : NULL;
-    if (!who || !roster_speaks (self->roster, asker, who))
+    const Dfs__User *who = user ? registry_user_by_id (self->roster, user) : NULL;
+    if (!who || !registry_can_act_for (self->roster, asker, who))
         return fail (&job->err, DFS_EPERM,
                      "this login link is invalid or has expired: get a new one with "
                      "'dfs-client login'");

@@ -8,10 +8,10 @@
 #include "broker/links/context.h"
 
 /* Users.login: gives the link, or takes one and gives the token. */
-link_handler_f front_login;
+link_handler_f login_request;
 /* Whom GATEWAY speaks for in a session that began with Hello.as AS. Borrowed until the
  * next directory; NULL: for nobody. */
-const Dfs__User *login_who (links_t *self, const Dfs__User *gateway, const char *as,
+const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway, const char *as,
                             dfs_error_t *err);
 
 #endif

@@ -54,7 +54,7 @@ static bool take_listing (links_t *links, job_t *job)
 
     if (links->n_listing >= LISTING_MAX ||
         (session && session->n_listing >= LISTING_SESSION)) {
-        front_refuse (links, job, DFS_EAGAIN,
+        reply_error (links, job, DFS_EAGAIN,
                       "too many directory listings are in progress");
         return false;
     }
@@ -64,7 +64,7 @@ static bool take_listing (links_t *links, job_t *job)
     return true;
 }
 
-void reads_ask (links_t *links, job_t *job)
+void reads_submit (links_t *links, job_t *job)
 {
     if (job->env->body_case != DFS__ENVELOPE__BODY_LIST)
         links->n_asked++;
@@ -75,7 +75,7 @@ void reads_ask (links_t *links, job_t *job)
     storage_push (links->storage, &job->head);
 }
 
-void reads_totals (links_t *links, job_t *job, uint32_t worker)
+void reads_request_totals (links_t *links, job_t *job, uint32_t worker)
 {
     mail_totals_t *mail = mail_new (MAIL_TOTALS, sizeof *mail);
 
@@ -88,16 +88,16 @@ void reads_totals (links_t *links, job_t *job, uint32_t worker)
     storage_push (links->storage, &mail->head);
 }
 
-void reads_round (links_t *links, job_t *job)
+void reads_next_round (links_t *links, job_t *job)
 {
     job->round++;
-    reads_totals (links, job, 0);
+    reads_request_totals (links, job, 0);
 }
 
-void reads_add (links_t *links, job_t *job)
+void reads_submit_linearizable (links_t *links, job_t *job)
 {
-    if (!links_several (links)) {
-        reads_ask (links, job);
+    if (!links_is_replicated (links)) {
+        reads_submit (links, job);
         return;
     }
     job->refs++;
@@ -123,7 +123,7 @@ void reads_flush (links_t *links)
 static void refuse_unconfirmed (links_t *links, job_t *job)
 {
     job_refuse (job, DFS_ENOTLEADER, "the leader cannot reach a quorum of brokers");
-    front_reply (links, job);
+    reply_send (links, job);
 }
 
 /* Ends a batch: its reads go to storage, or are refused with CODE. */
@@ -136,11 +136,11 @@ static void end (links_t *links, read_batch_t *batch, int code)
             if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
                 job->env->body_case == DFS__ENVELOPE__BODY_HISTORY)
                 job->index = links->log_index;
-            reads_ask (links, job);
+            reads_submit (links, job);
         } else if (code == DFS_ENOTLEADER)
-            front_refuse (links, job, front_not_leader (links, job), job->err.text);
+            reply_error (links, job, reply_not_leader (links, job), job->err.text);
         else if (code == DFS_EAGAIN)
-            front_refuse (links, job, code,
+            reply_error (links, job, code,
                           "the broker is behind in applying the metadata log");
         else
             refuse_unconfirmed (links, job);
@@ -150,7 +150,7 @@ static void end (links_t *links, read_batch_t *batch, int code)
     free (batch);
 }
 
-void reads_point (links_t *links, const mail_journal_t *mail)
+void reads_confirmed (links_t *links, const mail_journal_t *mail)
 {
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node) {
         if (batch->cookie != mail->cookie)
@@ -176,7 +176,7 @@ void reads_tick (links_t *links)
             end (links, batch, batch->confirmed ? DFS_EAGAIN : DFS_EUNAVAIL);
 }
 
-void reads_leave (links_t *links)
+void reads_step_down (links_t *links)
 {
     reads_flush (links);
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node)

@@ -19,7 +19,7 @@ static void look_for_room (links_t *links)
     if (full == links->full)
         return;
     links->full = full;
-    state_check_say (links);
+    state_check_publish (links);
 }
 
 /* What will be answered should it hang. Each question wakes two threads. */
@@ -56,10 +56,10 @@ void stall_tick (links_t *links)
                    links->log_index, (uint64_t)((links->now - since) / SEC));
     else
         log_info ("namespace_goes_on", "index=%" PRIu64, links->log_index);
-    state_check_say (links);
+    state_check_publish (links);
 }
 
-void stall_remember (links_t *links, mail_totals_t *mail)
+void stall_cache_totals (links_t *links, mail_totals_t *mail)
 {
     stall_t *self = links->stall;
 
@@ -80,11 +80,11 @@ char *stall_note (const links_t *links)
     if (!links->hangs)
         return NULL;
     if (self->told_at == 0)
-        return links_print (links,
+        return links_printf (links,
                             "the metadata database of broker %s is not responding, so "
                             "its statistics are unavailable",
                             name);
-    return links_print (links,
+    return links_printf (links,
                         "the metadata database of broker %s is not responding, so its "
                         "statistics are %" PRIu64 " s old",
                         name, (uint64_t)((links->now - self->told_at) / SEC));

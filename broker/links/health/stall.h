@@ -20,7 +20,7 @@ typedef struct stall {
 /* Once a second. */
 void stall_tick (links_t *links);
 /* What is answered while it hangs is what was known last: takes what MAIL owns. */
-void stall_remember (links_t *links, mail_totals_t *mail);
+void stall_cache_totals (links_t *links, mail_totals_t *mail);
 /* A note for status; NULL: all is well. */
 char *stall_note (const links_t *links);
 

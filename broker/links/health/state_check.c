@@ -11,7 +11,7 @@
 
 /* --- the namespace --- */
 
-void state_check_say (links_t *links)
+void state_check_publish (links_t *links)
 {
     state_check_t *self = links->check;
     journal_word_t word = {.level = (uint8_t)links->level,
@@ -20,7 +20,7 @@ void state_check_say (links_t *links)
                            .full = links->full};
 
     if (self->votes.n_own > 0) {
-        const hash_vote_t *own = &self->votes.own[(self->votes.n_own - 1) % HASH_WORDS];
+        const hash_vote_t *own = &self->votes.own[(self->votes.n_own - 1) % HASH_VOTES_KEPT];
         word.index = own->index;
         memcpy (word.hash, own->hash, sizeof word.hash);
     }
@@ -48,7 +48,7 @@ static void decide (links_t *links)
     else
         log_info ("namespace_agrees", "index=%" PRIu64, links->log_index);
     storage_doubt (links->storage, unfit);
-    state_check_say (links);
+    state_check_publish (links);
 }
 
 void state_check_applied (links_t *links, const mail_applied_t *mail)
@@ -68,11 +68,11 @@ void state_check_applied (links_t *links, const mail_applied_t *mail)
         log_warn ("hash_differs", "index=%" PRIu64 " hash=%s log=%s", check->index, own,
                   said);
     }
-    state_check_say (links);
+    state_check_publish (links);
     state_check_tick (links);
 }
 
-void state_check_found (links_t *links, const mail_checked_t *mail)
+void state_check_disk_result (links_t *links, const mail_checked_t *mail)
 {
     state_check_t *self = links->check;
 
@@ -95,11 +95,11 @@ static void tell (links_t *links)
     state_check_t *self = links->check;
     const pending_t *pending = links->pending;
 
-    if (!links_serves (links) || links->voters < 2 || pending->telling_hash ||
+    if (!links_is_serving (links) || links->voters < 2 || pending->telling_hash ||
         self->index <= pending->told_hash || links->now - self->told_at < TELL_EVERY)
         return;
     self->told_at = links->now;
-    pending_hash (links, self->index, self->hash);
+    pending_propose_hash (links, self->index, self->hash);
 }
 
 /* --- time --- */
@@ -126,7 +126,7 @@ static void compare_clocks (links_t *links, const journal_stats_t *journal)
         log_info ("clock_agrees", "seconds=0");
 }
 
-void state_check_clocks (links_t *links)
+void state_check_compare_clocks (links_t *links)
 {
     journal_stats_t journal;
 
@@ -158,9 +158,9 @@ void state_check_tick (links_t *links)
         n++;
     }
     if (votes) {
-        enum hash_verdict verdict = hash_votes_judge (&self->votes, others, n);
-        self->odd |= verdict == HASH_ODD;
-        self->doubt = verdict == HASH_DOUBT;
+        enum hash_verdict verdict = hash_votes_verdict (&self->votes, others, n);
+        self->odd |= verdict == HASH_DIVERGED;
+        self->doubt = verdict == HASH_SUSPECT;
         decide (links);
     }
     tell (links);
@@ -168,39 +168,39 @@ void state_check_tick (links_t *links)
 
 /* --- what others see --- */
 
-char *state_check_trouble (const links_t *links, const journal_member_t *m)
+char *state_check_broker_note (const links_t *links, const journal_member_t *m)
 {
     const state_check_t *self = links->check;
     hash_vote_t word = {.index = m->word.index};
 
     memcpy (word.hash, m->word.hash, sizeof word.hash);
     if (m->self && links->altered && !links->unfit)
-        return links_print (
+        return links_printf (
             links,
             "the metadata of broker %s is corrupt on disk, so pruning and expiry are "
             "suspended (stop the broker and run 'dfs-broker --fsck' for details)",
             links->config.broker->name);
     if (m->self ? links->unfit : m->word.unfit)
-        return links_print (
+        return links_printf (
             links,
             "the metadata of broker %s differs from that of the other brokers: the "
             "broker will not lead or serve requests, and must be replaced",
             m->name);
     if (!m->self && hash_votes_differs (&self->votes, &word))
-        return links_print (links,
+        return links_printf (links,
                             "the metadata of broker %s differs from this broker's "
                             "after log entry %" PRIu64,
                             m->name, word.index);
     return NULL;
 }
 
-char *state_check_clock (const links_t *links)
+char *state_check_clock_note (const links_t *links)
 {
     int64_t ahead = links->time.ahead / (int64_t)SEC;
 
     if (links->time.ahead == 0)
         return NULL;
-    return links_print (links,
+    return links_printf (links,
                         "the clock of broker %s is %lld s %s the other brokers: "
                         "pruning and expiry are suspended until the clocks agree",
                         links->config.broker->name,

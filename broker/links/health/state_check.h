@@ -18,17 +18,17 @@ typedef struct state_check {
 } state_check_t;
 
 /* Tells the journal, for the others. */
-void state_check_say (links_t *links);
+void state_check_publish (links_t *links);
 /* A batch of entries was applied. */
 void state_check_applied (links_t *links, const mail_applied_t *mail);
-void state_check_found (links_t *links, const mail_checked_t *mail);
+void state_check_disk_result (links_t *links, const mail_checked_t *mail);
 /* What time it is for the others. */
-void state_check_clocks (links_t *links);
+void state_check_compare_clocks (links_t *links);
 /* Once a second: all that the others say. */
 void state_check_tick (links_t *links);
 /* Why broker M is not fit, for people; NULL when it is. */
-char *state_check_trouble (const links_t *links, const journal_member_t *m);
+char *state_check_broker_note (const links_t *links, const journal_member_t *m);
 /* The same for time; of this broker. */
-char *state_check_clock (const links_t *links);
+char *state_check_clock_note (const links_t *links);
 
 #endif

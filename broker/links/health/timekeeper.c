@@ -47,12 +47,12 @@ bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
     return believed;
 }
 
-bool timekeeper_doubted (const timekeeper_t *self)
+bool timekeeper_untrusted (const timekeeper_t *self)
 {
     return self->off || self->ahead || self->lonely;
 }
 
-bool timekeeper_look (timekeeper_t *self, uint64_t wall, uint64_t boot)
+bool timekeeper_check_jump (timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
     int64_t off = (int64_t)(wall - self->wall) - (int64_t)(boot - self->boot);
     bool believed = self->off == 0;
@@ -66,7 +66,7 @@ bool timekeeper_look (timekeeper_t *self, uint64_t wall, uint64_t boot)
     return believed != good;
 }
 
-bool timekeeper_certain (const timekeeper_t *self)
+bool timekeeper_confirmed (const timekeeper_t *self)
 {
     return !self->lonely && (self->ahead == 0 || self->shift != 0);
 }
@@ -77,7 +77,7 @@ uint64_t timekeeper_now (const timekeeper_t *self, uint64_t wall, uint64_t boot)
                           : self->wall + (boot - self->boot);
 }
 
-uint64_t timekeeper_log (uint64_t now, uint64_t last, uint64_t elapsed)
+uint64_t timekeeper_log_time (uint64_t now, uint64_t last, uint64_t elapsed)
 {
     return now > last ? now : last + elapsed - elapsed / BEHIND;
 }

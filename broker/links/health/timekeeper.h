@@ -23,22 +23,22 @@ typedef struct timekeeper {
  */
 void timekeeper_start (timekeeper_t *self, uint64_t wall, uint64_t boot);
 /* Looks at both; true when that changed what is believed. */
-bool timekeeper_look (timekeeper_t *self, uint64_t wall, uint64_t boot);
+bool timekeeper_check_jump (timekeeper_t *self, uint64_t wall, uint64_t boot);
 /* Compares it with other voters' clocks: OFFSETS of the N that are known of VOTERS
  * (this broker is one of them, and not in the list). A clock that is with a majority's
  * is believed. True when that changed what is believed. */
 bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
                          size_t voters);
 /* What only a clock that is believed may decide must wait. */
-bool timekeeper_doubted (const timekeeper_t *self);
+bool timekeeper_untrusted (const timekeeper_t *self);
 /* True when timekeeper_now gives what a majority would agree to. */
-bool timekeeper_certain (const timekeeper_t *self);
+bool timekeeper_confirmed (const timekeeper_t *self);
 /* Time of day: the wall clock, or what it would be without the jump, or what a majority
  * agrees on. */
 uint64_t timekeeper_now (const timekeeper_t *self, uint64_t wall, uint64_t boot);
 /* Log time when the time of day is NOW and it was LAST that long ago: it never goes
  * back, and where it is ahead (a clock that was wrong once wrote an entry) it goes on a
  * little more slowly than time does, or what waits for it would wait for as long. */
-uint64_t timekeeper_log (uint64_t now, uint64_t last, uint64_t elapsed);
+uint64_t timekeeper_log_time (uint64_t now, uint64_t last, uint64_t elapsed);
 
 #endif

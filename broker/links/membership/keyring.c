@@ -66,14 +66,14 @@ static bool is_key (const ProtobufCBinaryData *have, const uint8_t *key)
     return have->len == 32 && memcmp (have->data, key, 32) == 0;
 }
 
-enum keyring_use keyring_use (const links_t *links, const Dfs__User *user,
+enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
                               const uint8_t *key)
 {
     if (!links->config.cluster->secure)
-        return KEYRING_IN;
+        return KEYRING_VALID;
     if (!log_says (links))
-        return zap_lookup (links->config.zap, "front", key, NULL, 0) ? KEYRING_IN
-                                                                     : KEYRING_NO;
+        return zap_lookup (links->config.zap, "front", key, NULL, 0) ? KEYRING_VALID
+                                                                     : KEYRING_UNKNOWN;
     bool machine = user->has_key && is_key (&user->key, key), invited = false;
     for (size_t i = 0; !machine && i < user->n_keys; i++)
         if (is_key (&user->keys[i]->key, key)) {
@@ -81,12 +81,12 @@ enum keyring_use keyring_use (const links_t *links, const Dfs__User *user,
             invited = !machine;
         }
     if (!machine && !invited)
-        return KEYRING_NO;
+        return KEYRING_UNKNOWN;
     const Dfs__User *owner =
-        user->owner ? roster_user_id (links->roster, user->owner) : NULL;
+        user->owner ? registry_user_by_id (links->roster, user->owner) : NULL;
     if (user->disabled || (owner && owner->disabled))
-        return KEYRING_OFF;
-    return invited ? KEYRING_INVITED : KEYRING_IN;
+        return KEYRING_DISABLED;
+    return invited ? KEYRING_INVITED : KEYRING_VALID;
 }
 
 static void take_key (links_t *links, const Dfs__User *user,
@@ -96,7 +96,7 @@ static void take_key (links_t *links, const Dfs__User *user,
         return;
     /* Who is disabled, or only invited, is told so at the hello. */
     add (&links->keyring->front, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
-    if (keyring_use (links, user, key->data) == KEYRING_IN)
+    if (keyring_status (links, user, key->data) == KEYRING_VALID)
         add (&links->keyring->senders, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
 }
 
@@ -151,15 +151,15 @@ static void shut_out_users (links_t *links)
 
     for (size_t i = 0; i < n; i++) {
         session_t *session = all[i];
-        const Dfs__User *user = roster_user_id (links->roster, session->user);
-        enum keyring_use use =
-            user ? keyring_use (links, user, session->key) : KEYRING_NO;
-        const Dfs__User *who = roster_user_id (links->roster, session->speaks);
+        const Dfs__User *user = registry_user_by_id (links->roster, session->user);
+        enum keyring_status use =
+            user ? keyring_status (links, user, session->key) : KEYRING_UNKNOWN;
+        const Dfs__User *who = registry_user_by_id (links->roster, session->speaks);
 
-        if (use == (session->invited ? KEYRING_INVITED : KEYRING_IN) &&
+        if (use == (session->invited ? KEYRING_INVITED : KEYRING_VALID) &&
             (!session->speaks ||
-             (who && roster_speaks (links->roster, user, who) &&
-              !roster_logged_out (who, session->login_id, session->login_expires))))
+             (who && registry_can_act_for (links->roster, user, who) &&
+              !registry_logged_out (who, session->login_id, session->login_expires))))
             continue;
         log_info ("user_shut_out", "user=%u session=%016" PRIx64, session->user,
                   session->id);
@@ -167,7 +167,7 @@ static void shut_out_users (links_t *links)
             endless_end (links->front.endless, session->conn->fd);
             session->conn->session = NULL;
         }
-        front_forget (links, session);
+        links_end_session (links, session);
     }
     free (all);
 }
@@ -185,12 +185,12 @@ static void shut_out_workers (links_t *links)
             strcmp (name, conn->name) == 0)
             continue;
         log_info ("worker_shut_out", "name=%s", conn->name);
-        back_forget (links, conn);
+        backend_disconnect (links, conn);
     }
     free (all);
 }
 
-void keyring_follow (links_t *links)
+void keyring_update_users (links_t *links)
 {
     keyring_t *self = links->keyring;
 
@@ -207,7 +207,7 @@ void keyring_follow (links_t *links)
     shut_out_users (links);
 }
 
-void keyring_welcome (links_t *links, uint32_t worker)
+void keyring_send_to_worker (links_t *links, uint32_t worker)
 {
     const ring_t *senders = &links->keyring->senders;
     Dfs__Access access = DFS__ACCESS__INIT;
@@ -215,22 +215,22 @@ void keyring_welcome (links_t *links, uint32_t worker)
     if (!log_says (links) || !links->leads || !senders->keys)
         return;
     access.keys.len = senders->n * sizeof senders->keys->key;
-    access.keys.data = links_need (links, access.keys.len);
+    access.keys.data = links_alloc (links, access.keys.len);
     for (size_t i = 0; i < senders->n; i++)
         memcpy (access.keys.data + i * sizeof senders->keys->key, senders->keys[i].key,
                 sizeof senders->keys->key);
     if (worker)
-        back_order (links, worker, &access.base, NULL);
+        backend_order (links, worker, &access.base, NULL);
     else
-        back_order_all (links, &access.base);
+        backend_order_all (links, &access.base);
 }
 
-void keyring_tell (links_t *links)
+void keyring_publish (links_t *links)
 {
     if (!log_says (links) || !links->leads || links->keyring->told == links->term)
         return;
     links->keyring->told = links->term;
-    keyring_welcome (links, 0);
+    keyring_send_to_worker (links, 0);
 }
 
 /* --- the keys directory --- */
@@ -251,7 +251,7 @@ static void read_key (keyring_t *self, const cluster_t *cluster, const char *rol
          as, name);
 }
 
-void keyring_read (links_t *links)
+void keyring_reload (links_t *links)
 {
     const cluster_t *cluster = links->config.cluster;
     keyring_t *self = links->keyring;
@@ -276,7 +276,7 @@ void keyring_read (links_t *links)
         read_key (self, cluster, "user", users[i], DFS__ROLE__ROLE_CLIENT);
     let_in (links, "back", self->whole, &self->workers, NULL);
     let_in (links, "pulse", self->whole, &self->workers, NULL);
-    keyring_follow (links);
+    keyring_update_users (links);
     shut_out_workers (links);
     arena_destroy (&arena);
 }

@@ -12,23 +12,23 @@ typedef struct keyring keyring_t;
 void keyring_destroy (keyring_t **self_p);
 /* Reads the keys directory anew. Who came in by a key that is gone is known here no
  * more: what they send is refused, and so is their next hello. */
-void keyring_read (links_t *links);
+void keyring_reload (links_t *links);
 /* The same when the log has other users. */
-void keyring_follow (links_t *links);
+void keyring_update_users (links_t *links);
 
 /* When this broker leads, its workers have heard whose keys may send chunks. */
-void keyring_tell (links_t *links);
+void keyring_publish (links_t *links);
 /* WORKER, which was welcomed, hears it; 0: all do. */
-void keyring_welcome (links_t *links, uint32_t worker);
+void keyring_send_to_worker (links_t *links, uint32_t worker);
 
-enum keyring_use {
-    KEYRING_NO,      /* not a key of the user */
-    KEYRING_OFF,     /* the user is disabled */
+enum keyring_status {
+    KEYRING_UNKNOWN,      /* not a key of the user */
+    KEYRING_DISABLED,     /* the user is disabled */
     KEYRING_INVITED, /* it may join, and nothing else */
-    KEYRING_IN,
+    KEYRING_VALID,
 };
 /* What KEY (32 bytes) is good for in the hands of USER. */
-enum keyring_use keyring_use (const links_t *links, const Dfs__User *user,
+enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
                               const uint8_t *key);
 
 #endif

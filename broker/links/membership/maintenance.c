@@ -33,7 +33,7 @@ static void rest_from_pruning (links_t *links)
 
 static void tell_role (links_t *links, bool leads)
 {
-    roster_t *self = links->roster;
+    registry_t *self = links->roster;
 
     /* Who follows hears of the incarnation later, with the first entry. */
     if (self->term == links->term && self->leads == leads &&
@@ -51,18 +51,18 @@ static void tell_role (links_t *links, bool leads)
     links_step (links, &event);
 }
 
-void upkeep_role (links_t *links)
+void maintenance_role_changed (links_t *links)
 {
     if (links->role != JOURNAL_LEADER || links->roster->leads)
         tell_role (links, false);
-    roster_refresh (links);
+    registry_refresh (links);
     links->roster->role_at = links->roster->asked;
 }
 
 /* --- the log is brought up to the config --- */
 
 /* A worker that was removed stays away; another one, by its key, may have its name. */
-static bool was_removed (const roster_t *self, const Dfs__Member *member)
+static bool was_removed (const registry_t *self, const Dfs__Member *member)
 {
     for (size_t i = 0; i < self->directory->n_members; i++) {
         const Dfs__Member *m = self->directory->members[i];
@@ -80,16 +80,16 @@ static void propose_seed (links_t *links)
     dfs_error_t err;
 
     Dfs__OpSeed *seed =
-        seed_op (links->config.cluster, upgrade_begin (links), arena, &err);
+        seed_op (links->config.cluster, upgrade_initial_level (links), arena, &err);
     if (seed) {
         log_info ("seed", "cluster=%s", links->config.cluster->name);
-        pending_own (links, &seed->base, NULL, false);
+        pending_propose_internal (links, &seed->base, NULL, false);
     } else
         log_error ("seed_failed", "err=\"%s\"", err.text);
     arena_destroy (&arena);
 }
 
-static uint32_t next_member_id (const roster_t *self)
+static uint32_t next_member_id (const registry_t *self)
 {
     uint32_t id = 0;
 
@@ -110,7 +110,7 @@ static void propose_members (links_t *links, arena_t *arena)
         Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
         dfs_error_t err;
 
-        if (roster_worker (links->roster, node->name))
+        if (registry_worker (links->roster, node->name))
             continue;
         set.member = seed_member (cluster, node, DFS__MEMBER_ROLE__MEMBER_WORKER, id,
                                   arena, &err);
@@ -122,7 +122,7 @@ static void propose_members (links_t *links, arena_t *arena)
             continue;
         id++;
         log_info ("member_added", "name=%s id=%u", node->name, set.member->id);
-        pending_own (links, &set.base, NULL, false);
+        pending_propose_internal (links, &set.base, NULL, false);
     }
 }
 
@@ -133,7 +133,7 @@ static void propose_user (links_t *links, Dfs__User *user)
     set.user = user;
     log_info ("user_entered", "name=%s id=%u key=%d", user->name, user->id,
               user->has_key);
-    pending_own (links, &set.base, NULL, false);
+    pending_propose_internal (links, &set.base, NULL, false);
 }
 
 /* Users of the keys directory that the log lacks. AGAIN: also those whose key is
@@ -160,7 +160,7 @@ static void propose_users (links_t *links, arena_t *arena, bool again)
         }
     }
     for (int i = 0; i < n; i++) {
-        const Dfs__User *old = roster_user (links->roster, names[i]);
+        const Dfs__User *old = registry_user (links->roster, names[i]);
         if (old && !again)
             continue;
         Dfs__User *user =
@@ -174,7 +174,7 @@ static void propose_users (links_t *links, arena_t *arena, bool again)
     }
 }
 
-void upkeep_users (links_t *links)
+void maintenance_import_users (links_t *links)
 {
     arena_t *arena = arena_new (SEED_ARENA);
 
@@ -221,13 +221,13 @@ static void tell_core (links_t *links)
     }
 }
 
-void upkeep_directory (links_t *links, mail_directory_t *mail)
+void maintenance_directory_received (links_t *links, mail_directory_t *mail)
 {
-    roster_t *self = links->roster;
+    registry_t *self = links->roster;
 
     bool first = !self->told;
     self->told = true;
-    roster_take (self, mail);
+    registry_replace (self, mail);
     links->leads = self->leads && mail->seeded;
     if (mail->asked)
         self->answered = mail->asked;
@@ -236,14 +236,14 @@ void upkeep_directory (links_t *links, mail_directory_t *mail)
     if (mail->level != links->level) {
         log_info ("level", "level=%u", mail->level);
         links->level = mail->level;
-        state_check_say (links);
+        state_check_publish (links);
     }
-    keyring_follow (links);
+    keyring_update_users (links);
     if (first)
         rest_from_pruning (links);
     if (mail->index > links->log_index)
         links->log_index = mail->index;
-    links_saw_time (links, mail->time_ns);
+    links_advance_log_time (links, mail->time_ns);
     bool current = links->role == JOURNAL_LEADER && self->answered >= self->role_at;
     if (!mail->seeded) {
         if (current && links->pending->own_members == 0)
@@ -252,27 +252,27 @@ void upkeep_directory (links_t *links, mail_directory_t *mail)
     }
     tell_core (links);
     tell_role (links, current);
-    keyring_tell (links);
-    roster_answer (links, mail->index);
+    keyring_publish (links);
+    registry_reply_to_waiters (links, mail->index);
     if (current && links->pending->own_members == 0) {
         arena_t *arena = arena_new (SEED_ARENA);
         propose_members (links, arena);
         if (links->level < 2) /* from then on the log alone says who there is */
             propose_users (links, arena, false);
         arena_destroy (&arena);
-        upkeep_rescue (links);
+        maintenance_rescue_admin (links);
     }
 }
 
 /* --- housekeeping of the log --- */
 
-void upkeep_look (links_t *links)
+void maintenance_scan (links_t *links)
 {
-    roster_t *self = links->roster;
+    registry_t *self = links->roster;
 
     if (links->pending->members_lost && !links->stopping) {
         links->pending->members_lost = false;
-        roster_refresh (links); /* what it still lacks is proposed again */
+        registry_refresh (links); /* what it still lacks is proposed again */
     }
     if (self->chores || !links->leads || links->stopping)
         return;
@@ -297,7 +297,7 @@ void upkeep_look (links_t *links)
  * broker led. */
 static void free_locks (links_t *links, const mail_chores_t *mail)
 {
-    roster_t *self = links->roster;
+    registry_t *self = links->roster;
     uint64_t silent[CHORES_SESSIONS];
     Dfs__OpSessionExpire expire = DFS__OP_SESSION_EXPIRE__INIT;
 
@@ -306,7 +306,7 @@ static void free_locks (links_t *links, const mail_chores_t *mail)
         const session_t *session = clients_get (links->clients, mail->lockers[i]);
         uint64_t heard = session ? session->heard : 0;
 
-        if (links_silence (links, heard > self->led_at ? heard : self->led_at) >=
+        if (links_time_since (links, heard > self->led_at ? heard : self->led_at) >=
             SESSION_GRACE_NS)
             silent[expire.n_sessions++] = mail->lockers[i];
     }
@@ -315,7 +315,7 @@ static void free_locks (links_t *links, const mail_chores_t *mail)
     log_info ("locks_freed", "sessions=%zu", expire.n_sessions);
     expire.sessions = silent;
     expire.has_locks = expire.locks = true;
-    pending_own (links, &expire.base, NULL, false);
+    pending_propose_internal (links, &expire.base, NULL, false);
 }
 
 static void expire (links_t *links, const mail_chores_t *mail)
@@ -334,7 +334,7 @@ static void expire (links_t *links, const mail_chores_t *mail)
     if (expired.n_sessions == 0)
         return;
     expired.sessions = ids;
-    pending_own (links, &expired.base, NULL, false);
+    pending_propose_internal (links, &expired.base, NULL, false);
 }
 
 /* Late or not: it is that moment. */
@@ -348,12 +348,12 @@ static void keep_boundary (links_t *links, const namespace_boundary_t *boundary)
     snapshot.policies = &policy;
     message_set (&snapshot, at, boundary->index);
     message_set (&snapshot, boundary_ns, boundary->time_ns);
-    pending_own (links, &snapshot.base, NULL, false);
+    pending_propose_internal (links, &snapshot.base, NULL, false);
 }
 
-void upkeep_found (links_t *links, const mail_chores_t *mail)
+void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
 {
-    roster_t *self = links->roster;
+    registry_t *self = links->roster;
 
     self->chores = false;
     self->idle_from = mail->idle_from; /* connected ones hold up no others */
@@ -361,7 +361,7 @@ void upkeep_found (links_t *links, const mail_chores_t *mail)
         self->prune_at = links->now + PRUNE_REST;
     self->prune_from = mail->at;
     self->past_room = mail->room;
-    if (!links_serves (links) || links->pending->own > 0)
+    if (!links_is_serving (links) || links->pending->own > 0)
         return;
     free_locks (links, mail);
     if (mail->job) {
@@ -369,10 +369,10 @@ void upkeep_found (links_t *links, const mail_chores_t *mail)
 
         step.job = mail->job;
         step.max_records = STEP_RECORDS;
-        pending_own (links, &step.base, NULL, false);
+        pending_propose_internal (links, &step.base, NULL, false);
     }
     /* What is expired or pruned does not come back: not by a clock that is wrong. */
-    if (links_holds (links))
+    if (links_expiry_suspended (links))
         return;
     expire (links, mail);
     if (mail->boundary.index)
@@ -381,7 +381,7 @@ void upkeep_found (links_t *links, const mail_chores_t *mail)
         Dfs__OpSnapshotRemove remove = DFS__OP_SNAPSHOT_REMOVE__INIT;
 
         remove.name = (char *)(uintptr_t)mail->snapshot;
-        pending_own (links, &remove.base, NULL, false);
+        pending_propose_internal (links, &remove.base, NULL, false);
         self->snapshots_at = links->now; /* there may be others */
     }
     if (mail->prune) {
@@ -394,6 +394,6 @@ void upkeep_found (links_t *links, const mail_chores_t *mail)
         prune.down_to = mail->room.down_to;
         prune.from.len = mail->at.len;
         prune.from.data = (uint8_t *)(uintptr_t)mail->at.key;
-        pending_own (links, &prune.base, NULL, false);
+        pending_propose_internal (links, &prune.base, NULL, false);
     }
 }

@@ -9,18 +9,18 @@
 #include "broker/links/context.h"
 
 /* Takes what storage found. Asks the log for what is missing when this broker leads. */
-void upkeep_directory (links_t *links, mail_directory_t *mail);
+void maintenance_directory_received (links_t *links, mail_directory_t *mail);
 /* The role or the term changed. */
-void upkeep_role (links_t *links);
+void maintenance_role_changed (links_t *links);
 /* Asks storage what there is to do, and does it. */
-void upkeep_look (links_t *links);
-void upkeep_found (links_t *links, const mail_chores_t *mail);
+void maintenance_scan (links_t *links);
+void maintenance_scan_done (links_t *links, const mail_chores_t *mail);
 /* Whom the keys directory lets in is in the log from here on, with the key that is
  * there now: before the cluster comes to level 2. */
-void upkeep_users (links_t *links);
+void maintenance_import_users (links_t *links);
 /* When the last administrator's key is lost: whoever may write into the keys directory
  * of the broker that leads puts the public half of a new one there, as rescue-admin,
  * and this enters it. */
-void upkeep_rescue (links_t *links);
+void maintenance_rescue_admin (links_t *links);
 
 #endif

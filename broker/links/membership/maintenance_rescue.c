@@ -29,17 +29,17 @@ static void make_way (links_t *links, const Dfs__User *old)
 
     do
         snprintf (name, sizeof name, NAME "-%u", n++);
-    while (roster_user (links->roster, name));
+    while (registry_user (links->roster, name));
     user.name = name;
     set.user = &user;
     log_warn ("renamed", "id=%u from=%s to=%s", user.id, old->name, name);
-    pending_own (links, &set.base, NULL, false);
+    pending_propose_internal (links, &set.base, NULL, false);
 }
 
-void upkeep_rescue (links_t *links)
+void maintenance_rescue_admin (links_t *links)
 {
     const char *keys_dir = links->config.cluster->keys_dir;
-    const Dfs__User *old = roster_user (links->roster, NAME);
+    const Dfs__User *old = registry_user (links->roster, NAME);
     Dfs__User user = DFS__USER__INIT;
     Dfs__OpUserSet set = DFS__OP_USER_SET__INIT;
     char name[] = NAME;
@@ -48,8 +48,8 @@ void upkeep_rescue (links_t *links)
     if (!links->config.cluster->secure || links->level < 2 ||
         keys_load_public (keys_dir, ROLE, NAME, &pair, NULL) < 0)
         return;
-    if (old && roster_admin (links->roster, old->id) &&
-        keyring_use (links, old, pair.public_key) == KEYRING_IN) {
+    if (old && registry_is_admin (links->roster, old->id) &&
+        keyring_status (links, old, pair.public_key) == KEYRING_VALID) {
         keys_forget (keys_dir, ROLE, NAME);
         return;
     }
@@ -65,5 +65,5 @@ void upkeep_rescue (links_t *links)
     user.key.len = sizeof pair.public_key;
     set.user = &user;
     log_warn ("rescued", "user=%s id=%u", user.name, user.id);
-    pending_own (links, &set.base, NULL, false);
+    pending_propose_internal (links, &set.base, NULL, false);
 }

@@ -31,7 +31,7 @@ static void add_name (map_t *map, const char *name, void *entry)
         map_add (map, map_hash_bytes (name, strlen (name)), entry);
 }
 
-static void add_member (roster_t *self, Dfs__Member *m)
+static void add_member (registry_t *self, Dfs__Member *m)
 {
     if (m->role != DFS__MEMBER_ROLE__MEMBER_WORKER)
         return;
@@ -44,7 +44,7 @@ static void add_member (roster_t *self, Dfs__Member *m)
     self->in_order[self->n_workers++] = m;
 }
 
-static void forget_index (roster_t *self)
+static void forget_index (registry_t *self)
 {
     map_destroy (&self->workers, NULL);
     map_destroy (&self->worker_names, NULL);
@@ -54,7 +54,7 @@ static void forget_index (roster_t *self)
     free (self->in_order);
 }
 
-void roster_take (roster_t *self, mail_directory_t *mail)
+void registry_replace (registry_t *self, mail_directory_t *mail)
 {
     mail_free (self->directory);
     self->directory = mail;
@@ -75,17 +75,17 @@ void roster_take (roster_t *self, mail_directory_t *mail)
     }
 }
 
-roster_t *roster_new (void)
+registry_t *registry_new (void)
 {
-    roster_t *self = memory_zalloc (sizeof *self);
+    registry_t *self = memory_zalloc (sizeof *self);
 
-    roster_take (self, mail_new (MAIL_DIRECTORY, sizeof (mail_directory_t)));
+    registry_replace (self, mail_new (MAIL_DIRECTORY, sizeof (mail_directory_t)));
     return self;
 }
 
-void roster_destroy (roster_t **self_p)
+void registry_destroy (registry_t **self_p)
 {
-    roster_t *self = *self_p;
+    registry_t *self = *self_p;
 
     if (!self)
         return;
@@ -96,7 +96,7 @@ void roster_destroy (roster_t **self_p)
     *self_p = NULL;
 }
 
-void roster_refresh (links_t *links)
+void registry_refresh (links_t *links)
 {
     mail_directory_t *mail = mail_new (MAIL_DIRECTORY, sizeof *mail);
 
@@ -104,60 +104,60 @@ void roster_refresh (links_t *links)
     storage_push (links->storage, &mail->head);
 }
 
-void roster_answer_at (links_t *links, job_t *job, uint64_t index)
+void registry_reply_at (links_t *links, job_t *job, uint64_t index)
 {
     job->index = index;
     list_push (&links->roster->waiters, &job->node);
 }
 
-void roster_answer (links_t *links, uint64_t index)
+void registry_reply_to_waiters (links_t *links, uint64_t index)
 {
     LIST_EACH (job_t, job, &links->roster->waiters, node) {
         if (job->index > index)
             continue;
         list_remove (&job->node);
-        front_admin_done (links, job);
+        reply_admin_done (links, job);
         job_release (job);
     }
 }
 
 /* --- questions --- */
 
-const Dfs__Member *roster_worker (const roster_t *self, const char *name)
+const Dfs__Member *registry_worker (const registry_t *self, const char *name)
 {
     return by_name (self->worker_names, name);
 }
 
-bool roster_was_worker (const roster_t *self, const char *name)
+bool registry_worker_removed (const registry_t *self, const char *name)
 {
     return by_name (self->removed_names, name) != NULL;
 }
 
-const Dfs__Member *roster_worker_id (const roster_t *self, uint32_t id)
+const Dfs__Member *registry_worker_by_id (const registry_t *self, uint32_t id)
 {
     return map_get (self->workers, id);
 }
 
-const Dfs__User *roster_user (const roster_t *self, const char *name)
+const Dfs__User *registry_user (const registry_t *self, const char *name)
 {
     return by_name (self->user_names, name);
 }
 
-const Dfs__User *roster_user_id (const roster_t *self, uint32_t id)
+const Dfs__User *registry_user_by_id (const registry_t *self, uint32_t id)
 {
     Dfs__User *const *at = map_get (self->users, id);
 
     return at ? *at : NULL;
 }
 
-bool roster_admin (const roster_t *self, uint32_t user)
+bool registry_is_admin (const registry_t *self, uint32_t user)
 {
-    const Dfs__User *u = roster_user_id (self, user);
+    const Dfs__User *u = registry_user_by_id (self, user);
 
     return u && u->admin && !u->disabled && !u->removed;
 }
 
-const Dfs__Policy *roster_policy_id (const roster_t *self, uint32_t id)
+const Dfs__Policy *registry_policy_by_id (const registry_t *self, uint32_t id)
 {
     for (size_t i = 0; i < self->directory->n_policies; i++)
         if (self->directory->policies[i]->id == id)
@@ -165,38 +165,38 @@ const Dfs__Policy *roster_policy_id (const roster_t *self, uint32_t id)
     return NULL;
 }
 
-uint32_t roster_replicas (const roster_t *self, uint32_t policy)
+uint32_t registry_replicas (const registry_t *self, uint32_t policy)
 {
-    const Dfs__Policy *found = roster_policy_id (self, policy ? policy : 1);
+    const Dfs__Policy *found = registry_policy_by_id (self, policy ? policy : 1);
 
     return found ? found->replicas : 0;
 }
 
-bool roster_reads_all (const roster_t *self, uint32_t user)
+bool registry_can_read_all (const registry_t *self, uint32_t user)
 {
     Dfs__User *const *at = map_get (self->users, user);
 
     return at && self->directory->reads_all[at - self->directory->users];
 }
 
-bool roster_sends_all (const roster_t *self, uint32_t user)
+bool registry_must_send_chunks (const registry_t *self, uint32_t user)
 {
-    const Dfs__User *found = roster_user_id (self, user);
+    const Dfs__User *found = registry_user_by_id (self, user);
 
-    return !(found && found->gateway) && !roster_reads_all (self, user);
+    return !(found && found->gateway) && !registry_can_read_all (self, user);
 }
 
-bool roster_speaks (const roster_t *self, const Dfs__User *gateway,
+bool registry_can_act_for (const registry_t *self, const Dfs__User *gateway,
                     const Dfs__User *who)
 {
-    const Dfs__User *owner = who->owner ? roster_user_id (self, who->owner) : who;
+    const Dfs__User *owner = who->owner ? registry_user_by_id (self, who->owner) : who;
 
     return (gateway->gateway || gateway->admin || gateway == owner) && owner &&
            !owner->disabled && !who->disabled && !who->removed && !who->group &&
            !who->gateway;
 }
 
-bool roster_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires)
+bool registry_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires)
 {
     for (size_t i = 0; expires && i < user->n_logouts; i++)
         if (user->logouts[i]->id == id)
@@ -204,7 +204,7 @@ bool roster_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires)
     return expires && expires <= user->logged_out_until;
 }
 
-const Dfs__User *roster_access (const roster_t *self, const char *id)
+const Dfs__User *registry_user_by_access_key (const registry_t *self, const char *id)
 {
     const mail_directory_t *log = self->directory;
 
@@ -214,7 +214,7 @@ const Dfs__User *roster_access (const roster_t *self, const char *id)
     return NULL;
 }
 
-bool roster_lost_rights (const roster_t *self, uint32_t user, uint64_t since)
+bool registry_permissions_revoked (const registry_t *self, uint32_t user, uint64_t since)
 {
-    return since < self->directory->rights_lost && !roster_reads_all (self, user);
+    return since < self->directory->rights_lost && !registry_can_read_all (self, user);
 }

@@ -30,46 +30,46 @@ typedef struct roster {
     history_space_t past_room;        /* likewise, for what history keeps beyond that */
     uint64_t snapshots_at;        /* likewise, for snapshots whose time is over */
     list_t waiters; /* requests: answered when the directory shows their `index` */
-} roster_t;
+} registry_t;
 
-roster_t *roster_new (void);
-void roster_destroy (roster_t **self_p);
+registry_t *registry_new (void);
+void registry_destroy (registry_t **self_p);
 
 /* Takes what storage found: whoever was found before is gone. */
-void roster_take (roster_t *self, mail_directory_t *mail);
+void registry_replace (registry_t *self, mail_directory_t *mail);
 /* Asks storage for a new one: a member changed. */
-void roster_refresh (links_t *links);
+void registry_refresh (links_t *links);
 
 /* Borrowed until the next directory; NULL when there is none. Removed members are not
  * found by name. */
-const Dfs__Member *roster_worker (const roster_t *self, const char *name);
+const Dfs__Member *registry_worker (const registry_t *self, const char *name);
 /* One of this name was removed. */
-bool roster_was_worker (const roster_t *self, const char *name);
-const Dfs__Member *roster_worker_id (const roster_t *self, uint32_t id);
-const Dfs__User *roster_user (const roster_t *self, const char *name);
-const Dfs__User *roster_user_id (const roster_t *self, uint32_t id);
+bool registry_worker_removed (const registry_t *self, const char *name);
+const Dfs__Member *registry_worker_by_id (const registry_t *self, uint32_t id);
+const Dfs__User *registry_user (const registry_t *self, const char *name);
+const Dfs__User *registry_user_by_id (const registry_t *self, uint32_t id);
 /* Copies that a policy asks for (0: the default); 0: not known. */
-uint32_t roster_replicas (const roster_t *self, uint32_t policy);
-const Dfs__Policy *roster_policy_id (const roster_t *self, uint32_t id);
-bool roster_admin (const roster_t *self, uint32_t user);
+uint32_t registry_replicas (const registry_t *self, uint32_t policy);
+const Dfs__Policy *registry_policy_by_id (const registry_t *self, uint32_t id);
+bool registry_is_admin (const registry_t *self, uint32_t user);
 /* USER may read everything. */
-bool roster_reads_all (const roster_t *self, uint32_t user);
+bool registry_can_read_all (const registry_t *self, uint32_t user);
 /* What others have stored is no answer for USER: they send all that they name. */
-bool roster_sends_all (const roster_t *self, uint32_t user);
+bool registry_must_send_chunks (const registry_t *self, uint32_t user);
 /* GATEWAY may speak for WHO, who may come in. */
-bool roster_speaks (const roster_t *self, const Dfs__User *gateway,
+bool registry_can_act_for (const registry_t *self, const Dfs__User *gateway,
                     const Dfs__User *who);
 /* Returns true if USER has logged out of the web session with this token. EXPIRES is 0
  * for a session that has no token. */
-bool roster_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires);
+bool registry_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires);
 /* The program with that key of access, or NULL. */
-const Dfs__User *roster_access (const roster_t *self, const char *id);
+const Dfs__User *registry_user_by_access_key (const registry_t *self, const char *id);
 /* USER may have lost a right since log index SINCE. */
-bool roster_lost_rights (const roster_t *self, uint32_t user, uint64_t since);
-/* Answers JOB (takes a reference that the caller has) with front_admin_done when the
+bool registry_permissions_revoked (const registry_t *self, uint32_t user, uint64_t since);
+/* Answers JOB (takes a reference that the caller has) with reply_admin_done when the
  * directory shows entry INDEX. */
-void roster_answer_at (links_t *links, job_t *job, uint64_t index);
+void registry_reply_at (links_t *links, job_t *job, uint64_t index);
 /* It does, up to INDEX. */
-void roster_answer (links_t *links, uint64_t index);
+void registry_reply_to_waiters (links_t *links, uint64_t index);
 
 #endif

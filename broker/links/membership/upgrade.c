@@ -29,7 +29,7 @@ static void read_program (program_t *program, const Dfs__Hello *hello)
               version ? version + 1 : "?");
 }
 
-int upgrade_hello (links_t *links, const Dfs__Member *member, const Dfs__Hello *hello,
+int upgrade_check_worker (links_t *links, const Dfs__Member *member, const Dfs__Hello *hello,
                    dfs_error_t *err)
 {
     program_t *program = map_get (links->programs, member->id);
@@ -50,7 +50,7 @@ int upgrade_hello (links_t *links, const Dfs__Member *member, const Dfs__Hello *
                  level_version (level));
 }
 
-int upgrade_ask (const links_t *links, const Dfs__Envelope *env, dfs_error_t *err)
+int upgrade_check_request (const links_t *links, const Dfs__Envelope *env, dfs_error_t *err)
 {
     /* Of several changes each is looked at when it is proposed. */
     return env->body_case == DFS__ENVELOPE__BODY_CHANGE
@@ -58,7 +58,7 @@ int upgrade_ask (const links_t *links, const Dfs__Envelope *env, dfs_error_t *er
                : level_check (links->level, &env->base, err);
 }
 
-uint32_t upgrade_begin (const links_t *links)
+uint32_t upgrade_initial_level (const links_t *links)
 {
     uint32_t level = LEVEL_MAX;
     journal_stats_t journal;
@@ -141,7 +141,7 @@ static missing_t who_lacks (links_t *links, uint32_t level)
 
 /* --- status --- */
 
-void upgrade_put (links_t *links, Dfs__ClusterStatusReply *out)
+void upgrade_fill_status (links_t *links, Dfs__ClusterStatusReply *out)
 {
     journal_stats_t journal;
 
@@ -159,7 +159,7 @@ void upgrade_put (links_t *links, Dfs__ClusterStatusReply *out)
             if (strcmp (b->name, m->self ? links->config.broker->name : m->name) != 0)
                 continue;
             message_set (b, level, m->level);
-            b->version = links_text (links, version_of (m));
+            b->version = links_strdup (links, version_of (m));
         }
     }
     for (size_t i = 0; i < out->n_workers; i++) {
@@ -178,13 +178,13 @@ char *upgrade_note (const links_t *links, const Dfs__WorkerStatus *w)
     if (!program || !program->refused_at ||
         links->now - program->refused_at > REFUSED_NS)
         return NULL;
-    return links_print (
+    return links_printf (
         links,
         "%s runs dfs %s, which is too old for format level %u: install dfs %s or later",
         w->name, program->version, links->level, level_version (links->level));
 }
 
-int upgrade_may (links_t *links, uint32_t level, dfs_error_t *err)
+int upgrade_check_level (links_t *links, uint32_t level, dfs_error_t *err)
 {
     missing_t missing = who_lacks (links, level);
 

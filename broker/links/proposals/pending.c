@@ -60,7 +60,7 @@ static uint64_t request_id (uint64_t session, uint64_t request)
     return session ^ request * 0x9e3779b97f4a7c15ULL;
 }
 
-void change_forget (pending_t *self, const pending_change_t *change)
+void change_unregister (pending_t *self, const pending_change_t *change)
 {
     uint64_t id = request_id (change->session, change->request);
 
@@ -79,11 +79,11 @@ static void answer_asker (links_t *links, pending_change_t *change, int code,
 
     change->asker = NULL;
     if (job && code == DFS_OK && job->round > 0)
-        reads_round (links, job);
+        reads_next_round (links, job);
     else if (job && code == DFS_OK)
-        roster_answer_at (links, job, index);
+        registry_reply_at (links, job, index);
     else if (job) {
-        front_refuse (links, job, code, text);
+        reply_error (links, job, code, text);
         job_release (job);
     }
 }
@@ -103,9 +103,9 @@ static void own_refused (links_t *links, const pending_change_t *change, int cod
     /* Else it is asked for again, or somebody else was first. */
     if (!change->seed || index == 0 || code == DFS_EEXIST)
         return;
-    links_give_up (
+    links_fatal (
         links,
-        links_print (links, "cannot initialize the cluster from cluster.cfg: %s", why));
+        links_printf (links, "cannot initialize the cluster from cluster.cfg: %s", why));
 }
 
 /* Tells whoever wanted CHANGE that it has come to RESULT by the entry INDEX (0: by
@@ -130,9 +130,9 @@ static void decide (links_t *links, pending_change_t *change, Dfs__OpResult *res
             own_refused (links, change, code, result->text ? result->text : "", index);
         answer_asker (links, change, code, result->text, index);
     }
-    change_forget (self, change);
+    change_unregister (self, change);
     self->in_flight -= change->growth;
-    change_let_go (links, change);
+    change_release_request (links, change);
     change_free (change);
 }
 
@@ -181,10 +181,10 @@ void change_propose (links_t *links, pending_change_t *change)
         const Dfs__Op *in;
         Dfs__Op *out;
     } op = {.in = change->op};
-    int refusal = change->session ? change_room (links, change->op) : DFS_OK;
+    int refusal = change->session ? change_check_space (links, change->op) : DFS_OK;
 
     if (refusal < 0) {
-        change_ask (links, change, 0, refusal);
+        change_request_check (links, change, 0, refusal);
         return;
     }
     dfs__entry__init (&entry);
@@ -232,7 +232,7 @@ void change_propose (links_t *links, pending_change_t *change)
     p->cookie = change->cookie;
     self->n_bytes += len;
     change->op = NULL;
-    change_let_go (links, change);
+    change_release_request (links, change);
 }
 
 static pending_change_t *new_change (pending_t *self)
@@ -268,7 +268,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->job = job;
     change->op = op;
     job->refs++;
-    change_look (change, op, &policy);
+    change_collect_chunks (change, op, &policy);
     if (change->n_keys > 0)
         change->held = HELD_FACTOR * dfs__op__get_packed_size (op);
     links->pending->held += change->held;
@@ -277,8 +277,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
         change_refuse (links, change, DFS_EAGAIN,
                        "too many metadata changes are in flight: try again");
     else if (change->n_keys > 0) {
-        change->replicas = roster_replicas (links->roster, policy);
-        change_ask (links, change, policy, DFS_OK);
+        change->replicas = registry_replicas (links->roster, policy);
+        change_request_check (links, change, policy, DFS_OK);
     } else
         change_propose (links, change);
 }
@@ -306,7 +306,7 @@ static void propose_now (links_t *links, pending_change_t *change,
     change_propose (links, change);
 }
 
-int pending_own (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer)
+int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer)
 {
     pending_change_t *change = new_change (links->pending);
     const ProtobufCMessageDescriptor *kind = op->descriptor;
@@ -331,7 +331,7 @@ int pending_own (links_t *links, const ProtobufCMessage *op, job_t *cause, bool 
     return DFS_OK;
 }
 
-void pending_core (links_t *links, const ProtobufCMessage *op, uint64_t token)
+void pending_propose_for_core (links_t *links, const ProtobufCMessage *op, uint64_t token)
 {
     pending_change_t *change = new_change (links->pending);
 
@@ -340,7 +340,7 @@ void pending_core (links_t *links, const ProtobufCMessage *op, uint64_t token)
 }
 
 /* An entry needs an operation: nobody's session expires. */
-void pending_hash (links_t *links, uint64_t index, const uint8_t hash[16])
+void pending_propose_hash (links_t *links, uint64_t index, const uint8_t hash[16])
 {
     pending_change_t *change = new_change (links->pending);
     const Dfs__OpSessionExpire nobody = DFS__OP_SESSION_EXPIRE__INIT;
@@ -400,6 +400,6 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
     }
     results_send (links);
     if (directory)
-        roster_refresh (links);
+        registry_refresh (links);
     return chores;
 }

@@ -45,11 +45,11 @@ void pending_refuse (links_t *links, session_t *session, job_t *job, uint64_t re
  * entry says that the user of CAUSE (may be NULL) asked for it. ANSWER: CAUSE is
  * refused, or answered when the directory shows it; in rounds it goes on with the next
  * one instead. Returns DFS_OK: what becomes of it is told later. */
-int pending_own (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer);
-/* As pending_own, for the core: it hears under TOKEN what became of it. */
-void pending_core (links_t *links, const ProtobufCMessage *op, uint64_t token);
+int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer);
+/* As pending_propose_internal, for the core: it hears under TOKEN what became of it. */
+void pending_propose_for_core (links_t *links, const ProtobufCMessage *op, uint64_t token);
 /* Proposes an entry that tells what the state hash was after INDEX. */
-void pending_hash (links_t *links, uint64_t index, const uint8_t hash[16]);
+void pending_propose_hash (links_t *links, uint64_t index, const uint8_t hash[16]);
 
 /* Whether a client's change may be proposed, or was decided before. */
 void pending_checked (links_t *links, const mail_change_t *mail);
@@ -61,6 +61,6 @@ bool pending_applied (links_t *links, const mail_applied_t *mail);
 void pending_dropped (links_t *links, const mail_dropped_t *mail);
 /* This broker does not lead any more: what was not proposed is refused. What was, may
  * still be committed; the journal says what is dropped. */
-void pending_leave (links_t *links);
+void pending_step_down (links_t *links);
 
 #endif

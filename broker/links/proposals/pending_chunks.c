@@ -38,7 +38,7 @@ static void of_write (pending_change_t *change, const Dfs__OpWrite *write)
         collect_keys (change, write->ranges[i]->extents, write->ranges[i]->n_extents);
 }
 
-void change_look (pending_change_t *change, const Dfs__Op *op, uint32_t *policy)
+void change_collect_chunks (pending_change_t *change, const Dfs__Op *op, uint32_t *policy)
 {
     const Dfs__OpCommit *commit = op->commit;
 

@@ -25,13 +25,13 @@ static bool removes (const Dfs__Op *op)
     }
 }
 
-int change_room (const links_t *links, const Dfs__Op *op)
+int change_check_space (const links_t *links, const Dfs__Op *op)
 {
     enum storage_room room = storage_room (links->storage);
 
     if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && removes (op)))
         return DFS_OK;
-    return links_other_well (links) ? DFS_EAGAIN : DFS_ENOSPC;
+    return links_other_voter_healthy (links) ? DFS_EAGAIN : DFS_ENOSPC;
 }
 
 /* The journal did not take CHANGE, or will not commit it. What the client hears must
@@ -41,7 +41,7 @@ static void not_taken (links_t *links, pending_change_t *change, int code,
                        const char *text)
 {
     links->pending->members_lost |= change->member;
-    if (error_full (code) && links_other_well (links))
+    if (error_full (code) && links_other_voter_healthy (links))
         code = DFS_EAGAIN; /* it leads soon */
     switch (code) {
     case DFS_EAGAIN:
@@ -56,7 +56,7 @@ static void not_taken (links_t *links, pending_change_t *change, int code,
             change_refuse (links, change, DFS_EUNAVAIL, text);
             return;
         }
-        change_forget (links->pending, change);
+        change_unregister (links->pending, change);
         links->pending->in_flight -= change->growth;
         change_free (change);
         return;
@@ -101,7 +101,7 @@ void pending_dropped (links_t *links, const mail_dropped_t *mail)
     }
 }
 
-void pending_leave (links_t *links)
+void pending_step_down (links_t *links)
 {
     size_t n;
     void **all = map_all (links->pending->by_cookie, &n);
@@ -116,7 +116,7 @@ void pending_leave (links_t *links)
     free (all);
 }
 
-void change_let_go (links_t *links, pending_change_t *change)
+void change_release_request (links_t *links, pending_change_t *change)
 {
     links->pending->held -= change->held;
     change->held = 0;
@@ -124,7 +124,7 @@ void change_let_go (links_t *links, pending_change_t *change)
     change->job = NULL;
 }
 
-void change_ask (links_t *links, const pending_change_t *change, uint32_t policy,
+void change_request_check (links_t *links, const pending_change_t *change, uint32_t policy,
                  int code)
 {
     mail_change_t *mail = mail_change_new ();
@@ -135,7 +135,7 @@ void change_ask (links_t *links, const pending_change_t *change, uint32_t policy
     mail->request = change->request;
     commit->session = change->session;
     commit->policy = policy;
-    commit->prove = roster_sends_all (links->roster, change->user);
+    commit->prove = registry_must_send_chunks (links->roster, change->user);
     commit->code = code;
     commit->n = n;
     commit->missing = arena_need (mail->arena, n * sizeof *commit->missing);
@@ -157,8 +157,8 @@ void pending_checked (links_t *links, const mail_change_t *mail)
     if (mail->result) {
         results_add (links, change, mail->result);
         results_send (links);
-        change_forget (links->pending, change);
-        change_let_go (links, change);
+        change_unregister (links->pending, change);
+        change_release_request (links, change);
         change_free (change);
     } else if (commit->code == DFS_OK) {
         change->copies = commit->copies;
@@ -166,7 +166,7 @@ void pending_checked (links_t *links, const mail_change_t *mail)
     } else {
         if (error_full (commit->code))
             text =
-                links_print (links, "broker %s: %s", links->config.broker->name, text);
+                links_printf (links, "broker %s: %s", links->config.broker->name, text);
         change_refuse_missing (links, change, commit->code, text, commit->missing,
                                commit->n_missing);
     }

@@ -37,18 +37,18 @@ typedef struct pending_change {
 } pending_change_t;
 
 /* Notes which chunks and upload OP names; *POLICY: what they were placed under. */
-void change_look (pending_change_t *change, const Dfs__Op *op, uint32_t *policy);
+void change_collect_chunks (pending_change_t *change, const Dfs__Op *op, uint32_t *policy);
 void change_free (pending_change_t *change);
 /* CHANGE is decided: neither its cookie nor its request is in flight any more. */
-void change_forget (pending_t *self, const pending_change_t *change);
+void change_unregister (pending_t *self, const pending_change_t *change);
 /* May a client's OP be done, as far as the disk has room? DFS_ENOSPC; DFS_EAGAIN when
  * another broker is about to lead. */
-int change_room (const links_t *links, const Dfs__Op *op);
+int change_check_space (const links_t *links, const Dfs__Op *op);
 /* CHANGE needs the message no more that it came in. */
-void change_let_go (links_t *links, pending_change_t *change);
+void change_release_request (links_t *links, pending_change_t *change);
 /* Asks storage whether CHANGE may be proposed. Its chunks were placed under POLICY.
  * With a CODE it may not, and is refused unless it was decided before. */
-void change_ask (links_t *links, const pending_change_t *change, uint32_t policy,
+void change_request_check (links_t *links, const pending_change_t *change, uint32_t policy,
                  int code);
 /* It may, as far as its chunks and the log go. */
 void change_propose (links_t *links, pending_change_t *change);

@@ -12,8 +12,8 @@ static void send_results (links_t *links, session_t *session)
 {
     Dfs__Envelope env;
     Dfs__Changed changed;
-    Dfs__ChangeResult rows[SESSION_CHANGED];
-    Dfs__ChangeResult *list[SESSION_CHANGED];
+    Dfs__ChangeResult rows[SESSION_RESULTS];
+    Dfs__ChangeResult *list[SESSION_RESULTS];
 
     dfs__changed__init (&changed);
     changed.results = list;
@@ -28,7 +28,7 @@ static void send_results (links_t *links, session_t *session)
     dfs__envelope__init (&env);
     message_set (&env, seq, session->changed_seq);
     envelope_put (&env, &changed.base);
-    front_send (links, session, &env);
+    reply_to_session (links, session, &env);
 }
 
 void results_add (links_t *links, const pending_change_t *change, Dfs__OpResult *result)
@@ -40,7 +40,7 @@ void results_add (links_t *links, const pending_change_t *change, Dfs__OpResult 
 
     if (!session || !session->conn)
         return; /* it asks again under the same number when it is back */
-    if (session->n_changed == SESSION_CHANGED ||
+    if (session->n_changed == SESSION_RESULTS ||
         session->changed_bytes + bytes > RESULT_ROOM)
         send_results (links, session);
     if (list_empty (&session->touched))

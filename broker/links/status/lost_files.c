@@ -38,12 +38,12 @@ static void clear (lost_tally_t *tally)
     memset (tally, 0, sizeof *tally);
 }
 
-lost_t *lost_new (void)
+lost_files_t *lost_files_new (void)
 {
-    return memory_zalloc (sizeof (lost_t));
+    return memory_zalloc (sizeof (lost_files_t));
 }
 
-void lost_destroy (lost_t **self_p)
+void lost_files_destroy (lost_files_t **self_p)
 {
     if (!*self_p)
         return;
@@ -79,9 +79,9 @@ static void ask (links_t *links, const Dfs__Listing *page)
     storage_push (links->storage, &job->head);
 }
 
-void lost_tick (links_t *links)
+void lost_files_tick (links_t *links)
 {
-    lost_t *self = links->lost_files;
+    lost_files_t *self = links->lost_files;
     const core_status_t *core = &links->stall->last.core;
 
     if (!links->leads || core->lost == 0) {
@@ -122,7 +122,7 @@ static void add (lost_tally_t *tally, const Dfs__Listing *page)
 
 static void take_page (links_t *links, const Dfs__Envelope *answer)
 {
-    lost_t *self = links->lost_files;
+    lost_files_t *self = links->lost_files;
     const Dfs__Listing *page = answer->listing;
 
     if (!self->looking)
@@ -147,16 +147,16 @@ static void take_page (links_t *links, const Dfs__Envelope *answer)
     log_warn ("files_lost", "files=%llu", (unsigned long long)self->shown.files);
 }
 
-void lost_found (links_t *links, job_t *job)
+void lost_files_page_done (links_t *links, job_t *job)
 {
     links->lost_files->asked = false;
     take_page (links, &job->answer);
     job_release (job);
 }
 
-void lost_put (links_t *links, Dfs__ClusterStatusReply *out)
+void lost_files_fill_status (links_t *links, Dfs__ClusterStatusReply *out)
 {
-    lost_t *self = links->lost_files;
+    lost_files_t *self = links->lost_files;
     lost_tally_t *from = self->whole ? &self->shown : &self->now;
 
     message_set (out, files_lost, from->files);

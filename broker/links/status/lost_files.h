@@ -9,15 +9,15 @@
 
 #define LOST_PATHS 20 /* named in a status */
 
-typedef struct lost lost_t;
+typedef struct lost lost_files_t;
 
-lost_t *lost_new (void);
-void lost_destroy (lost_t **self_p);
+lost_files_t *lost_files_new (void);
+void lost_files_destroy (lost_files_t **self_p);
 
 /* Once a second: begins to look, or forgets what was found. */
-void lost_tick (links_t *links);
+void lost_files_tick (links_t *links);
 /* A page came back; gives up the reference to JOB. */
-void lost_found (links_t *links, job_t *job);
+void lost_files_page_done (links_t *links, job_t *job);
 /* Fills in what is known; borrowed by OUT until the next call of this module. */
-void lost_put (links_t *links, Dfs__ClusterStatusReply *out);
+void lost_files_fill_status (links_t *links, Dfs__ClusterStatusReply *out);
 #endif

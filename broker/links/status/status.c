@@ -15,11 +15,11 @@ static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t 
 {
     Dfs__WorkerStatus *out = links_new_message (self, worker_status);
     const event_heartbeat_t *beat = &w->beat;
-    out->name = links_text (self, w->member.name);
-    out->endpoint = links_print (self, "%s:%u", w->member.host, w->member.port);
-    out->state = links_text (self, worker_state_name (w->state));
-    out->condition = links_text (self, worker_condition_name (w->condition));
-    out->location = links_text (self, w->member.location);
+    out->name = links_strdup (self, w->member.name);
+    out->endpoint = links_printf (self, "%s:%u", w->member.host, w->member.port);
+    out->state = links_strdup (self, worker_state_name (w->state));
+    out->condition = links_strdup (self, worker_condition_name (w->condition));
+    out->location = links_strdup (self, w->member.location);
     figures_write (&out->base, beat->figures, beat->n_figures);
     out->chunks = beat->chunks; /* of a hello, if there was no heartbeat yet */
     out->bytes_used = beat->used;
@@ -30,7 +30,7 @@ static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t 
     message_set (out, flaps, w->flaps);
     message_set (out, damped_ns, w->damped_ns);
     if (beat->trouble[0])
-        out->trouble = links_text (self, beat->trouble);
+        out->trouble = links_strdup (self, beat->trouble);
     out->has_heard_ago_ns = w->heard > 0;
     out->heard_ago_ns = self->now > w->heard ? self->now - w->heard : 0;
     return out;
@@ -79,7 +79,7 @@ static void put_unmet (links_t *self, const core_status_t *core,
                           links_new_message (self, unmet_rule));
         rule->level = (uint32_t)level + 1;
         rule->chunks = core->crowded[level];
-        rule->example = links_print (self, "%.*s", (int)len, at);
+        rule->example = links_printf (self, "%.*s", (int)len, at);
     }
 }
 
@@ -144,32 +144,32 @@ static void put_figures (const links_t *self, const mail_totals_t *mail,
     out->rebalance_ended_ago_ns = core->rebalance_ended_ns;
 }
 
-void status_answer (links_t *self, job_t *job, const mail_totals_t *mail)
+void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     const core_status_t *core = &mail->core;
     Dfs__ClusterStatusReply *out;
 
     out = links_new_message (self, cluster_status_reply);
-    out->cluster = links_text (self, self->config.cluster->name);
-    out->health = links_text (self, core_health_name (core->health));
+    out->cluster = links_strdup (self, self->config.cluster->name);
+    out->health = links_strdup (self, core_health_name (core->health));
     out->epoch = links_epoch (self);
-    brokers_put (self, mail, memory_resident (), out);
+    status_fill_brokers (self, mail, memory_resident (), out);
     put_workers (self, mail, out);
     put_figures (self, mail, out);
     put_unmet (self, core, out);
     if (mail->hold.held)
         out->reclaim_why = reword (self->scratch, reword_holds, mail->hold.why);
-    out->fill_farthest_worker = links_text (self, "");
+    out->fill_farthest_worker = links_strdup (self, "");
     for (size_t i = 0; i < out->n_workers; i++)
         if (out->workers[i]->id == core->fill_farthest_worker)
             out->fill_farthest_worker = out->workers[i]->name;
-    lost_put (self, out);
-    if (!roster_reads_all (self->roster, job->user))
+    lost_files_fill_status (self, out);
+    if (!registry_can_read_all (self->roster, job->user))
         out->n_lost_paths = 0;
-    upgrade_put (self, out);
+    upgrade_fill_status (self, out);
     status_notes (self, mail, out);
     out->policy = self->roster->directory->policy;
-    out->security = links_text (self, self->config.cluster->secure ? "curve" : "none");
-    front_answer (self, job, &out->base);
+    out->security = links_strdup (self, self->config.cluster->secure ? "curve" : "none");
+    reply_with (self, job, &out->base);
     job_release (job);
 }

@@ -13,21 +13,21 @@ static char *endpoint (links_t *self, const char *name)
     uint16_t port = 0;
 
     if (!node)
-        return links_text (self, "?");
+        return links_strdup (self, "?");
     if (node == self->config.broker)
         port = self->ports[0];
     else
         cluster_broker_port (self->config.cluster, node, 0, &port, NULL);
-    return links_print (self, "%s:%u", node->host, port);
+    return links_printf (self, "%s:%u", node->host, port);
 }
 
 static Dfs__BrokerStatus *one_broker (links_t *self, const char *name, const char *role)
 {
     Dfs__BrokerStatus *b = links_new_message (self, broker_status);
 
-    b->name = links_text (self, name);
+    b->name = links_strdup (self, name);
     b->endpoint = endpoint (self, name);
-    b->role = links_text (self, role);
+    b->role = links_strdup (self, role);
     b->has_log_index = b->has_applied = b->has_voter = true;
     return b;
 }
@@ -53,7 +53,7 @@ static Dfs__BrokerStatus *one_member (links_t *self, const journal_stats_t *jour
     Dfs__BrokerStatus *b = one_broker (
         self, m->self ? self->config.broker->name : m->name, role_of (self, m));
 
-    b->trouble = state_check_trouble (self, m);
+    b->trouble = state_check_broker_note (self, m);
     b->voter = m->part == JOURNAL_VOTER;
     b->log_index = m->self ? journal->last_index : m->match;
     b->applied = m->self ? totals->applied : m->match;
@@ -89,7 +89,7 @@ static bool is_replaced (const journal_stats_t *journal, const journal_member_t 
     return false;
 }
 
-void brokers_put (links_t *self, const mail_totals_t *totals, uint64_t memory,
+void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t memory,
                   Dfs__ClusterStatusReply *out)
 {
     const cluster_t *cluster = self->config.cluster;
@@ -137,7 +137,7 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
     return well;
 }
 
-bool brokers_note (links_t *self, Dfs__ClusterStatusReply *out)
+bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
 {
     size_t voters = self->voters, up = 0;
     bool well = note_troubles (self, out);
@@ -155,12 +155,12 @@ bool brokers_note (links_t *self, Dfs__ClusterStatusReply *out)
                          "data (add it with 'dfs-client admin brokers replace %s')",
                          b->name, b->name);
         else if (b->trouble)
-            status_text (self, out, b->trouble);
+            status_add_note (self, out, b->trouble);
         else
             continue;
         well = false;
     }
-    if (!links_several (self))
+    if (!links_is_replicated (self))
         status_note (self, out,
                      "the metadata is not replicated: the cluster has only one broker");
     else if (up < voters && up <= voters / 2)

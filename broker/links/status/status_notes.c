@@ -13,7 +13,7 @@
 #define STATUS_NOTES 64
 #define EVEN_SHOWN   600 /* s that the end of a rebalance is news */
 
-void status_text (links_t *self, Dfs__ClusterStatusReply *out, char *text)
+void status_add_note (links_t *self, Dfs__ClusterStatusReply *out, char *text)
 {
     if (text && out->n_notes < STATUS_NOTES)
         links_add (self, out, notes, text);
@@ -128,12 +128,12 @@ static void note_balance (links_t *self, const core_status_t *core,
 static void note_broker (links_t *self, const core_status_t *core,
                          Dfs__ClusterStatusReply *out)
 {
-    char *clock = state_check_clock (self);
+    char *clock = state_check_clock_note (self);
 
-    status_text (self, out, stall_note (self));
-    status_text (self, out, clock);
+    status_add_note (self, out, stall_note (self));
+    status_add_note (self, out, clock);
     if (clock)
-        out->health = links_text (self, core_health_name (HEALTH_DEGRADED));
+        out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
     if (self->time.off)
         status_note (
             self, out,
@@ -152,7 +152,7 @@ static void note_broker (links_t *self, const core_status_t *core,
 /* Where the namespace is. */
 static void note_names (links_t *self, Dfs__ClusterStatusReply *out)
 {
-    uint32_t replicas = roster_replicas (self->roster, 0);
+    uint32_t replicas = registry_replicas (self->roster, 0);
 
     /* What lies in it has as many copies as there are voters, whatever its policy
      * became since. */
@@ -162,13 +162,13 @@ static void note_names (links_t *self, Dfs__ClusterStatusReply *out)
             "small files stored inline in the metadata are on only %u broker%s, but "
             "replicas = %u: write these files again to store them on workers",
             self->voters, plural (self->voters), replicas);
-    status_text (self, out, back_names_late (self));
+    status_add_note (self, out, backend_backup_warning (self));
 }
 
 /* What workers say of themselves, and whether there are enough. */
 static void note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 {
-    uint32_t replicas = roster_replicas (self->roster, 0);
+    uint32_t replicas = registry_replicas (self->roster, 0);
     size_t usable = 0;
 
     for (size_t i = 0; i < out->n_workers; i++)
@@ -184,7 +184,7 @@ static void note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
             status_note (self, out, "%s: %s", w->name, w->trouble);
         if (w->scrub_passes)
             status_note (self, out, "%s: a scrub is in progress", w->name);
-        status_text (self, out, upgrade_note (self, w));
+        status_add_note (self, out, upgrade_note (self, w));
     }
 }
 
@@ -194,8 +194,8 @@ void status_notes (links_t *self, const mail_totals_t *mail,
     const core_status_t *core = &mail->core;
     char left[32];
 
-    if (!brokers_note (self, out) && core->health == HEALTH_OK)
-        out->health = links_text (self, core_health_name (HEALTH_DEGRADED));
+    if (!status_broker_notes (self, out) && core->health == HEALTH_OK)
+        out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
     note_broker (self, core, out);
     note_troubles (self, out);
     note_names (self, out);
@@ -220,7 +220,7 @@ void status_notes (links_t *self, const mail_totals_t *mail,
             out->reclaim_why);
     note_balance (self, core, out);
     for (size_t i = 0; i < mail->n_quotas; i++)
-        status_text (self, out, links_text (self, mail->quotas[i]));
+        status_add_note (self, out, links_strdup (self, mail->quotas[i]));
     for (size_t i = 0; i < out->n_workers; i++)
         note_worker (self, mail, out, i);
 }

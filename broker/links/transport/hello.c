@@ -49,10 +49,10 @@ Dfs__Welcome *hello_welcome (links_t *self)
     Dfs__Welcome *w = links_new_message (self, welcome);
     w->version = ENVELOPE_VERSION;
     w->epoch = links_epoch (self);
-    w->cluster = links_text (self, self->config.cluster->name);
-    w->broker = links_text (self, self->config.broker->name);
+    w->cluster = links_strdup (self, self->config.cluster->name);
+    w->broker = links_strdup (self, self->config.broker->name);
     const char *leader = links_leader (self);
-    w->leader = leader ? links_text (self, leader) : NULL;
+    w->leader = leader ? links_strdup (self, leader) : NULL;
     message_set (w, log_time_ns, links_log_time (self));
     message_set (w, level, self->level);
     message_set (w, level_max, LEVEL_MAX);

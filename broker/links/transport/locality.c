@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-bool near_address (int fd, uint8_t out[16])
+bool locality_peer_address (int fd, uint8_t out[16])
 {
     struct sockaddr_storage addr;
     socklen_t len = sizeof addr;
@@ -25,7 +25,7 @@ bool near_address (int fd, uint8_t out[16])
     return true;
 }
 
-void near_common (char *place, const char *other)
+void locality_common_prefix (char *place, const char *other)
 {
     size_t end = 0, i = 0;
 
@@ -39,7 +39,7 @@ void near_common (char *place, const char *other)
     place[end] = 0;
 }
 
-conn_t *near_find (const map_t *workers, const uint8_t address[16], size_t *pos)
+conn_t *locality_next_worker (const map_t *workers, const uint8_t address[16], size_t *pos)
 {
     conn_t *conn;
 

@@ -15,7 +15,7 @@
 int outbox_send (link_t *link, conn_t *conn, Dfs__Envelope *env);
 /* Tries what is kept; true while there is more. */
 bool outbox_retry (link_t *link);
-/* For link_drop. */
+/* For link_remove_conn. */
 void outbox_clear (conn_t *conn);
 
 #endif

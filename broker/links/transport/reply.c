@@ -12,7 +12,7 @@
 /* What the file is not, or already is, is an answer; the rest is a refusal. */
 #define REFUSAL_STATUS 5
 
-void front_forget (links_t *self, session_t *session)
+void links_end_session (links_t *self, session_t *session)
 {
     event_t event = {.type = EVENT_SESSION_GONE, .u.session = {.id = session->id}};
 
@@ -24,14 +24,14 @@ static void lost (links_t *self, const link_t *link, const envelope_from_t *from
                   int code)
 {
     if (code == DFS_EAGAIN)
-        links_drop (self, link->name, from, "the peer is not reading its replies");
+        links_log_dropped (self, link->name, from, "the peer is not reading its replies");
     else if (code != DFS_EUNAVAIL)
-        links_drop (self, link->name, from, dfs_error_name (code));
+        links_log_dropped (self, link->name, from, dfs_error_name (code));
 }
 
 static int send_answer (job_t *job)
 {
-    conn_t *conn = link_conn (job->link, &job->from.route);
+    conn_t *conn = link_by_route (job->link, &job->from.route);
 
     return conn ? outbox_send (job->link, conn, &job->answer)
                 : envelope_send (job->link->sock, &job->from.route, 0, &job->answer);
@@ -59,7 +59,7 @@ static void note_spent (links_t *self, session_t *session, Dfs__Envelope *answer
 {
     if (!answer->has_seq || answer->seq == 0)
         return;
-    for (size_t i = 0; i < SESSION_ASKED; i++) {
+    for (size_t i = 0; i < SESSION_RECENT; i++) {
         if (session->asked[i].seq != answer->seq)
             continue;
         uint64_t now = clock_mono ();
@@ -80,7 +80,7 @@ static void note_spent (links_t *self, session_t *session, Dfs__Envelope *answer
     }
 }
 
-int front_reply (links_t *self, job_t *job)
+int reply_send (links_t *self, job_t *job)
 {
     session_t *session =
         job->session ? clients_get (self->clients, job->session) : NULL;
@@ -99,28 +99,28 @@ int front_reply (links_t *self, job_t *job)
     return rc;
 }
 
-int front_answer (links_t *self, job_t *job, const ProtobufCMessage *message)
+int reply_with (links_t *self, job_t *job, const ProtobufCMessage *message)
 {
     envelope_put (&job->answer, message);
-    front_reply (self, job);
+    reply_send (self, job);
     return DFS_OK;
 }
 
-void front_refuse (links_t *self, job_t *job, int code, const char *text)
+void reply_error (links_t *self, job_t *job, int code, const char *text)
 {
     const char *leader = code == DFS_ENOTLEADER ? links_leader (self) : NULL;
 
     if (code == DFS_EPROTO)
-        links_drop (self, job->link->name, &job->from, text);
+        links_log_dropped (self, job->link->name, &job->from, text);
     if (code == DFS_EPROTO && !(job->env && job->env->has_seq))
         return;
     job_refuse (job, code, text);
     if (leader)
-        job->answer.status->leader = links_text (self, leader);
-    front_reply (self, job);
+        job->answer.status->leader = links_strdup (self, leader);
+    reply_send (self, job);
 }
 
-void front_send (links_t *self, session_t *session, Dfs__Envelope *env)
+void reply_to_session (links_t *self, session_t *session, Dfs__Envelope *env)
 {
     if (!session->conn)
         return;
@@ -131,7 +131,7 @@ void front_send (links_t *self, session_t *session, Dfs__Envelope *env)
         lost (self, &self->front, NULL, rc);
 }
 
-void front_tell (links_t *self, uint64_t id, uint64_t seq,
+void reply_to_session_id (links_t *self, uint64_t id, uint64_t seq,
                  const ProtobufCMessage *message)
 {
     session_t *session = clients_get (self->clients, id);
@@ -141,10 +141,10 @@ void front_tell (links_t *self, uint64_t id, uint64_t seq,
         return;
     message_tell (&env, seq, seq);
     envelope_put (&env, message);
-    front_send (self, session, &env);
+    reply_to_session (self, session, &env);
 }
 
-int front_not_leader (const links_t *self, job_t *job)
+int reply_not_leader (const links_t *self, job_t *job)
 {
     const char *name = self->config.broker->name, *leader = links_leader (self);
 
@@ -164,7 +164,7 @@ int front_not_leader (const links_t *self, job_t *job)
                  "this broker is not the leader: the leader is %s", leader);
 }
 
-void front_leave (links_t *self)
+void reply_end_all_sessions (links_t *self)
 {
     Dfs__Status status = DFS__STATUS__INIT;
     const char *leader = links_leader (self);
@@ -182,18 +182,18 @@ void front_leave (links_t *self)
         Dfs__Envelope env = DFS__ENVELOPE__INIT;
 
         env.status = &status;
-        front_send (self, session, &env);
+        reply_to_session (self, session, &env);
         if (session->conn)
             session->conn->session = NULL;
     }
     clients_clear (self->clients);
 }
 
-int front_admin_done (links_t *self, job_t *job)
+int reply_admin_done (links_t *self, job_t *job)
 {
     static Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
-    return front_answer (self, job, &reply.base);
+    return reply_with (self, job, &reply.base);
 }
 
 /* --- what comes --- */
@@ -202,8 +202,8 @@ int front_admin_done (links_t *self, job_t *job)
 static int take (links_t *self, job_t *job, int rc, link_find_f *find,
                  link_check_f *check)
 {
-    conn_t *conn = link_conn (job->link, &job->from.route);
-    const link_row_t *row = rc > 0 ? find (job->env->body_case) : NULL;
+    conn_t *conn = link_by_route (job->link, &job->from.route);
+    const link_handler_entry_t *row = rc > 0 ? find (job->env->body_case) : NULL;
 
     if (rc == DFS_EVERSION && conn && conn->session)
         return fail (&job->err, rc,
@@ -219,7 +219,7 @@ static int take (links_t *self, job_t *job, int rc, link_find_f *find,
     return rc < 0 ? rc : row->handler (self, conn, job);
 }
 
-void answer_link (links_t *self, link_t *link, link_find_f *find, link_check_f *check)
+void dispatch_messages (links_t *self, link_t *link, link_find_f *find, link_check_f *check)
 {
     int rc = 1;
 
@@ -236,7 +236,7 @@ void answer_link (links_t *self, link_t *link, link_find_f *find, link_check_f *
                 envelope_answer (&job->answer, job->env);
             int code = take (self, job, rc, find, check);
             if (code < 0)
-                front_refuse (self, job, code, job->err.text);
+                reply_error (self, job, code, job->err.text);
         }
         job_release (job);
     }

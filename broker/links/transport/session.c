@@ -49,7 +49,7 @@ static bool route_number (const route_t *route, uint64_t *number)
     return true;
 }
 
-conn_t *link_conn (const link_t *link, const route_t *route)
+conn_t *link_by_route (const link_t *link, const route_t *route)
 {
     uint64_t number;
 
@@ -70,7 +70,7 @@ static bool is_after (uint64_t route, const conn_t *conn)
            (int32_t)((uint32_t)route - (uint32_t)other) > 0;
 }
 
-conn_t *link_hello (link_t *link, const envelope_from_t *from)
+conn_t *link_register (link_t *link, const envelope_from_t *from)
 {
     static uint64_t last; /* reactor thread only */
     uint64_t route;
@@ -96,7 +96,7 @@ conn_t *link_hello (link_t *link, const envelope_from_t *from)
     return conn;
 }
 
-conn_t *link_ended (link_t *link, uint64_t now)
+conn_t *link_next_closed (link_t *link, uint64_t now)
 {
     sock_event_t event;
 
@@ -111,7 +111,7 @@ conn_t *link_ended (link_t *link, uint64_t now)
     return NULL;
 }
 
-void link_drop (link_t *link, conn_t **conn_p)
+void link_remove_conn (link_t *link, conn_t **conn_p)
 {
     conn_t *conn = *conn_p;
     uint64_t route;

@@ -19,8 +19,8 @@
 /* A client may come back that long. Then nobody waits for the locks that it has; it
  * counts them as lost before. */
 #define SESSION_GRACE_NS 30000000000ULL
-#define SESSION_CHANGED  64
-#define SESSION_ASKED    16
+#define SESSION_RESULTS  64
+#define SESSION_RECENT    16
 #define SESSIONS_MAX     65536
 #define CONNS_MAX        65536 /* of one ROUTER that said hello */
 
@@ -75,7 +75,7 @@ struct session {
         uint64_t came;
         uint64_t trace;
         const char *kind; /* static */
-    } asked[SESSION_ASKED];
+    } asked[SESSION_RECENT];
     size_t n_asked;
     size_t n_listing; /* at storage */
     uint32_t user;
@@ -93,7 +93,7 @@ struct session {
     struct {
         uint64_t request;
         Dfs__OpResult *result;
-    } changed[SESSION_CHANGED];
+    } changed[SESSION_RESULTS];
     size_t n_changed;
     size_t changed_bytes;
     uint64_t changed_seq; /* of the Change they answer, 0: of several */
@@ -112,16 +112,16 @@ void link_clear (link_t *link);
 /* A connection that says hello: the one it had already, or a new one. NULL when there
  * are too many, when the routing id is not one that a ROUTER gave, or when it is gone:
  * its descriptor has a newer connection, which would be taken for it. */
-conn_t *link_hello (link_t *link, const envelope_from_t *from);
+conn_t *link_register (link_t *link, const envelope_from_t *from);
 /* By the routing id of a message; NULL when it said no hello. */
-conn_t *link_conn (const link_t *link, const route_t *route);
+conn_t *link_by_route (const link_t *link, const route_t *route);
 /* The connection with that descriptor, or NULL. */
 conn_t *link_by_fd (const link_t *link, int fd);
 /* Reads what the socket's monitor tells: a connection that has ended, or NULL when that
  * is all. */
-conn_t *link_ended (link_t *link, uint64_t now);
+conn_t *link_next_closed (link_t *link, uint64_t now);
 /* Forgets and frees. */
-void link_drop (link_t *link, conn_t **conn_p);
+void link_remove_conn (link_t *link, conn_t **conn_p);
 
 clients_t *clients_new (void);
 void clients_destroy (clients_t **self_p);

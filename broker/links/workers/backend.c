@@ -15,7 +15,7 @@
 
 #define HEARD_EVERY (250 * MS) /* how often the core is told of a sign of life */
 
-void back_forget (links_t *self, conn_t *conn)
+void backend_disconnect (links_t *self, conn_t *conn)
 {
     event_t event = {.type = EVENT_WORKER_CLOSED,
                      .u.worker = {.id = conn->worker, .conn = conn->number}};
@@ -25,44 +25,44 @@ void back_forget (links_t *self, conn_t *conn)
     /* The worker may have come again, under the same number. */
     if (map_get (self->clients->senders, conn->sender) == conn)
         map_remove (self->clients->senders, conn->sender);
-    link_drop (&self->back, &conn);
+    link_remove_conn (&self->back, &conn);
     if (event.u.worker.id)
         links_step (self, &event);
 }
 
-void back_forget_all (links_t *self)
+void backend_disconnect_all (links_t *self)
 {
     size_t n;
     void **all = map_all (self->workers, &n);
 
     for (size_t i = 0; i < n; i++)
-        back_forget (self, all[i]);
+        backend_disconnect (self, all[i]);
     free (all);
 }
 
-void back_closed (links_t *self)
+void backend_reap_closed (links_t *self)
 {
     conn_t *conn;
 
-    while ((conn = link_ended (&self->back, self->now)))
-        back_forget (self, conn);
+    while ((conn = link_next_closed (&self->back, self->now)))
+        backend_disconnect (self, conn);
 }
 
-int back_send (links_t *self, conn_t *conn, Dfs__Envelope *env)
+int backend_send (links_t *self, conn_t *conn, Dfs__Envelope *env)
 {
     int rc = outbox_send (&self->back, conn, env);
 
     if (rc < 0)
-        links_drop (self, "back", NULL, dfs_error_name (rc));
+        links_log_dropped (self, "back", NULL, dfs_error_name (rc));
     return rc;
 }
 
-void back_tell (links_t *self, conn_t *conn, const ProtobufCMessage *message)
+void backend_notify (links_t *self, conn_t *conn, const ProtobufCMessage *message)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
 
     envelope_put (&env, message);
-    back_send (self, conn, &env);
+    backend_send (self, conn, &env);
 }
 
 static void send_order (links_t *self, conn_t *conn, const ProtobufCMessage *order,
@@ -77,10 +77,10 @@ static void send_order (links_t *self, conn_t *conn, const ProtobufCMessage *ord
     message_tell (&env, trace, session ? session->trace : 0);
     message_tell (&env, traced, session && session->traced);
     envelope_put (&env, order);
-    back_send (self, conn, &env);
+    backend_send (self, conn, &env);
 }
 
-void back_order (links_t *self, uint32_t worker, const ProtobufCMessage *order,
+void backend_order (links_t *self, uint32_t worker, const ProtobufCMessage *order,
                  const session_t *session)
 {
     conn_t *conn = map_get (self->workers, worker);
@@ -89,7 +89,7 @@ void back_order (links_t *self, uint32_t worker, const ProtobufCMessage *order,
         send_order (self, conn, order, session);
 }
 
-void back_order_all (links_t *self, const ProtobufCMessage *order)
+void backend_order_all (links_t *self, const ProtobufCMessage *order)
 {
     conn_t *conn;
     size_t pos = 0;
@@ -100,28 +100,28 @@ void back_order_all (links_t *self, const ProtobufCMessage *order)
 }
 
 /* What workers may send, and who handles it. */
-static const link_row_t back_rows[] = {
-    [DFS__ENVELOPE__BODY_HELLO] = {back_hello, LINK_ANYBODY, false},
-    [DFS__ENVELOPE__BODY_PING] = {back_ping, LINK_ANYBODY, false},
-    [DFS__ENVELOPE__BODY_CHANGES] = {back_changes, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_STREAM_READY] = {back_stream_ready, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_TRACED_STEPS] = {back_traced, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_YIELDED] = {back_yielded, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {back_send_refused, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_BACKUP] = {back_backup, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_CREDIT] = {back_credit, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_REFUSED] = {back_refused, LINK_PEERS, false},
-    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {back_order_result, LINK_PEERS, false},
+static const link_handler_entry_t handlers[] = {
+    [DFS__ENVELOPE__BODY_HELLO] = {backend_hello, LINK_PUBLIC, false},
+    [DFS__ENVELOPE__BODY_PING] = {backend_ping, LINK_PUBLIC, false},
+    [DFS__ENVELOPE__BODY_CHANGES] = {backend_changes, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_STREAM_READY] = {backend_stream_ready, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_TRACED_STEPS] = {backend_traced, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_YIELDED] = {backend_yielded, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {backend_send_refused, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_BACKUP] = {backend_backup, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_CREDIT] = {backend_credit, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_REFUSED] = {backend_refused, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {backend_order_result, LINK_AUTHENTICATED, false},
 };
 
-static const link_row_t *find_row (Dfs__Envelope__BodyCase body)
+static const link_handler_entry_t *find_row (Dfs__Envelope__BodyCase body)
 {
-    bool known = body < sizeof back_rows / sizeof back_rows[0];
+    bool known = body < sizeof handlers / sizeof handlers[0];
 
-    return known && back_rows[body].handler ? &back_rows[body] : NULL;
+    return known && handlers[body].handler ? &handlers[body] : NULL;
 }
 
-static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row)
+static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_entry_t *row)
 {
     bool hello = job->env->body_case == DFS__ENVELOPE__BODY_HELLO;
 
@@ -130,7 +130,7 @@ static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row
         return fail (
             &job->err, DFS_ESTALE,
             "the worker is not registered on this connection: send Hello first");
-    if (row->right == LINK_ANYBODY)
+    if (row->right == LINK_PUBLIC)
         return DFS_OK;
     if (self->now - conn->heard >= HEARD_EVERY) {
         event_t event = {.type = EVENT_WORKER_HEARD,
@@ -141,14 +141,14 @@ static int check (links_t *self, conn_t *conn, job_t *job, const link_row_t *row
     return DFS_OK;
 }
 
-void back_drain (links_t *self)
+void backend_receive (links_t *self)
 {
-    answer_link (self, &self->back, find_row, check);
+    dispatch_messages (self, &self->back, find_row, check);
 }
 
 /* --- hello --- */
 
-int back_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *err)
+int backend_parse_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *err)
 {
     int rc = check_bytes (&in->id, sizeof out->id, "store id", err);
 
@@ -171,9 +171,9 @@ static int take_stores (links_t *self, const Dfs__Hello *hello, core_store_t **o
     if (hello->n_stores > CORE_STORES)
         return fail (err, DFS_EPROTO, "invalid Hello message: too many stores (%zu)",
                      hello->n_stores);
-    *out = links_need (self, hello->n_stores * sizeof **out);
+    *out = links_alloc (self, hello->n_stores * sizeof **out);
     for (size_t i = 0; rc == DFS_OK && i < hello->n_stores; i++)
-        rc = back_store (hello->stores[i], &(*out)[i], err);
+        rc = backend_parse_store (hello->stores[i], &(*out)[i], err);
     return rc;
 }
 
@@ -182,7 +182,7 @@ static bool is_to_come (const links_t *self, const char *name)
 {
     return !self->roster->directory->seeded ||
            (self->leads && cluster_worker (self->config.cluster, name) &&
-            !roster_was_worker (self->roster, name));
+            !registry_worker_removed (self->roster, name));
 }
 
 static int check_worker (links_t *self, const job_t *job, const Dfs__Member **member,
@@ -203,7 +203,7 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
                    hello->sealed_port);
     if (rc < 0)
         return rc;
-    *member = roster_worker (self->roster, hello->name);
+    *member = registry_worker (self->roster, hello->name);
     if (!*member && is_to_come (self, hello->name))
         return fail (err, DFS_EUNAVAIL,
                      "worker %s is not registered in the metadata yet", hello->name);
@@ -213,7 +213,7 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
                               memcmp ((*member)->key.data, job->from.key, 32) != 0))
         return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
                      hello->name);
-    return upgrade_hello (self, *member, hello, err);
+    return upgrade_check_worker (self, *member, hello, err);
 }
 
 static void keep_facts (links_t *self, conn_t *conn, const job_t *job,
@@ -235,10 +235,10 @@ static void keep_facts (links_t *self, conn_t *conn, const job_t *job,
         conn->sender = rng_secret_u64 ();
     map_put (self->clients->senders, conn->sender, conn);
     map_put (self->workers, conn->worker, conn);
-    near_address (conn->fd, conn->address);
+    locality_peer_address (conn->fd, conn->address);
 }
 
-int back_hello (links_t *self, conn_t *conn, job_t *job)
+int backend_hello (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Hello *hello = job->env->hello;
     const Dfs__Member *member;
@@ -250,8 +250,8 @@ int back_hello (links_t *self, conn_t *conn, job_t *job)
     if (rc == DFS_OK) {
         /* The monitor has told by now if this descriptor had another connection before.
          */
-        back_closed (self);
-        conn = link_hello (&self->back, &job->from);
+        backend_reap_closed (self);
+        conn = link_register (&self->back, &job->from);
         if (!conn || (conn->worker && conn->worker != member->id))
             rc = fail (
                 &job->err, DFS_EAUTH,
@@ -260,7 +260,7 @@ int back_hello (links_t *self, conn_t *conn, job_t *job)
     if (rc < 0) {
         /* DFS_EUNAVAIL: it comes again when the members are known. */
         if (rc != DFS_EUNAVAIL && rc != DFS_EPROTO)
-            links_drop (self, "back", &job->from, job->err.text);
+            links_log_dropped (self, "back", &job->from, job->err.text);
         return rc;
     }
     keep_facts (self, conn, job, member);
@@ -281,10 +281,10 @@ int back_hello (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-int back_ping (links_t *self, conn_t *conn, job_t *job)
+int backend_ping (links_t *self, conn_t *conn, job_t *job)
 {
     static Dfs__Ping ping = DFS__PING__INIT;
 
     (void)conn;
-    return front_answer (self, job, &ping.base);
+    return reply_with (self, job, &ping.base);
 }

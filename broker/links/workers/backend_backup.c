@@ -48,45 +48,45 @@ static int refuse (links_t *self, job_t *job, int code)
     reply->cluster_id.len = sizeof self->config.cluster->id;
     message_set (reply, code, code);
     job->answer.status = NULL;
-    return front_answer (self, job, &reply->base);
+    return reply_with (self, job, &reply->base);
 }
 
-int back_backup (links_t *self, conn_t *conn, job_t *job)
+int backend_backup (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Backup *ask = job->env->backup;
 
-    if (!links_serves (self))
+    if (!links_is_serving (self))
         return refuse (self, job, DFS_ENOTLEADER);
     if (!is_keeper (self, conn->worker))
         return refuse (self, job, DFS_EEXIST);
     if (ask->after)
         self->names_kept = self->now;
     job->worker = conn->worker;
-    reads_ask (self, job);
+    reads_submit (self, job);
     return DFS_OK;
 }
 
-void back_answered (links_t *self, job_t *job)
+void backend_backup_done (links_t *self, job_t *job)
 {
     self->n_asked--;
     if (job->answer.status && job->answer.status->code < 0)
         refuse (self, job, job->answer.status->code);
     else
-        front_reply (self, job);
+        reply_send (self, job);
     job_release (job);
 }
 
-char *back_names_late (const links_t *self)
+char *backend_backup_warning (const links_t *self)
 {
     if (!self->leads || !self->roster->in_order[0])
         return NULL;
     if (self->names_kept < self->role_at || !self->names_kept)
-        return links_print (self,
+        return links_printf (self,
                             "no worker has confirmed a copy of the metadata yet: if "
                             "all brokers are lost now, the metadata may be lost");
     if (self->now < self->names_kept + LATE_NS)
         return NULL;
-    return links_print (self,
+    return links_printf (self,
                         "no worker has updated its copy of the metadata for a minute: "
                         "if all brokers are lost now, the later changes are lost");
 }

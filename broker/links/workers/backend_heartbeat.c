@@ -9,7 +9,7 @@
 /* Of the key that the log has for WORKER? */
 static bool believed (const links_t *self, uint32_t worker, const envelope_from_t *from)
 {
-    const Dfs__Member *member = roster_worker_id (self->roster, worker);
+    const Dfs__Member *member = registry_worker_by_id (self->roster, worker);
 
     return member && (!from->has_key ||
                       (member->has_key && member->key.len == sizeof from->key &&
@@ -40,11 +40,11 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->stores = stores;
     for (size_t i = 0; i < in->n_stores && out->n_stores < CORE_STORES; i++)
         out->n_stores +=
-            back_store (in->stores[i], &stores[out->n_stores], NULL) == DFS_OK;
+            backend_parse_store (in->stores[i], &stores[out->n_stores], NULL) == DFS_OK;
     links_step (self, &event);
 }
 
-void pulse_drain (links_t *self)
+void backend_receive_heartbeats (links_t *self)
 {
     for (int i = 0; i < DRAIN_MAX; i++) {
         envelope_from_t from;
@@ -58,7 +58,7 @@ void pulse_drain (links_t *self)
             return;
         endless_heard (self->pulse.endless, from.fd);
         if (rc < 0 || env->body_case != DFS__ENVELOPE__BODY_HEARTBEAT) {
-            links_drop (self, "pulse", &from,
+            links_log_dropped (self, "pulse", &from,
                         rc < 0 ? err.text : "the message is not a heartbeat");
             continue;
         }
@@ -71,7 +71,7 @@ void pulse_drain (links_t *self)
         if (believed (self, beat->worker, &from))
             heartbeat (self, beat);
         else
-            links_drop (self, "pulse", &from,
+            links_log_dropped (self, "pulse", &from,
                         "the heartbeat names a worker other than its sender");
     }
 }

@@ -30,7 +30,7 @@ static int take_changes (links_t *self, const Dfs__Changes *in, event_changes_t 
     if (rc < 0)
         return rc;
     memcpy (out->store, in->store.data, sizeof out->store);
-    items = links_need (self, in->n_changes * sizeof *items);
+    items = links_alloc (self, in->n_changes * sizeof *items);
     for (size_t i = 0; i < in->n_changes; i++) {
         const Dfs__LocationChange *c = in->changes[i];
         if (c->kind < DFS__LOCATION_KIND__LOCATION_STORED ||
@@ -51,7 +51,7 @@ static int take_changes (links_t *self, const Dfs__Changes *in, event_changes_t 
     return DFS_OK;
 }
 
-int back_changes (links_t *self, conn_t *conn, job_t *job)
+int backend_changes (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Changes *in = job->env->changes;
     event_t event = {.type = EVENT_CHANGES};
@@ -72,7 +72,7 @@ int back_changes (links_t *self, conn_t *conn, job_t *job)
     return rc;
 }
 
-int back_yielded (links_t *self, conn_t *conn, job_t *job)
+int backend_yielded (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Yielded *in = job->env->yielded;
     core_send_piece_t *pieces;
@@ -80,7 +80,7 @@ int back_yielded (links_t *self, conn_t *conn, job_t *job)
     if (in->n_pieces == 0 || in->n_pieces > CORE_FETCH_PIECES)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Yielded message: the number of pieces is out of range");
-    pieces = links_need (self, in->n_pieces * sizeof *pieces);
+    pieces = links_alloc (self, in->n_pieces * sizeof *pieces);
     for (size_t i = 0; i < in->n_pieces; i++) {
         const Dfs__SendPiece *p = in->pieces[i];
         if (check_copykey (p->key, &pieces[i].key, &job->err) < 0)
@@ -99,7 +99,7 @@ int back_yielded (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-int back_order_result (links_t *self, conn_t *conn, job_t *job)
+int backend_order_result (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__OrderResult *in = job->env->order_result;
     core_verified_t *verified;
@@ -107,7 +107,7 @@ int back_order_result (links_t *self, conn_t *conn, job_t *job)
     if (in->n_verified > VERIFIED_MAX)
         return fail (&job->err, DFS_EPROTO,
                      "invalid OrderResult message: too many keys");
-    verified = links_need (self, in->n_verified * sizeof *verified);
+    verified = links_alloc (self, in->n_verified * sizeof *verified);
     for (size_t i = 0; i < in->n_verified; i++) {
         if (check_copykey (in->verified[i]->key, &verified[i].key, &job->err) < 0)
             return job->err.code;
@@ -127,7 +127,7 @@ int back_order_result (links_t *self, conn_t *conn, job_t *job)
 
 /* --- for clients and for workers that send --- */
 
-int back_stream_ready (links_t *self, conn_t *conn, job_t *job)
+int backend_stream_ready (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__StreamReady *in = job->env->stream_ready;
     Dfs__StreamReady out = DFS__STREAM_READY__INIT;
@@ -149,11 +149,11 @@ int back_stream_ready (links_t *self, conn_t *conn, job_t *job)
     out.cipher = in->cipher;
     out.has_secret = in->has_secret;
     out.secret = in->secret;
-    front_tell (self, in->session, 0, &out.base);
+    reply_to_session_id (self, in->session, 0, &out.base);
     return DFS_OK;
 }
 
-int back_send_refused (links_t *self, conn_t *conn, job_t *job)
+int backend_send_refused (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__SendRefused *in = job->env->send_refused;
 
@@ -164,11 +164,11 @@ int back_send_refused (links_t *self, conn_t *conn, job_t *job)
     for (size_t i = 0; i < in->n_pieces; i++)
         shorten (in->pieces[i]->text);
     message_set (in, worker, conn->worker);
-    front_tell (self, in->session, 0, &in->base);
+    reply_to_session_id (self, in->session, 0, &in->base);
     return DFS_OK;
 }
 
-int back_traced (links_t *self, conn_t *conn, job_t *job)
+int backend_traced (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Traced *in = job->env->traced_steps;
     session_t *session = clients_get (self->clients, in->session);
@@ -187,11 +187,11 @@ int back_traced (links_t *self, conn_t *conn, job_t *job)
         return DFS_OK;
     in->session = session->id;
     in->node = conn->name;
-    front_tell (self, in->session, 0, &in->base);
+    reply_to_session_id (self, in->session, 0, &in->base);
     return DFS_OK;
 }
 
-int back_credit (links_t *self, conn_t *conn, job_t *job)
+int backend_credit (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Credit *in = job->env->credit;
     conn_t *sender = map_get (self->clients->senders, in->session);
@@ -206,15 +206,15 @@ int back_credit (links_t *self, conn_t *conn, job_t *job)
     links_step (self, &event);
     message_set (in, worker, conn->worker);
     if (sender)
-        back_tell (self, sender, &in->base);
+        backend_notify (self, sender, &in->base);
     else
-        front_tell (self, in->session, 0, &in->base);
+        reply_to_session_id (self, in->session, 0, &in->base);
     return DFS_OK;
 }
 
 /* A client hears of it by the core (Durable with a code), which may know better; a
  * worker that sends on hears of it as it is. */
-int back_refused (links_t *self, conn_t *conn, job_t *job)
+int backend_refused (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Refused *in = job->env->refused;
     conn_t *sender = map_get (self->clients->senders, in->session);
@@ -233,6 +233,6 @@ int back_refused (links_t *self, conn_t *conn, job_t *job)
     shorten (in->text);
     message_set (in, worker, conn->worker);
     if (sender)
-        back_tell (self, sender, &in->base);
+        backend_notify (self, sender, &in->base);
     return DFS_OK;
 }
