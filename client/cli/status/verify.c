@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/util/idset.h"
 #include "client/cli/util/omitted.h"
 #include "client/cli/verbs.h"
 #include "client/tool/node_versions.h"
@@ -17,47 +18,6 @@
 #include "client/tool/progress.h"
 #include "common/clock.h"
 #include "common/units.h"
-
-/* Chunks counted already: files share them. A set of 64-bit hashes is enough to count.
- */
-typedef struct seen {
-    uint64_t *slots;
-    size_t cap, n; /* cap is a power of two */
-} seen_t;
-
-static uint64_t hash_id (const char *id)
-{
-    uint64_t hash = 0xcbf29ce484222325ULL;
-    for (; *id; id++)
-        hash = (hash ^ (unsigned char)*id) * 0x100000001b3ULL;
-    return hash ? hash : 1;
-}
-
-static bool seen_put (seen_t *seen, uint64_t hash)
-{
-    size_t at = hash & (seen->cap - 1);
-    while (seen->slots[at] && seen->slots[at] != hash)
-        at = (at + 1) & (seen->cap - 1);
-    bool fresh = seen->slots[at] == 0;
-    seen->slots[at] = hash;
-    seen->n += fresh;
-    return fresh;
-}
-
-static bool seen_add (seen_t *seen, const char *id)
-{
-    if (2 * (seen->n + 1) > seen->cap) {
-        seen_t larger = {.cap = seen->cap ? 2 * seen->cap : 1024};
-        larger.slots = calloc (larger.cap, sizeof *larger.slots);
-        assert (larger.slots);
-        for (size_t i = 0; i < seen->cap; i++)
-            if (seen->slots[i])
-                seen_put (&larger, seen->slots[i]);
-        free (seen->slots);
-        *seen = larger;
-    }
-    return seen_put (seen, hash_id (id));
-}
 
 /* A chunk with bad copies: looked at again while the cluster repairs it. */
 typedef struct broken {
@@ -78,7 +38,7 @@ typedef struct verifier {
     const char *top;
     dfs_t *dfs;
     pthread_mutex_t lock; /* of everything below: many files are verified at a time */
-    seen_t seen;
+    idset_t seen; /* hashes of the chunks counted so far, which files can share */
     uint64_t files, chunks, replicas, bytes, corrupt, missing, unreachable, repaired;
     broken_t *broken;
     size_t n_broken, cap_broken, n_lost;
@@ -133,7 +93,7 @@ static void note_broken (verifier_t *v, const char *path, const dfs_chunk_info_t
 
 static void count_chunk (verifier_t *v, const char *path, const dfs_chunk_info_t *chunk)
 {
-    if (!seen_add (&v->seen, chunk->id))
+    if (!idset_add (&v->seen, idset_text (0, chunk->id, strlen (chunk->id))))
         return;
     v->chunks++;
     v->bytes += chunk->size;
@@ -383,7 +343,7 @@ int verb_verify (int argc, char **argv)
     node_versions_clear (&programs);
     dfs_stat_clear (&st);
     dfs_close (&dfs);
-    free (v.seen.slots);
+    idset_clear (&v.seen);
     free_broken (&v);
     free (top);
     progress_finish_signal ();

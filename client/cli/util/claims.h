@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The names that one command has given so far, when it has several sources: no source
- * may replace what another one has just made. 16 to 32 bytes for each name. Main
+ * may replace what another one has just made. 21 to 43 bytes for each name. Main
  * thread. */
 #ifndef CLIENT_CLI_UTIL_CLAIMS_H
 #define CLIENT_CLI_UTIL_CLAIMS_H

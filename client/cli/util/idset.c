@@ -1,55 +1,26 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "client/cli/util/idset.h"
 
-#include <assert.h>
-#include <stdlib.h>
-#include <string.h>
-
-/* The bits that a sample goes by are the same in all: others choose the place. */
-static uint64_t *place (const idset_t *self, uint64_t id)
-{
-    size_t i = (size_t)(id * 0x9e3779b97f4a7c15ULL >> 20) & (self->cap - 1);
-    while (self->slots[i] && self->slots[i] != id)
-        i = (i + 1) & (self->cap - 1);
-    return &self->slots[i];
-}
-
-static void grow (idset_t *self)
-{
-    uint64_t *old = self->slots;
-    size_t n = self->cap;
-    self->cap = n ? 2 * n : 1024;
-    self->slots = calloc (self->cap, sizeof *self->slots);
-    assert (self->slots);
-    for (size_t i = 0; i < n; i++)
-        if (old[i])
-            *place (self, old[i]) = old[i];
-    free (old);
-}
-
 bool idset_has (const idset_t *self, uint64_t id)
 {
-    id += id == 0; /* 0 is not to be expected either */
-    return self->cap && *place (self, id);
+    return self->map && map_get (self->map, id);
 }
 
 bool idset_add (idset_t *self, uint64_t id)
 {
-    if (2 * (self->used + 1) > self->cap)
-        grow (self);
-    id += id == 0;
-    uint64_t *slot = place (self, id);
-    if (*slot)
+    static char member; /* a map entry must not be NULL */
+
+    if (idset_has (self, id))
         return false;
-    *slot = id;
-    self->used++;
+    if (!self->map)
+        self->map = map_new (0);
+    map_put (self->map, id, &member);
     return true;
 }
 
 void idset_clear (idset_t *self)
 {
-    free (self->slots);
-    memset (self, 0, sizeof *self);
+    map_destroy (&self->map, NULL);
 }
 
 /* FNV-1a, mixed so that all bits depend on all bytes. */

@@ -8,9 +8,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/map.h"
+
 typedef struct idset {
-    uint64_t *slots; /* 0: free */
-    size_t cap, used;
+    map_t *map; /* NULL while the set is empty */
 } idset_t;
 
 /* From zeros. False when ID was there already. */
