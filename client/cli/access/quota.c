@@ -61,7 +61,7 @@ static int show_one (const dfs_quota_t *quota, void *arg)
     const dfs_usage_t *usage = &quota->usage;
     const char *path = quota->path    ? quota->path
                        : quota->inode ? "?" /* behind a symlink */
-                                      : "(what is yours)";
+                                      : "(your files)";
     char a[32], b[32], c[32];
 
     if (show->json) {
@@ -84,7 +84,7 @@ static int show_one (const dfs_quota_t *quota, void *arg)
         table_add (show->table, "%" PRIu64, usage->quota_files);
     else
         table_add (show->table, "-");
-    char *shown = tool_shown (quota->path || quota->inode ? path : "(your files)");
+    char *shown = tool_shown (path);
     table_add (show->table, "%s", shown);
     free (shown);
     return 0;
