@@ -46,8 +46,8 @@ static void tell (datagrams_t *from, const char *name, datagrams_t *to,
                   const char *to_name)
 {
     uint8_t key[DATAGRAM_KEY];
-    datagrams_key (from, to_name, key);
-    datagrams_learn (to, name, "127.0.0.1", key, sizeof key);
+    datagrams_export_key (from, to_name, key);
+    datagrams_import_key (to, name, "127.0.0.1", key, sizeof key);
 }
 
 /* As the hellos do: the first key was made before the other's process was known. */
@@ -120,11 +120,11 @@ static int stand_between (struct sockaddr_in *to_b)
     own.sin_addr.s_addr = htonl (INADDR_LOOPBACK);
     assert_int_equal (bind (fd, (struct sockaddr *)&own, sizeof own), 0);
     assert_int_equal (getsockname (fd, (struct sockaddr *)&own, &len), 0);
-    datagrams_key (b, "a", key);
+    datagrams_export_key (b, "a", key);
     *to_b = own;
     to_b->sin_port = htons (get_le16 (key + PORT_AT));
     put_le16 (key + PORT_AT, ntohs (own.sin_port));
-    datagrams_learn (a, "b", "127.0.0.1", key, sizeof key);
+    datagrams_import_key (a, "b", "127.0.0.1", key, sizeof key);
     return fd;
 }
 

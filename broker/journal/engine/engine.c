@@ -71,7 +71,7 @@ void engine_take (journal_t *self, note_t *note, uint64_t now)
         break;
     case NOTE_KEY:
         if (self->datagrams)
-            datagrams_learn (self->datagrams, note->name, note->address, note->bytes,
+            datagrams_import_key (self->datagrams, note->name, note->address, note->bytes,
                              note->len);
         break;
     case NOTE_TRANSFER:

@@ -75,6 +75,6 @@ void engine_hello (journal_t *self, const known_t *to, const void *bytes, size_t
     peers_send (self->peers, to->name, PEERS_HELLO, bytes, len);
     if (!self->datagrams || !to->keys)
         return;
-    datagrams_key (self->datagrams, to->name, key);
+    datagrams_export_key (self->datagrams, to->name, key);
     peers_send (self->peers, to->name, PEERS_KEY, key, sizeof key);
 }

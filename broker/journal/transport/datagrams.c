@@ -152,7 +152,7 @@ static station_t *find_or_add (datagrams_t *self, const char *name)
     return station;
 }
 
-void datagrams_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY])
+void datagrams_export_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY])
 {
     const station_t *station = find_or_add (self, name);
     memset (out, 0, DATAGRAM_KEY);
@@ -163,7 +163,7 @@ void datagrams_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KE
     put_le64 (out + AEAD_KEY_MESSAGE + 2, self->run);
 }
 
-void datagrams_learn (datagrams_t *self, const char *name, const char *address,
+void datagrams_import_key (datagrams_t *self, const char *name, const char *address,
                       const void *key, size_t len)
 {
     struct addrinfo hints = {.ai_family = self->family,

@@ -31,9 +31,9 @@ datagrams_t *datagrams_new (const char *host, uint16_t port);
 void datagrams_destroy (datagrams_t **self_p);
 
 /* What broker NAME has to know to hear this one; to be sent to it over CURVE. */
-void datagrams_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY]);
+void datagrams_export_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY]);
 /* The same of NAME, who is at the numeric ADDRESS. */
-void datagrams_learn (datagrams_t *self, const char *name, const char *address,
+void datagrams_import_key (datagrams_t *self, const char *name, const char *address,
                       const void *key, size_t len);
 
 /* Sends it when NAME is known. True: NAME was heard within the last WITHIN ns and hears
