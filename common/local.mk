@@ -28,6 +28,8 @@ common_libcommon_la_SOURCES = \
 	common/resolve.c common/resolve.h \
 	common/rng.c common/rng.h \
 	common/text.c common/text.h \
+	common/thread/thread.c common/thread/thread.h \
+	common/thread/thread_pool.c common/thread/thread_pool.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
 	common/schema.c common/schema.h \
@@ -50,6 +52,9 @@ t_unit_beside_SOURCES = t/unit/beside.c
 t_unit_beside_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_map_SOURCES = t/unit/map.c
 t_unit_map_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/thread_pool
+t_unit_thread_pool_SOURCES = t/unit/thread_pool.c
+t_unit_thread_pool_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_kv_SOURCES = t/unit/kv.c
 t_unit_kv_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_daemon_SOURCES = t/unit/daemon.c

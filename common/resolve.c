@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include <time.h>
 
 #include "common/resolve.h"
+#include "common/thread/thread.h"
 
 /* One look-up, shared by the caller and its thread; the later of the two frees it, so
  * that a name server that never answers holds only the thread. */
@@ -101,14 +101,8 @@ int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
     pthread_condattr_destroy (&attr);
     snprintf (l->host, sizeof l->host, "%s", host);
     l->users = 2;
-    /* signals are for the program's own threads */
     pthread_t thread;
-    sigset_t all, before;
-    sigfillset (&all);
-    pthread_sigmask (SIG_SETMASK, &all, &before);
-    int created = pthread_create (&thread, NULL, lookup_run, l);
-    pthread_sigmask (SIG_SETMASK, &before, NULL);
-    if (created != 0) {
+    if (thread_start (&thread, 0, lookup_run, l) != 0) {
         l->users = 1;
         lookup_release (l);
         return fail (err, DFS_ESYS, "cannot resolve %s: cannot start a thread", host);

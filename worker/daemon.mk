@@ -22,7 +22,6 @@ worker_libworker_a_SOURCES = \
 	worker/links/broker_link.c worker/links/broker_link.h \
 	worker/links/directory.c worker/links/directory.h \
 	worker/links/epoch.c worker/links/epoch.h \
-	worker/links/jobs.c worker/links/jobs.h \
 	worker/links/link_changes.c worker/links/link_handlers.c \
 	worker/links/link_orders.c \
 	worker/links/link_peer.c worker/links/link_private.h \

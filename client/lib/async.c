@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/lib/client.h"
+#include "common/thread/thread_pool.h"
 
 #define THREADS 64
 
@@ -18,7 +19,6 @@ struct dfs_op {
     dfs_call_f *run;
     void *arg;
     dfs_done_f *done;
-    struct dfs_op *next;
     enum op_state state;
     bool canceled;
     bool alone;       /* nobody hears how it ends */
@@ -30,24 +30,21 @@ struct dfs_op {
 struct async {
     dfs_t *dfs;
     mailbox_t *ended; /* those with DONE, for dfs_poll */
+    thread_pool_t *threads;
     pthread_mutex_t lock;
-    pthread_cond_t work; /* one is queued, or the end has come */
     pthread_cond_t wake; /* one has ended that dfs_wait is for */
-    dfs_op_t *first, **last;
-    size_t queued, idle;
     size_t told; /* those with DONE that dfs_poll has not told of */
-    bool ending;
-    pthread_t threads[THREADS];
-    size_t n_threads;
 };
 
 /* --- threads --- */
 
-/* With the lock held, which is let go while it runs. */
-static void run_op (async_t *self, dfs_op_t *op)
+static void run_op (void *task, void *arg)
 {
+    async_t *self = arg;
+    dfs_op_t *op = task;
     call_t outer; /* so that an interruption lasts until the end */
 
+    pthread_mutex_lock (&self->lock);
     op->state = OP_RUNNING;
     op->thread = pthread_self ();
     if (call_begin (&outer, self->dfs, &op->err) < 0)
@@ -64,43 +61,14 @@ static void run_op (async_t *self, dfs_op_t *op)
     pthread_mutex_unlock (&self->lock);
     call_end (&outer);
     pthread_mutex_lock (&self->lock);
-}
-
-static void *async_thread (void *arg)
-{
-    async_t *self = arg;
-
-    pthread_mutex_lock (&self->lock);
-    for (;;) {
-        self->idle++;
-        while (!self->first && !self->ending)
-            pthread_cond_wait (&self->work, &self->lock);
-        self->idle--;
-        dfs_op_t *op = self->first;
-        if (!op)
-            break;
-        self->first = op->next;
-        if (!self->first)
-            self->last = &self->first;
-        self->queued--;
-        run_op (self, op);
-        op->state = OP_ENDED;
-        if (op->alone)
-            free (op);
-        else if (op->done)
-            mailbox_push (self->ended, op);
-        else
-            pthread_cond_broadcast (&self->wake);
-    }
+    op->state = OP_ENDED;
+    if (op->alone)
+        free (op);
+    else if (op->done)
+        mailbox_push (self->ended, op);
+    else
+        pthread_cond_broadcast (&self->wake);
     pthread_mutex_unlock (&self->lock);
-    return NULL;
-}
-
-/* With the lock held. */
-static void add_thread (async_t *self)
-{
-    self->n_threads +=
-        client_thread (&self->threads[self->n_threads], async_thread, self) == 0;
 }
 
 static async_t *async_of (dfs_t *dfs)
@@ -111,9 +79,10 @@ static async_t *async_of (dfs_t *dfs)
         assert (self);
         self->dfs = dfs;
         self->ended = mailbox_new ();
-        self->last = &self->first;
+        const thread_pool_config_t config = {
+            .run = run_op, .arg = self, .max_threads = THREADS};
+        self->threads = thread_pool_new (&config, NULL);
         pthread_mutex_init (&self->lock, NULL);
-        pthread_cond_init (&self->work, NULL);
         pthread_cond_init (&self->wake, NULL);
         dfs->async = self;
     }
@@ -127,14 +96,8 @@ void async_destroy (async_t **self_p)
 
     if (!self)
         return;
-    pthread_mutex_lock (&self->lock);
-    self->ending = true;
-    pthread_cond_broadcast (&self->work);
-    pthread_mutex_unlock (&self->lock);
-    for (size_t i = 0; i < self->n_threads; i++)
-        pthread_join (self->threads[i], NULL);
+    thread_pool_destroy (&self->threads);
     mailbox_destroy (&self->ended, free);
-    pthread_cond_destroy (&self->work);
     pthread_cond_destroy (&self->wake);
     pthread_mutex_destroy (&self->lock);
     free (self);
@@ -158,19 +121,13 @@ static dfs_op_t *start (dfs_t *dfs, dfs_call_f *run, void *arg, dfs_done_f *done
     op->done = done;
     op->alone = alone;
     pthread_mutex_lock (&self->lock);
-    if (self->queued >= self->idle && self->n_threads < THREADS)
-        add_thread (self);
-    if (self->n_threads == 0) {
+    if (!thread_pool_submit (self->threads, op)) {
         pthread_mutex_unlock (&self->lock);
         free (op);
         fail (err, DFS_ESYS, "cannot start a thread");
         return NULL;
     }
-    *self->last = op;
-    self->last = &op->next;
-    self->queued++;
     self->told += done != NULL;
-    pthread_cond_signal (&self->work);
     pthread_mutex_unlock (&self->lock);
     return op;
 }

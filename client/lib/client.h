@@ -201,9 +201,6 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
 void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
 
-/* Starts a thread of the library: signals are for the program's own. */
-int client_thread (pthread_t *thread, void *(*run) (void *arg), void *arg);
-
 /* loop.c: starts and ends the I/O thread. */
 int loop_start (dfs_t *dfs, dfs_error_t *err);
 void loop_stop (dfs_t *dfs);

@@ -4,7 +4,6 @@
 #include "config.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -27,17 +26,6 @@
 const char *dfs_version (void)
 {
     return PACKAGE_VERSION;
-}
-
-int client_thread (pthread_t *thread, void *(*run) (void *arg), void *arg)
-{
-    sigset_t all, before;
-
-    sigfillset (&all);
-    pthread_sigmask (SIG_SETMASK, &all, &before);
-    int rc = pthread_create (thread, NULL, run, arg);
-    pthread_sigmask (SIG_SETMASK, &before, NULL);
-    return rc == 0 ? 0 : DFS_ESYS;
 }
 
 static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)

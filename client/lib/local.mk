@@ -10,7 +10,7 @@ libdfs_sources = \
 	client/lib/xattr_set.c client/lib/xattr_set.h \
 	client/lib/conn.c client/lib/conn.h \
 	client/lib/hello.c client/lib/hello.h \
-	client/lib/compose.c common/thread/thread.c common/thread/thread.h client/lib/dfs.c \
+	client/lib/compose.c client/lib/dfs.c \
 	client/lib/extents.c client/lib/extents.h \
 	client/lib/feed.c client/lib/feed.h \
 	client/lib/file.c client/lib/file.h \

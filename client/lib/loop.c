@@ -13,6 +13,7 @@
 #include "client/lib/looks.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define DRAIN        64
@@ -458,7 +459,7 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
     conn_set_fresh (dfs->conn, nothing_under_way, something_unsure, dfs);
     dfs->streams = streams_new (dfs->ctx, &dfs->id);
     dfs->uplinks = uplinks_new (dfs->ctx, &dfs->id);
-    if (client_thread (&dfs->thread, serve, dfs) < 0)
+    if (thread_start (&dfs->thread, 0, serve, dfs) != 0)
         return fail (err, DFS_ESYS, "cannot start a thread");
     dfs->threaded = true;
     return 0;

@@ -3,31 +3,39 @@
 
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "common/memory.h"
+#include "common/thread/thread_pool.h"
+
 #define POOL_THREADS 640 /* with those whose jobs wait */
 #define TAKE_JOBS    8   /* at most, under one lock, when many are queued */
 #define LANES_ALL    16  /* of all threads: there are no more chunks in memory */
 
+/* The digests of a runner, which is a task that takes jobs from the queue until none
+ * is left. They are kept for the next runner. */
+typedef struct runner {
+    struct runner *next;
+    digest_t *digests[DIGEST_LANES];
+} runner_t;
+
 struct pool {
+    thread_pool_t *threads;
     pthread_mutex_t lock;
-    pthread_cond_t work; /* for the threads */
-    pthread_t threads[POOL_THREADS];
-    size_t n_threads;
-    size_t base;    /* threads it began with */
-    size_t limit;   /* of those that run */
-    size_t running; /* but for those that wait */
-    size_t idle;
+    runner_t *unused;
+    size_t base;     /* threads it began with */
+    size_t limit;    /* of those that run */
+    size_t running;  /* but for those that wait */
+    size_t starting; /* runners that count as running and have not begun */
+    size_t waiting;  /* runners in a job that waits */
     size_t queued;
     job_t *head; /* to run */
     job_t **tail;
     job_t *done; /* finished, in order */
     job_t **done_tail;
-    bool stop;
     size_t lanes;
     int fd;
 };
@@ -61,8 +69,6 @@ static job_t *take (pool_t *self)
     return first;
 }
 
-static bool add_thread (pool_t *self);
-
 /* Runs the chain FIRST; returns its last. */
 static job_t *run_chain (job_t *first, digest_t *const digests[])
 {
@@ -81,32 +87,53 @@ static job_t *run_chain (job_t *first, digest_t *const digests[])
     return last;
 }
 
-static void *pool_thread (void *arg)
+/* With the lock held: starts runners for the queued jobs, up to the limit. */
+static void start_runners (pool_t *self)
 {
+    while (self->running < self->limit && self->starting < self->queued) {
+        runner_t *runner = self->unused;
+        if (runner)
+            self->unused = runner->next;
+        else
+            runner = memory_zalloc (sizeof *runner);
+        self->running++;
+        self->starting++;
+        thread_pool_submit (self->threads, runner);
+    }
+}
+
+/* With the lock held: a runner enters or leaves a job that WAITS, and so gives up its
+ * place to another thread or takes it back. */
+static void set_waiting (pool_t *self, bool waits)
+{
+    self->waiting = waits ? self->waiting + 1 : self->waiting - 1;
+    self->running = waits ? self->running - 1 : self->running + 1;
+    size_t threads = self->base + self->waiting;
+    thread_pool_set_max (self->threads,
+                         (unsigned)(threads < POOL_THREADS ? threads : POOL_THREADS));
+    start_runners (self);
+}
+
+static void run_jobs (void *task, void *arg)
+{
+    runner_t *runner = task;
     pool_t *self = arg;
-    digest_t *digests[DIGEST_LANES];
 
     for (size_t i = 0; i < DIGEST_LANES; i++)
-        digests[i] = digest_new ();
+        if (!runner->digests[i])
+            runner->digests[i] = digest_new ();
     pthread_mutex_lock (&self->lock);
-    for (;;) {
-        self->idle++;
-        while (!self->stop && (!self->head || self->running >= self->limit))
-            pthread_cond_wait (&self->work, &self->lock);
-        self->idle--;
-        if (self->stop)
-            break;
+    self->starting--;
+    while (self->head && self->running <= self->limit) {
         job_t *jobs = take (self);
         bool waits = jobs->waits;
-        self->running += !waits;
-        if (waits && self->idle == 0)
-            add_thread (self);
-        else if (waits && self->head)
-            pthread_cond_signal (&self->work);
+        if (waits)
+            set_waiting (self, true);
         pthread_mutex_unlock (&self->lock);
-        job_t *last = run_chain (jobs, digests);
+        job_t *last = run_chain (jobs, runner->digests);
         pthread_mutex_lock (&self->lock);
-        self->running -= !waits;
+        if (waits)
+            set_waiting (self, false);
         bool first = self->done == NULL;
         *self->done_tail = jobs;
         self->done_tail = &last->next;
@@ -115,29 +142,11 @@ static void *pool_thread (void *arg)
             ssize_t rc = write (self->fd, &one, sizeof one);
             (void)rc;
         }
-        if (self->head && self->running < self->limit)
-            pthread_cond_signal (&self->work);
     }
+    self->running--;
+    runner->next = self->unused;
+    self->unused = runner;
     pthread_mutex_unlock (&self->lock);
-    for (size_t i = 0; i < DIGEST_LANES; i++)
-        digest_destroy (&digests[i]);
-    return NULL;
-}
-
-/* With the lock held. */
-static bool add_thread (pool_t *self)
-{
-    sigset_t all, before;
-
-    if (self->n_threads == POOL_THREADS)
-        return false;
-    /* signals are for the program's own threads */
-    sigfillset (&all);
-    pthread_sigmask (SIG_SETMASK, &all, &before);
-    int rc = pthread_create (&self->threads[self->n_threads], NULL, pool_thread, self);
-    pthread_sigmask (SIG_SETMASK, &before, NULL);
-    self->n_threads += rc == 0;
-    return rc == 0;
 }
 
 pool_t *pool_new (size_t threads, dfs_error_t *err)
@@ -146,7 +155,6 @@ pool_t *pool_new (size_t threads, dfs_error_t *err)
 
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
-    pthread_cond_init (&self->work, NULL);
     self->tail = &self->head;
     self->done_tail = &self->done;
     self->lanes =
@@ -158,16 +166,14 @@ pool_t *pool_new (size_t threads, dfs_error_t *err)
         pool_destroy (&self);
         return NULL;
     }
-    pthread_mutex_lock (&self->lock);
-    while (self->n_threads < threads && add_thread (self))
-        ;
-    self->base = self->limit = self->n_threads;
-    pthread_mutex_unlock (&self->lock);
-    if (self->base == 0) {
-        fail (err, DFS_ESYS, "cannot start a thread");
+    const thread_pool_config_t config = {.run = run_jobs,
+                                         .arg = self,
+                                         .min_threads = (unsigned)threads,
+                                         .max_threads = (unsigned)threads};
+    self->base = self->limit = threads;
+    self->threads = thread_pool_new (&config, err);
+    if (!self->threads)
         pool_destroy (&self);
-        return NULL;
-    }
     return self;
 }
 
@@ -178,15 +184,16 @@ void pool_destroy (pool_t **self_p)
     if (!self)
         return;
     assert (self->head == NULL);
-    pthread_mutex_lock (&self->lock);
-    self->stop = true;
-    pthread_cond_broadcast (&self->work);
-    pthread_mutex_unlock (&self->lock);
-    for (size_t i = 0; i < self->n_threads; i++)
-        pthread_join (self->threads[i], NULL);
+    thread_pool_destroy (&self->threads);
+    while (self->unused) {
+        runner_t *runner = self->unused;
+        self->unused = runner->next;
+        for (size_t i = 0; i < DIGEST_LANES; i++)
+            digest_destroy (&runner->digests[i]);
+        free (runner);
+    }
     if (self->fd >= 0)
         close (self->fd);
-    pthread_cond_destroy (&self->work);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
@@ -206,7 +213,7 @@ void pool_limit (pool_t *self, size_t n)
 {
     pthread_mutex_lock (&self->lock);
     self->limit = n == 0 || n > self->base ? self->base : n;
-    pthread_cond_broadcast (&self->work);
+    start_runners (self);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -225,12 +232,7 @@ void pool_submit (pool_t *self, job_t *jobs)
     *self->tail = jobs;
     self->tail = &last->next;
     self->queued += n;
-    if (self->running < self->limit) {
-        if (n > 1)
-            pthread_cond_broadcast (&self->work);
-        else
-            pthread_cond_signal (&self->work);
-    }
+    start_runners (self);
     pthread_mutex_unlock (&self->lock);
 }
 

@@ -8,6 +8,7 @@
 
 #include "client/lib/at.h"
 #include "client/lib/upload.h"
+#include "common/thread/thread.h"
 
 #define GATHER FEED_BLOCK /* stored by the commit up to here */
 
@@ -48,7 +49,7 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 {
     self->feed = feed_new (self->gathered, self->n_gathered);
     self->gathered = NULL;
-    if (client_thread (&self->thread, store, self) < 0) {
+    if (thread_start (&self->thread, 0, store, self) != 0) {
         feed_destroy (&self->feed);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
         return fail (err, DFS_ESYS, "%s", self->item.error.text);

@@ -1,84 +1,55 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each run of the task schedules the next one. */
 #include "client/mount/thread.h"
 
-#include <assert.h>
-#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 
-#include "common/clock.h"
-#include "common/units.h"
+#include "common/memory.h"
+#include "common/thread/thread_pool.h"
 
 struct thread {
-    dfs_t *dfs;
+    thread_pool_t *pool;
     thread_turn_f *turn;
     void *arg;
-    pthread_t id;
-    pthread_mutex_t lock; /* of what follows */
-    pthread_cond_t wake;
-    bool woken, ending;
 };
 
-/* With the lock, which is let go meanwhile: until somebody wakes SELF, for NS at most.
- */
-static void rest (thread_t *self, uint64_t ns)
+static void run_and_reschedule (void *task, void *dfs)
 {
-    uint64_t end = clock_mono () + ns;
-    struct timespec until = {.tv_sec = (time_t)(end / SEC),
-                             .tv_nsec = (long)(end % SEC)};
-    int rc = 0;
+    thread_t *self = task;
+    uint64_t delay_ns = self->turn (self->arg);
 
-    while (!self->woken && !self->ending && rc == 0)
-        rc = ns == THREAD_SLEEPS
-                 ? pthread_cond_wait (&self->wake, &self->lock)
-                 : pthread_cond_timedwait (&self->wake, &self->lock, &until);
-    self->woken = false;
+    (void)dfs;
+    if (delay_ns != THREAD_SLEEPS)
+        thread_pool_schedule (self->pool, self, delay_ns);
 }
 
-static void *run (void *arg)
+static void skip_run (void *task)
 {
-    thread_t *self = arg;
+    (void)task;
+}
 
-    pthread_mutex_lock (&self->lock);
-    while (!self->ending) {
-        pthread_mutex_unlock (&self->lock);
-        uint64_t ns = self->turn (self->arg);
-        pthread_mutex_lock (&self->lock);
-        rest (self, ns);
-    }
-    pthread_mutex_unlock (&self->lock);
-    return NULL;
+static void interrupt_call (pthread_t thread, void *dfs)
+{
+    dfs_interrupt (dfs, thread);
 }
 
 thread_t *thread_new (dfs_t *dfs, thread_turn_f *turn, void *arg)
 {
-    thread_t *self = calloc (1, sizeof *self);
-    pthread_condattr_t clock;
+    thread_t *self = memory_zalloc (sizeof *self);
+    const thread_pool_config_t config = {.run = run_and_reschedule,
+                                         .arg = dfs,
+                                         .min_threads = 1,
+                                         .max_threads = 1,
+                                         .discard = skip_run,
+                                         .interrupt = interrupt_call};
 
-    assert (self);
-    self->dfs = dfs;
     self->turn = turn;
     self->arg = arg;
-    pthread_mutex_init (&self->lock, NULL);
-    pthread_condattr_init (&clock);
-    pthread_condattr_setclock (&clock, CLOCK_MONOTONIC);
-    pthread_cond_init (&self->wake, &clock);
-    pthread_condattr_destroy (&clock);
-    if (pthread_create (&self->id, NULL, run, self) != 0)
+    self->pool = thread_pool_new (&config, NULL);
+    if (!self->pool)
         abort ();
+    thread_wake (self);
     return self;
-}
-
-/* It may not wait in the library yet when it is interrupted. */
-static void end (const thread_t *self)
-{
-    struct timespec soon;
-
-    do {
-        dfs_interrupt (self->dfs, self->id);
-        clock_gettime (CLOCK_REALTIME, &soon);
-        soon.tv_sec++;
-    } while (pthread_timedjoin_np (self->id, NULL, &soon) != 0);
 }
 
 void thread_destroy (thread_t **self_p)
@@ -87,21 +58,12 @@ void thread_destroy (thread_t **self_p)
 
     if (!self)
         return;
-    pthread_mutex_lock (&self->lock);
-    self->ending = true;
-    pthread_cond_signal (&self->wake);
-    pthread_mutex_unlock (&self->lock);
-    end (self);
-    pthread_cond_destroy (&self->wake);
-    pthread_mutex_destroy (&self->lock);
+    thread_pool_destroy (&self->pool);
     free (self);
     *self_p = NULL;
 }
 
 void thread_wake (thread_t *self)
 {
-    pthread_mutex_lock (&self->lock);
-    self->woken = true;
-    pthread_cond_signal (&self->wake);
-    pthread_mutex_unlock (&self->lock);
+    thread_pool_schedule (self->pool, self, 0);
 }

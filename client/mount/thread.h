@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A thread of the mount beside those that answer the kernel: it does one thing again
- * and again, and may wait in the library meanwhile. */
+/* A periodic background task of the mount. It has a thread pool with one thread to
+ * itself, so it may block in libdfs, and never runs twice at the same time. */
 #ifndef MOUNT_THREAD_H
 #define MOUNT_THREAD_H
 
@@ -10,15 +10,15 @@
 
 typedef struct thread thread_t;
 
-/* Does it once. Returns in how many ns it is to be done again at the latest;
- * THREAD_SLEEPS: not before thread_wake. */
+/* Runs the task once. Returns the delay until the next run in nanoseconds, or
+ * THREAD_SLEEPS to run again only after thread_wake. */
 typedef uint64_t (thread_turn_f) (void *arg);
 
-/* Begins at once with the first turn. */
+/* The first run starts at once. */
 thread_t *thread_new (dfs_t *dfs, thread_turn_f *turn, void *arg);
-/* Interrupts what the thread waits for in DFS, and waits for its end. NULL is fine. */
+/* Interrupts the task's current call on DFS, and waits for the run to end. */
 void thread_destroy (thread_t **self_p);
-/* Another turn follows at once. Any thread. */
+/* Runs the task again as soon as possible. Any thread may call this. */
 void thread_wake (thread_t *self);
 
 #endif

@@ -1,11 +1,34 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Wrappers around pthreads for signal masks and monotonic timeouts. */
 #include "common/thread/thread.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <time.h>
 
 #include "common/clock.h"
 #include "common/units.h"
+
+int thread_start (pthread_t *thread, size_t stack_size, void *(*run) (void *arg),
+                  void *arg)
+{
+    pthread_attr_t attributes;
+    sigset_t blocked, before;
+
+    /* A blocked fault kills the process without running its handler. Workers handle
+     * SIGBUS to survive a read error in a mapped file. */
+    sigfillset (&blocked);
+    sigdelset (&blocked, SIGBUS);
+    sigdelset (&blocked, SIGSEGV);
+    pthread_attr_init (&attributes);
+    if (stack_size)
+        pthread_attr_setstacksize (&attributes, stack_size);
+    pthread_sigmask (SIG_SETMASK, &blocked, &before);
+    int rc = pthread_create (thread, &attributes, run, arg);
+    pthread_sigmask (SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy (&attributes);
+    return rc;
+}
 
 void thread_cond_init (pthread_cond_t *cond)
 {
@@ -19,6 +42,8 @@ void thread_cond_init (pthread_cond_t *cond)
 
 bool thread_cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns)
 {
+    if (ns == UINT64_MAX)
+        return pthread_cond_wait (cond, lock) == 0;
     uint64_t end = clock_mono () + ns;
     struct timespec until = {.tv_sec = (time_t)(end / SEC),
                              .tv_nsec = (long)(end % SEC)};

@@ -7,19 +7,19 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/grant.h"
 #include "worker/flow/orders.h"
-#include "worker/links/jobs.h"
 
 #define REPORT_NS (500 * MS)
 enum { REPORT_KEYS = 64 };
 
 struct orders {
     orders_config_t config;
-    jobs_t *verifier;
-    jobs_t *dropper;
-    jobs_t *looker; /* what needs no hashing does not wait for what does */
+    thread_pool_t *verifier;
+    thread_pool_t *dropper;
+    thread_pool_t *looker; /* what needs no hashing does not wait for what does */
     atomic_bool ending;
 };
 
@@ -117,7 +117,7 @@ static void on_verify (const link_verify_t *order, void *arg)
     job->peek = order->peek;
     job->n = order->n;
     memcpy (job->keys, order->keys, order->n * sizeof *job->keys);
-    jobs_push (order->peek ? self->looker : self->verifier, job);
+    thread_pool_submit (order->peek ? self->looker : self->verifier, job);
 }
 
 /* --- drop --- */
@@ -157,7 +157,7 @@ static void on_drop (const link_drop_t *order, void *arg)
     job->trace = order->trace;
     job->n = order->n;
     memcpy (job->items, order->items, order->n * sizeof *job->items);
-    jobs_push (self->dropper, job);
+    thread_pool_submit (self->dropper, job);
 }
 
 static void on_scrub (void *arg)
@@ -272,9 +272,11 @@ orders_t *orders_new (const orders_config_t *config, dfs_error_t *err)
     orders_t *self = calloc (1, sizeof *self);
     assert (self);
     self->config = *config;
-    self->verifier = jobs_new (verify_work, free, self, err);
-    self->looker = self->verifier ? jobs_new (verify_work, free, self, err) : NULL;
-    self->dropper = self->looker ? jobs_new (drop_work, free, self, err) : NULL;
+    self->verifier = thread_pool_new_serial (verify_work, free, self, err);
+    self->looker =
+        self->verifier ? thread_pool_new_serial (verify_work, free, self, err) : NULL;
+    self->dropper =
+        self->looker ? thread_pool_new_serial (drop_work, free, self, err) : NULL;
     if (!self->dropper)
         orders_destroy (&self);
     return self;
@@ -286,9 +288,9 @@ void orders_destroy (orders_t **self_p)
     if (!self)
         return;
     atomic_store (&self->ending, true);
-    jobs_destroy (&self->verifier);
-    jobs_destroy (&self->looker);
-    jobs_destroy (&self->dropper);
+    thread_pool_destroy (&self->verifier);
+    thread_pool_destroy (&self->looker);
+    thread_pool_destroy (&self->dropper);
     free (self);
     *self_p = NULL;
 }

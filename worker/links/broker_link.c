@@ -229,8 +229,8 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
     self->condition = condition_of (self);
     self->now = clock_mono ();
     if (add_peers (self, err) == DFS_OK &&
-        (self->dial = jobs_new (dial_work, free, self, err)) &&
-        (self->history = jobs_new (history_work, free, self, err)) &&
+        (self->dial = thread_pool_new_serial (dial_work, free, self, err)) &&
+        (self->history = thread_pool_new_serial (history_work, free, self, err)) &&
         (self->names = names_new ((const char *const *)config->node->data,
                                   config->node->n_data, err))) {
         self->actor = actor_new (run, self);
@@ -248,8 +248,8 @@ void broker_link_destroy (broker_link_t **self_p)
     if (!self)
         return;
     actor_destroy (&self->actor);
-    jobs_destroy (&self->dial);
-    jobs_destroy (&self->history);
+    thread_pool_destroy (&self->dial);
+    thread_pool_destroy (&self->history);
     names_destroy (&self->names);
     mailbox_destroy (&self->results, free);
     if (self->refused)

@@ -192,7 +192,7 @@ static void ask (broker_link_t *self, peer_t *peer, size_t disk, position_t *pos
     job->first = position->next;
     job->after = position->after;
     job->from_start = position->page == 0;
-    jobs_push (self->history, job);
+    thread_pool_submit (self->history, job);
 }
 
 static void read_listing (broker_link_t *self, result_t *job)

@@ -99,7 +99,7 @@ void dial_members (broker_link_t *self)
         memcpy (job->host, host, sizeof host);
         self->names_from = (size_t)place + 1;
         self->names_asked++;
-        jobs_push (self->dial, job);
+        thread_pool_submit (self->dial, job);
     }
     if (self->names_asked == 0) {
         self->names_from = 0;
@@ -189,7 +189,7 @@ static void push_refused (broker_link_t *self, const peer_t *peer, bool is)
     result_t *job = job_new (RESULT_REFUSED);
     self->refused = job->refused = is;
     job->node = peer->node;
-    jobs_push (self->dial, job);
+    thread_pool_submit (self->dial, job);
 }
 
 void peer_admitted (broker_link_t *self)
@@ -208,7 +208,7 @@ void peer_level (broker_link_t *self, uint32_t level)
     log_info ("level", "level=%u", level);
     result_t *job = job_new (RESULT_LEVEL);
     job->level = level;
-    jobs_push (self->dial, job);
+    thread_pool_submit (self->dial, job);
 }
 
 /* The key is not the one that this broker knows; when all that are there say so, that
@@ -281,7 +281,7 @@ void peer_tick (broker_link_t *self, peer_t *peer)
         result_t *job = job_new (RESULT_ADDRESS);
         job->peer = peer->index;
         job->node = peer->node;
-        jobs_push (self->dial, job);
+        thread_pool_submit (self->dial, job);
     }
     connect_again (self, peer, LINK_PULSE);
     connect_again (self, peer, LINK_LISTEN);

@@ -13,10 +13,10 @@
 
 #include "common/arena.h"
 #include "common/mailbox.h"
+#include "common/thread/thread_pool.h"
 #include "msgs/envelope.h"
 #include "worker/links/actor.h"
 #include "worker/links/broker_link.h"
-#include "worker/links/jobs.h"
 #include "worker/links/names.h"
 #include "worker/links/pulse.h"
 #include "worker/links/sequence.h"
@@ -67,8 +67,8 @@ struct broker_link {
     arena_t *arena;
     pulse_t *pulse;
     names_t *names;
-    jobs_t *dial;       /* looks names up */
-    jobs_t *history;    /* reads changes and inventories */
+    thread_pool_t *dial;    /* looks names up */
+    thread_pool_t *history; /* reads changes and inventories */
     mailbox_t *results; /* of both: result_t */
     actor_t *actor;
     uint64_t now;

@@ -14,9 +14,9 @@
 #include "common/io.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/backup.h"
-#include "worker/links/jobs.h"
 
 #define EVERY_NS  (10 * SEC)
 #define SOON_NS   SEC /* the first retry; the delay then doubles up to EVERY_NS */
@@ -28,7 +28,7 @@
 struct names {
     const char *const *dirs;
     size_t n;
-    jobs_t *jobs;
+    thread_pool_t *jobs;
     pthread_mutex_t lock; /* guards what the link looks at */
     Dfs__Backup next;
     uint64_t next_at;
@@ -237,7 +237,7 @@ void names_answer (names_t *self, const Dfs__BackupReply *reply)
     Dfs__BackupReply *copy = dfs__backup_reply__unpack (NULL, len, packed);
     free (packed);
     if (copy)
-        jobs_push (self->jobs, copy);
+        thread_pool_submit (self->jobs, copy);
 }
 
 bool names_busy (names_t *self)
@@ -259,7 +259,7 @@ names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
     self->fd = -1;
     self->next_at = UINT64_MAX;
     pthread_mutex_init (&self->lock, NULL);
-    self->jobs = jobs_new (work, free_reply, self, err);
+    self->jobs = thread_pool_new_serial (work, free_reply, self, err);
     if (!self->jobs) {
         names_destroy (&self);
         return NULL;
@@ -279,7 +279,7 @@ void names_destroy (names_t **self_p)
 
     if (!self)
         return;
-    jobs_destroy (&self->jobs);
+    thread_pool_destroy (&self->jobs);
     shut (self);
     pthread_mutex_destroy (&self->lock);
     free (self);

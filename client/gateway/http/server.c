@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "client/gateway/http/exchange.h"
-#include "client/gateway/http/threads.h"
 #include "client/gateway/http/tls.h"
 #include "common/clock.h"
 #include "common/listen.h"
 #include "common/log.h"
+#include "common/thread/thread_pool.h"
 #include "common/units.h"
 
 #define CONNECTIONS_MAX 8192
@@ -33,13 +33,14 @@ struct server {
     server_options_t options;
     struct MHD_Daemon *daemon;
     uint16_t port;
-    threads_t *threads; /* of the requests */
+    thread_pool_t *threads; /* of the requests */
 };
 
 /* --- the thread of a request --- */
 
-static void run_request (void *task)
+static void run_request (void *task, void *unused)
 {
+    (void)unused;
     request_t *request = task;
     const server_options_t *options = request->server;
     options->serve (options->arg, request);
@@ -55,7 +56,7 @@ static bool start_request (server_t *self, request_t *request)
 {
     request->server = &self->options;
     request->holders++;
-    bool started = threads_start (self->threads, request);
+    bool started = thread_pool_try_submit (self->threads, request);
     request->holders -= !started;
     return started;
 }
@@ -273,7 +274,9 @@ server_t *server_new (const server_options_t *options, dfs_error_t *err)
     server_t *self = calloc (1, sizeof *self);
     assert (self);
     self->options = *options;
-    self->threads = threads_new (SERVER_REQUESTS, run_request);
+    const thread_pool_config_t threads = {
+        .run = run_request, .max_threads = SERVER_REQUESTS, .stack_size = MIB};
+    self->threads = thread_pool_new (&threads, NULL);
     int fd = listen_on (options->bind, options->port, &self->port, err);
     if (fd < 0) {
         server_destroy (&self);
@@ -316,10 +319,11 @@ bool server_destroy (server_t **self_p)
         return true;
     *self_p = NULL;
     int fd = self->daemon ? MHD_quiesce_daemon (self->daemon) : -1;
-    if (!threads_destroy (&self->threads, END_WAIT))
+    if (!thread_pool_stop (self->threads, END_WAIT))
         return false;
     if (self->daemon)
         MHD_stop_daemon (self->daemon);
+    thread_pool_destroy (&self->threads);
     if (fd >= 0)
         close (fd);
     free (self);
