@@ -19,15 +19,15 @@
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
-#include "common/mailbox.h"
 #include "common/rng.h"
+#include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "config.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 #include "msgs/level.h"
 #include "msgs/mark.h"
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 
 #define TRIM_DELAY (60 * SEC) /* of surplus copies, or the grace if that is less */
 

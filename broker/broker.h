@@ -5,9 +5,9 @@
 #define BROKER_BROKER_H
 
 #include "broker/restore.h"
-#include "common/daemon.h"
-#include "common/fatal.h"
-#include "msgs/cluster.h"
+#include "common/daemon/daemon.h"
+#include "common/daemon/fatal.h"
+#include "msgs/config/cluster.h"
 
 typedef struct broker broker_t;
 

@@ -9,10 +9,10 @@
 #include "broker/broker.h"
 #include "broker/context.h"
 #include "broker/namespace/fsck/dump.h"
-#include "common/daemon_options.h"
-#include "common/figures.h"
+#include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/metrics/metrics_server.h"
 #include "common/units.h"
 #include "config.h"
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/resolve.h"
-#include "msgs/cluster.h"
-#include "msgs/keys.h"
+#include "common/net/resolve.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 
 #define RESOLVE_MS 1000
 #define PORT_PEERS 4

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Backups of the namespace, read by a broker that does not run (msgs/backup.h). */
+/* Backups of the namespace, read by a broker that does not run (msgs/backup/backup.h). */
 #ifndef BROKER_RESTORE_H
 #define BROKER_RESTORE_H
 
 #include "broker/namespace/namespace.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 #include "msgs/mark.h"
 
 typedef struct restored {

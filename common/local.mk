@@ -1,47 +1,47 @@
 noinst_LTLIBRARIES += common/libcommon.la
 common_libcommon_la_SOURCES = \
 	common/arena.c common/arena.h \
-	common/beside.c common/beside.h \
+	common/hash/hash_batch.c common/hash/hash_batch.h \
 	common/bytes.h \
 	common/buf.c common/buf.h \
 	common/clock.c common/clock.h \
-	common/daemon.c common/daemon.h \
-	common/daemon_options.c common/daemon_options.h \
+	common/daemon/daemon.c common/daemon/daemon.h \
+	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/dfs_error.h \
-	common/digest.c common/digest.h \
+	common/hash/digest.c common/hash/digest.h \
 	common/error.c common/error.h \
-	common/fatal.c common/fatal.h \
+	common/daemon/fatal.c common/daemon/fatal.h \
 	common/filetime.c common/filetime.h \
-	common/histogram.c common/histogram.h \
+	common/metrics/histogram.c common/metrics/histogram.h \
 	common/io.c common/io.h \
 	common/kv.c common/kv.h \
 	common/list.h \
-	common/listen.c common/listen.h \
+	common/net/listen.c common/net/listen.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \
-	common/mailbox.c common/mailbox.h \
+	common/thread/mailbox.c common/thread/mailbox.h \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
-	common/metrics.c common/metrics.h \
-	common/arrived.c common/arrived.h \
-	common/peername.c common/peername.h \
-	common/resolve.c common/resolve.h \
+	common/metrics/metrics.c common/metrics/metrics.h \
+	common/net/tcp_conn.c common/net/tcp_conn.h \
+	common/net/peername.c common/net/peername.h \
+	common/net/resolve.c common/net/resolve.h \
 	common/rng.c common/rng.h \
-	common/text.c common/text.h \
+	common/config/text.c common/config/text.h \
 	common/thread/thread.c common/thread/thread.h \
 	common/thread/thread_pool.c common/thread/thread_pool.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
-	common/schema.c common/schema.h \
-	common/sha256_lanes.c common/sha256_lanes.h common/sha256_private.h \
-	common/sha256_sha_ni.c common/sha256_vector.c \
-	common/zpl.c common/zpl.h
+	common/config/schema.c common/config/schema.h \
+	common/hash/sha256_lanes.c common/hash/sha256_lanes.h common/hash/sha256_private.h \
+	common/hash/sha256_sha_ni.c common/hash/sha256_vector.c \
+	common/config/zpl.c common/config/zpl.h
 common_libcommon_la_LIBADD = $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h
 
 # What daemons tell Prometheus; apart, because libdfs has no HTTP in it.
 noinst_LIBRARIES += common/libfigures.a
-common_libfigures_a_SOURCES = common/figures.c common/figures.h
+common_libfigures_a_SOURCES = common/metrics/metrics_server.c common/metrics/metrics_server.h
 common_libfigures_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
 
 

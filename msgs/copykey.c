@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/bytes.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "msgs/copykey.h"
 
 void copykey_pack (const copykey_t *key, uint8_t out[COPYKEY_LEN])

@@ -13,34 +13,34 @@ CLEANFILES += $(msgs_generated)
 EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_la_SOURCES = \
-	msgs/backup.c msgs/backup.h msgs/backup_block.h msgs/backup_read.c \
-	msgs/aead.c msgs/aead.h \
-	msgs/cluster.c msgs/cluster.h \
-	msgs/cluster_check.c msgs/cluster_read.h \
-	msgs/cluster_find.c msgs/cluster_gateway.c msgs/cluster_refused.c \
+	msgs/backup/backup.c msgs/backup/backup.h msgs/backup/backup_block.h msgs/backup/backup_read.c \
+	msgs/frames/aead.c msgs/frames/aead.h \
+	msgs/config/cluster.c msgs/config/cluster.h \
+	msgs/config/cluster_check.c msgs/config/cluster_read.h \
+	msgs/config/cluster_find.c msgs/config/cluster_gateway.c msgs/config/cluster_refused.c \
 	msgs/check.c msgs/check.h \
 	msgs/copykey.c msgs/copykey.h \
-	msgs/envelope.c msgs/envelope.h \
-	msgs/figures.c msgs/figures.h \
-	msgs/frame.c msgs/frame.h \
-	msgs/frame_link.c msgs/frame_link.h \
-	msgs/bundle.c msgs/bundle.h \
-	msgs/row.c msgs/row.h \
+	msgs/transport/envelope.c msgs/transport/envelope.h \
+	msgs/counters.c msgs/counters.h \
+	msgs/frames/frame.c msgs/frames/frame.h \
+	msgs/transport/frame_link.c msgs/transport/frame_link.h \
+	msgs/frames/bundle.c msgs/frames/bundle.h \
+	msgs/listing_entry.c msgs/listing_entry.h \
 	msgs/unpack.c msgs/unpack.h \
-	msgs/frame_send.c msgs/frame_send.h \
-	msgs/grant.c msgs/grant.h \
-	msgs/handle.c msgs/handle.h \
-	msgs/invitation.c msgs/invitation.h \
-	msgs/keys.c msgs/keys.h \
-	msgs/endless.c msgs/endless.h \
-	msgs/bad_peers.c msgs/bad_peers.h \
+	msgs/frames/frame_send.c msgs/frames/frame_send.h \
+	msgs/auth/grant.c msgs/auth/grant.h \
+	msgs/auth/handle.c msgs/auth/handle.h \
+	msgs/auth/invitation.c msgs/auth/invitation.h \
+	msgs/auth/keys.c msgs/auth/keys.h \
+	msgs/transport/message_limit.c msgs/transport/message_limit.h \
+	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
 	msgs/level.c msgs/level.h msgs/level_rows.c \
 	msgs/mark.c msgs/mark.h \
 	msgs/node.c msgs/node.h \
 	msgs/path.c msgs/path.h \
-	msgs/sock.c msgs/sock.h msgs/sock_poll.c \
-	msgs/token.c msgs/token.h \
-	msgs/zap.c msgs/zap.h
+	msgs/transport/sock.c msgs/transport/sock.h msgs/transport/sock_poll.c \
+	msgs/auth/token.c msgs/auth/token.h \
+	msgs/transport/zap.c msgs/transport/zap.h
 msgs_libmsgs_la_LIBADD = msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
 
 msgs/%.pb-c.c: msgs/%.proto

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "msgs/level.h"

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/daemon_options.h"
-#include "common/figures.h"
+#include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/metrics/metrics_server.h"
 #include "config.h"
 #include "worker/context.h"
 #include "worker/offline.h"

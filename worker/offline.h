@@ -3,7 +3,7 @@
 #ifndef WORKER_OFFLINE_H
 #define WORKER_OFFLINE_H
 
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* Prints what each data directory of NODE holds. */
 int offline_dump (const cluster_node_t *node, dfs_error_t *err);

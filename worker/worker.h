@@ -4,10 +4,10 @@
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H
 
-#include "common/daemon.h"
-#include "common/fatal.h"
-#include "msgs/cluster.h"
-#include "msgs/sock.h"
+#include "common/daemon/daemon.h"
+#include "common/daemon/fatal.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/sock.h"
 #include "worker/links/broker_link.h"
 
 typedef struct worker worker_t;

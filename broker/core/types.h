@@ -10,9 +10,9 @@
 #include <stdint.h>
 
 #include "broker/namespace/reclaim_rows.h"
+#include "msgs/auth/grant.h"
 #include "msgs/copykey.h"
-#include "msgs/figures.h"
-#include "msgs/grant.h"
+#include "msgs/counters.h"
 #include "msgs/node.h"
 
 #define CORE_NAME_MAX      64  /* node name, with its NUL */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 #include "broker/journal/engine/journal_private.h"
 

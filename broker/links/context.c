@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "msgs/auth/grant.h"
 #include "msgs/check.h"
-#include "msgs/grant.h"
 
 #define DROP_BURST  20        /* lines about bad peers at once, and then a second */
 #define STOOD_STILL (5 * SEC) /* from one wake to the next; there are some each second */

@@ -9,10 +9,10 @@
 #include "broker/state/mail.h"
 #include "broker/state/storage.h"
 #include "common/error.h"
-#include "common/mailbox.h"
-#include "msgs/cluster.h"
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "common/thread/mailbox.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 
 typedef struct links links_t;
 

@@ -20,8 +20,8 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
-#include "common/daemon.h"
-#include "msgs/sock.h"
+#include "common/daemon/daemon.h"
+#include "msgs/transport/sock.h"
 
 #define ASKED_MAX  1024 /* look-ups at storage */
 #define MAIL_MAX   1024 /* pieces of mail in one wake */

@@ -13,7 +13,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 
 #define KEEP_NS (60 * SEC) /* a copy that nobody asks for */
 #define LOOK_MS 5000

@@ -8,8 +8,8 @@
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/auth/handle.h"
 #include "msgs/check.h"
-#include "msgs/handle.h"
 
 #define EXTENT_PAGE  512
 #define ANSWER_ROOM  (900 * 1024) /* packed bytes of variable parts in one answer */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/state/storage_private.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "msgs/check.h"
 
 #define PREFIX_LEAST 8 /* digits that may name a chunk */

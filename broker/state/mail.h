@@ -17,7 +17,7 @@
 #include "broker/state/history_space.h"
 #include "common/arena.h"
 #include "common/list.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 enum mail_kind {
     MAIL_ENTRIES,   /* journal → storage */

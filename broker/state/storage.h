@@ -8,7 +8,7 @@
 
 #include "broker/state/mail.h"
 #include "common/error.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 
 typedef struct storage storage_t;
 

@@ -64,7 +64,7 @@ struct storage {
     uint64_t told_wake;
 };
 
-/* backups.c. Gives the namespace to those who keep a copy elsewhere (msgs/backup.h), on
+/* backups.c. Gives the namespace to those who keep a copy elsewhere (msgs/backup/backup.h), on
  * a thread of its own: a copy of the state piece by piece, and entries of the log. */
 struct backups *backups_new (storage_t *storage);
 void backups_destroy (struct backups **self_p);

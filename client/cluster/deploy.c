@@ -17,7 +17,7 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 
 #define COPY_MS 600000

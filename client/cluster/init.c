@@ -13,12 +13,12 @@
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
-#include "common/digest.h"
+#include "common/config/zpl.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/rng.h"
-#include "common/zpl.h"
-#include "msgs/grant.h"
-#include "msgs/keys.h"
+#include "msgs/auth/grant.h"
+#include "msgs/auth/keys.h"
 
 #define BROKERS_MAX     5
 #define BROKERS_DEFAULT (BROKERS_MAX + 1)

@@ -13,7 +13,7 @@
 
 #include "client/cluster/node.h"
 #include "client/tool/tool.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 
 #define RESOLVE_MS       1000
 #define RESOLVE_AGAIN_MS 50

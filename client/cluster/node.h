@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 typedef struct node {
     const cluster_node_t *config; /* borrowed from the cluster */

@@ -11,7 +11,7 @@
 #include "client/cluster/node.h"
 #include "client/cluster/process.h"
 #include "client/cluster/verbs.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 enum { LOOKS = 100 }; /* each 100 ms */
 

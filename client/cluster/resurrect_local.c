@@ -13,7 +13,7 @@
 #include "client/cluster/seed.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 
 /* Up to where the backup PATH holds everything; 0: it is none. */
 static uint64_t index_of (const char *path)

@@ -11,7 +11,7 @@
 #include "client/cluster/seed.h"
 #include "common/io.h"
 #include "common/rng.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 #include "msgs/mark.h"
 
 #define LIST_MAX (1024 * 1024)

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* Text of one node below `brokers` or `workers`; NULL leaves a key out. */
 void seed_node_text (FILE *file, const char *name, const char *host, unsigned port,

@@ -13,7 +13,7 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 #define POLL_MS 10
 

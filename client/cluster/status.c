@@ -14,10 +14,10 @@
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/config/zpl.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/units.h"
-#include "common/zpl.h"
 
 #define ASK_MS  5000
 #define HOST_MS 15000

@@ -19,8 +19,8 @@
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
 #include "client/tool/tool.h"
+#include "common/config/zpl.h"
 #include "common/io.h"
-#include "common/zpl.h"
 
 #define TELL_MS 10000
 #define ASK_MS  30000

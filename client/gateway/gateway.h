@@ -8,7 +8,7 @@
 #include "client/gateway/metrics/watch.h"
 #include "client/gateway/s3/keyring.h"
 #include "client/gateway/stores.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 typedef struct gateway {
     const cluster_t *cluster;

@@ -12,12 +12,12 @@
 #include "client/gateway/s3/door.h"
 #include "client/gateway/web/door.h"
 #include "client/tool/tool.h"
-#include "common/daemon.h"
-#include "common/daemon_options.h"
+#include "common/daemon/daemon.h"
+#include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "config.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 
 #include <errno.h>
 #include <unistd.h>

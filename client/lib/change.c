@@ -9,8 +9,8 @@
 #include "client/lib/gather.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
 #include "msgs/level.h"
+#include "msgs/transport/envelope.h"
 
 #define BUCKETS      1024
 #define MESSAGE_OPS  256

@@ -29,8 +29,8 @@
 #include "common/arena.h"
 #include "common/error.h"
 #include "common/log.h"
-#include "common/mailbox.h"
-#include "msgs/cluster.h"
+#include "common/thread/mailbox.h"
+#include "msgs/config/cluster.h"
 
 #define CLIENT_PIECES 4096
 #define CLIENT_CHUNKS 2048

@@ -13,8 +13,8 @@
 #include "client/lib/leader.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
 #include "msgs/level.h"
+#include "msgs/transport/envelope.h"
 
 #define RETRY_MIN     (50 * MS)
 #define RETRY_MAX     (500 * MS)

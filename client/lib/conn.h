@@ -10,9 +10,9 @@
 
 #include "common/arena.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 typedef struct conn conn_t;
 

@@ -15,7 +15,7 @@
 #include "client/lib/presence.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 #define TIMEOUT_DEFAULT (30 * SEC)
 #define OPEN_DEFAULT    (15 * SEC)  /* no broker that leads has been found by then */

@@ -9,7 +9,7 @@
 #include "client/lib/attr.h"
 #include "client/lib/list.h"
 #include "common/units.h"
-#include "msgs/row.h"
+#include "msgs/listing_entry.h"
 
 #define PAGE_ENTRIES 4096
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "msgs/check.h"
 
 void extents_clear (extents_t *self)

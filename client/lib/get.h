@@ -11,7 +11,7 @@
 #include "client/lib/extents.h"
 #include "client/lib/verify_write.h"
 #include "msgs/copykey.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
 
 #define GET_AVOID   8
 #define GET_SAMPLES 64

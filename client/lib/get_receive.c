@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What the streams of workers have brought goes to the gets that asked for it. */
 #include "client/lib/get.h"
-#include "msgs/bundle.h"
+#include "msgs/frames/bundle.h"
 
 #define BURST 64 /* messages in one turn of the loop */
 

@@ -5,8 +5,8 @@
 #define CLIENT_LIB_GUESTS_H
 
 #include "client/lib/dfs.h"
+#include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/keys.h"
 
 /* people.c. All users of the cluster, page by page, KEYS: with those that let them in. TAKE
  * ends it by another result than 0, which is returned. */

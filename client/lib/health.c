@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/lib/client.h"
-#include "msgs/figures.h"
+#include "msgs/counters.h"
 
 #define COPY(to, from) snprintf (to, sizeof to, "%s", (from) ? (from) : "")
 

@@ -3,8 +3,8 @@
 
 #include "config.h"
 
-#include "msgs/envelope.h"
 #include "msgs/level.h"
+#include "msgs/transport/envelope.h"
 
 int hello_send (void *sock, const hello_t *who, uint64_t resume)
 {

@@ -3,8 +3,8 @@
 #ifndef CLIENT_LIB_HELLO_H
 #define CLIENT_LIB_HELLO_H
 
-#include "msgs/cluster.h"
-#include "msgs/sock.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/sock.h"
 
 typedef struct hello { /* borrows everything */
     const cluster_t *cluster;

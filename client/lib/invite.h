@@ -4,9 +4,9 @@
 #define CLIENT_LIB_INVITE_H
 
 #include "client/lib/dfs.h"
-#include "msgs/cluster.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/keys.h"
 
 /* *LINE, owned, is INVITATION, which says for whom it is, with what is to be known of CLUSTER. */
 int invite_line (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,

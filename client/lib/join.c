@@ -12,11 +12,11 @@
 #include "client/lib/client.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/invite.h"
-#include "common/digest.h"
+#include "common/config/zpl.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
-#include "common/zpl.h"
-#include "msgs/invitation.h"
-#include "msgs/keys.h"
+#include "msgs/auth/invitation.h"
+#include "msgs/auth/keys.h"
 
 static char *join_path (const char *dir, const char *name)
 {

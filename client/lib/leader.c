@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 #define RESOLVE_MS 2000
 #define SILENCE    (1 * SEC) /* so long one that gave no answer is not asked again */

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 typedef struct leader leader_t;
 

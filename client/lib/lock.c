@@ -13,7 +13,7 @@
 #include "common/clock.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 #define AGAIN_MIN   (2 * MS)
 #define AGAIN_MAX   (500 * MS)

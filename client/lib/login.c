@@ -6,7 +6,7 @@
 #include "client/lib/client.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/past.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 static int ask (dfs_t *dfs, const char *gateway, const char *link, dfs_login_t *login,
                 dfs_error_t *err)

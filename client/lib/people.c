@@ -10,8 +10,8 @@
 #include "client/lib/invite.h"
 #include "client/lib/past.h"
 #include "common/units.h"
-#include "msgs/invitation.h"
-#include "msgs/keys.h"
+#include "msgs/auth/invitation.h"
+#include "msgs/auth/keys.h"
 
 #define INVITATION_LIFE (3ULL * 24 * 3600 * SEC)
 

@@ -6,7 +6,7 @@
 
 #include "client/lib/past.h"
 #include "common/error.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 static int ask (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply, dfs_error_t *err)
 {

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 
 typedef struct pool pool_t;
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/io.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 
 #define RESOLVE_MS 500
 #define CONNECT_MS 300

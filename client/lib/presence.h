@@ -4,7 +4,7 @@
 #ifndef CLIENT_LIB_PRESENCE_H
 #define CLIENT_LIB_PRESENCE_H
 
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* Of the broker that is most there. */
 enum presence {

@@ -9,7 +9,7 @@
 #include "client/lib/dfs_people.h"
 #include "client/lib/past.h"
 #include "common/rng.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 enum { ID_LEN = 20 };
 

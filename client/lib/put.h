@@ -11,7 +11,7 @@
 #include "client/lib/client.h"
 #include "client/lib/split.h"
 #include "msgs/copykey.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
 
 #define PUT_PAGE    512          /* extents in a page */
 #define PUT_SMALL   (256 * 1024) /* files up to here are read when opened */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/client.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define KEYS_MAX 256
 

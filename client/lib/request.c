@@ -9,8 +9,8 @@
 #include "client/lib/past.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
 #include "msgs/level.h"
+#include "msgs/transport/envelope.h"
 
 #define RETRY_DEFAULT (5 * SEC)
 #define BUSY_MIN      (20 * MS) /* after "busy, try again" */

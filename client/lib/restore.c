@@ -7,7 +7,7 @@
 #include "client/lib/dfs_past.h"
 #include "common/memory.h"
 #include "msgs/check.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 #define STEP_RECORDS 4096
 

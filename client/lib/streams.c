@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 
 #define STREAMS    256
 #define RESOLVE_MS 2000

@@ -10,10 +10,10 @@
 #include <zmq.h>
 
 #include "common/error.h"
-#include "msgs/aead.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/frame.h"
-#include "msgs/sock.h"
+#include "msgs/frames/aead.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/sock.h"
 
 typedef struct streams streams_t;
 

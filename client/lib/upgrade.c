@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/client.h"
-#include "msgs/aead.h"
+#include "msgs/frames/aead.h"
 #include "msgs/level.h"
 
 /* What one node runs, as a copy. */

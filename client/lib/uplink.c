@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 
 #define RESOLVE_MS 2000

@@ -11,7 +11,7 @@
 
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/frame_link.h"
+#include "msgs/transport/frame_link.h"
 
 typedef struct uplinks uplinks_t;
 

@@ -10,7 +10,7 @@
 #include "client/lib/guests.h"
 #include "client/link/known.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 #define KEYS_MAX 64 /* that somebody has */
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 const char *known_split (const char *operand, char **name)
 {

@@ -7,10 +7,10 @@
 
 #include "client/lib/home.h"
 #include "client/link/known.h"
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "common/log.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* From now on PATH there is changed at OWN, and says so. Its dfs-link leaves it alone. */
 static int mark (dfs_t *there, tree_t *its, const tree_t *tree, const cluster_t *own,

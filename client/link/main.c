@@ -14,14 +14,14 @@
 #include "client/link/follower.h"
 #include "client/link/trees.h"
 #include "common/clock.h"
-#include "common/daemon.h"
-#include "common/daemon_options.h"
+#include "common/daemon/daemon.h"
+#include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"
 #include "config.h"
-#include "msgs/cluster.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 
 #define LOOK (2 * SEC)
 

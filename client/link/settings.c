@@ -8,8 +8,8 @@
 
 #include "client/link/pull.h"
 #include "client/link/trees.h"
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "common/memory.h"
 #include "common/units.h"
 

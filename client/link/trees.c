@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 
 #define RECORD_MAX (64 * 1024)
 

@@ -20,7 +20,7 @@
 #include "client/mount/waiters.h"
 #include "client/mount/watch.h"
 #include "client/mount/watchdog.h"
-#include "common/daemon.h"
+#include "common/daemon/daemon.h"
 
 #define THREADS 64
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "client/mount/past.h"
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "common/units.h"
 
 #define NAME ".dfs-stats"

@@ -13,9 +13,9 @@
 #include "common/clock.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/cluster.h"
-#include "msgs/envelope.h"
-#include "msgs/sock.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/sock.h"
 
 #define CLIENTS_MAX 1024
 

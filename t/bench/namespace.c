@@ -11,7 +11,7 @@
 
 #include "broker/namespace/namespace.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/rng.h"
 #include "t/lib/remove_tree.h"
 

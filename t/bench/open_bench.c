@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "t/lib/storetest.h"
 
 #define LARGE (4 * 1024 * 1024)

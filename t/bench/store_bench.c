@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/rng.h"
 #include "msgs/mark.h"
 #include "t/lib/storetest.h"

@@ -18,10 +18,10 @@
 #include "broker/namespace/namespace.h"
 #include "broker/restore.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/rng.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 #include "msgs/level.h"
 #include "t/bench/time_lmdb.h"
 

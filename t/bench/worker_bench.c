@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
 #include "t/unit/worker_rig.h"
 #include "worker/context.h"

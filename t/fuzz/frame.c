@@ -10,8 +10,8 @@
 
 #include "common/bytes.h"
 #include "common/rng.h"
-#include "msgs/aead.h"
-#include "msgs/bundle.h"
+#include "msgs/frames/aead.h"
+#include "msgs/frames/bundle.h"
 #include "t/fuzz/good.h"
 
 #define INPUT_MAX 4096

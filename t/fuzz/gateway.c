@@ -21,9 +21,9 @@
 #include "client/gateway/s3/parts.h"
 #include "client/gateway/s3/tags.h"
 #include "client/gateway/s3/xml.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/rng.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 #include "t/fuzz/good.h"
 
 #define NOW 1369353600

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/rng.h"
-#include "msgs/invitation.h"
+#include "msgs/auth/invitation.h"
 #include "t/fuzz/good.h"
 
 enum { PACKED_MAX = 1024, TEXT_MAX = 2 * PACKED_MAX };

@@ -12,10 +12,10 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/check.h"
-#include "msgs/cluster.h"
-#include "msgs/envelope.h"
-#include "msgs/frame.h"
-#include "msgs/sock.h"
+#include "msgs/config/cluster.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/sock.h"
 
 #define PATIENCE (120 * SEC) /* beyond SECONDS, for slow machines */
 

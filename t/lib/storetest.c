@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/rng.h"
 #include "msgs/mark.h"

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "common/rng.h"
-#include "msgs/aead.h"
+#include "msgs/frames/aead.h"
 
 #define HEADER 150
 #define BYTES  70000

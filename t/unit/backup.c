@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 
 #define STATE (300 * 1000)
 

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/beside.h"
+#include "common/hash/hash_batch.h"
 #include "common/rng.h"
 
 #include <cmocka.h>

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
-#include "msgs/handle.h"
-#include "msgs/keys.h"
+#include "common/hash/digest.h"
+#include "msgs/auth/handle.h"
+#include "msgs/auth/keys.h"
 #include "t/unit/broker_rig.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

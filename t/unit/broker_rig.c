@@ -21,7 +21,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 #include "msgs/mark.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

@@ -9,9 +9,9 @@
 #include <sys/types.h>
 
 #include "common/arena.h"
-#include "msgs/cluster.h"
-#include "msgs/envelope.h"
-#include "msgs/sock.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/sock.h"
 
 #define RIG_WAIT_MS 60000 /* for what must come; a loaded machine takes its time */
 

@@ -12,8 +12,8 @@
 
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/auth/keys.h"
 #include "msgs/check.h"
-#include "msgs/keys.h"
 #include "msgs/level.h"
 #include "t/unit/broker_rig.h"
 

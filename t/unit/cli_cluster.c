@@ -17,8 +17,8 @@
 #include <jansson.h>
 
 #include "client/cluster/verbs.h"
-#include "msgs/cluster.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 #include "msgs/mark.h"
 #include "t/unit/cli_fake.h"
 #include "t/unit/cli_run.h"

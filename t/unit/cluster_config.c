@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/schema.h"
+#include "common/config/schema.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "common/zpl.h"
-#include "msgs/cluster.h"
+#include "common/config/zpl.h"
+#include "msgs/config/cluster.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 

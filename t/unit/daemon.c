@@ -22,7 +22,7 @@
 
 #include <cmocka.h>
 
-#include "common/daemon.h"
+#include "common/daemon/daemon.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"

@@ -19,7 +19,7 @@
 #include "client/gateway/http/url.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 #include <cmocka.h>
 

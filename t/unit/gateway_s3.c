@@ -17,7 +17,7 @@
 #include "client/gateway/s3/mime.h"
 #include "client/gateway/s3/sign.h"
 #include "client/gateway/s3/xml.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/rng.h"
 
 #include <cmocka.h>

@@ -17,7 +17,7 @@
 #include "broker/journal/transport/datagrams.h"
 #include "common/bytes.h"
 #include "common/units.h"
-#include "msgs/aead.h"
+#include "msgs/frames/aead.h"
 
 #define PORT_AT AEAD_KEY_MESSAGE
 

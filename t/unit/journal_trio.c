@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "msgs/keys.h"
-#include "msgs/zap.h"
+#include "msgs/auth/keys.h"
+#include "msgs/transport/zap.h"
 #include "t/unit/journal_dir.h"
 
 #include <cmocka.h> /* last: it has a macro fail */

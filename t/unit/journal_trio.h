@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "broker/journal/journal.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 #define TRIO_MAX 5
 

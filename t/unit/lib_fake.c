@@ -13,7 +13,7 @@
 #include "common/error.h"
 #include "msgs/check.h"
 #include "msgs/level.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 void fake_send (fake_t *self, Dfs__Envelope *env)
 {

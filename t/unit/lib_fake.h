@@ -12,8 +12,8 @@
 #include "common/arena.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/copykey.h"
-#include "msgs/envelope.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/envelope.h"
 
 #define FAKE_WORKERS 3
 #define FAKE_CHUNKS  65536

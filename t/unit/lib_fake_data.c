@@ -9,7 +9,7 @@
 
 #include "common/error.h"
 #include "msgs/check.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 #include "t/unit/lib_fake.h"
 
 static void notify (fake_t *self, fake_chunk_t *chunk, int code, bool refused,

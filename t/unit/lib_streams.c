@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "client/lib/streams.h"
-#include "msgs/zap.h"
+#include "msgs/transport/zap.h"
 
 typedef struct sender {
     void *ctx, *socket;

@@ -13,12 +13,12 @@
 
 #include "common/bytes.h"
 #include "common/rng.h"
+#include "msgs/auth/grant.h"
+#include "msgs/auth/handle.h"
+#include "msgs/auth/keys.h"
 #include "msgs/check.h"
-#include "msgs/figures.h"
-#include "msgs/frame.h"
-#include "msgs/grant.h"
-#include "msgs/handle.h"
-#include "msgs/keys.h"
+#include "msgs/counters.h"
+#include "msgs/frames/frame.h"
 #include "msgs/mark.h"
 #include "msgs/path.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
-#include "msgs/row.h"
+#include "msgs/listing_entry.h"
 #include "t/unit/ns_fixture.h"
 
 typedef struct lister {

@@ -8,7 +8,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "common/map.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 int rollback_step (ns_fixture_t *fx, rollback_t *self)
 {

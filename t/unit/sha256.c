@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
+#include "common/hash/sha256_lanes.h"
 #include "common/rng.h"
-#include "common/sha256_lanes.h"
 #include "t/lib/skip.h"
 
 /* In memory of just that size, and at an odd address. */

@@ -16,7 +16,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 #include "t/lib/skip.h"
 
 #define PATIENCE_MS 60000 /* for what must come */

@@ -14,10 +14,10 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
-#include "msgs/bad_peers.h"
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/bad_peers.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 
 #define PATIENCE_MS 60000 /* for what must come */
 

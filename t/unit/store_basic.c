@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "t/lib/storetest.h"
 
 #define KIB 1024

@@ -19,7 +19,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
 #include "t/unit/worker_fake.h"
 
 enum { CHUNKS = 4096, CHANGES = 65536, STORES = 8 };

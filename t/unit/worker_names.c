@@ -10,7 +10,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 #include "t/lib/remove_tree.h"
 #include "worker/links/names.h"
 

@@ -16,7 +16,7 @@
 
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
 #include "worker/flow/assemble.h"
 #include "worker/flow/window.h"
 #include "worker/links/access.h"

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 #include "t/unit/worker_rig.h"
 #include "worker/context.h"
@@ -26,7 +26,7 @@ enum names { NAMES_SILENT, NAMES_ELSEWHERE, NAMES_RIGHT, NAMES };
 static atomic_int names;
 static atomic_uint asked[NAMES]; /* for w2.test, by what it was then */
 
-/* Instead of common/resolve.c. */
+/* Instead of common/net/resolve.c. */
 int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
                   dfs_error_t *err)
 {

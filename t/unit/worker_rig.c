@@ -19,7 +19,7 @@
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 #include "msgs/mark.h"
 #include "t/unit/worker_rig_private.h"
 

@@ -7,13 +7,13 @@
 
 #include <sys/types.h>
 
-#include "msgs/aead.h"
-#include "msgs/cluster.h"
-#include "msgs/envelope.h"
-#include "msgs/frame.h"
-#include "msgs/grant.h"
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "msgs/auth/grant.h"
+#include "msgs/config/cluster.h"
+#include "msgs/frames/aead.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 #include "t/unit/worker_fake.h"
 #include "worker/worker.h"
 

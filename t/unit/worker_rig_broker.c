@@ -8,8 +8,8 @@
 
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/auth/keys.h"
 #include "msgs/check.h"
-#include "msgs/keys.h"
 #include "t/unit/worker_rig_private.h"
 
 void rig_order (rig_t *self, int worker, Dfs__Envelope *env)

@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 #include "t/unit/worker_rig_private.h"
 
 static const uint32_t both[] = {1, 2};

@@ -13,8 +13,8 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "msgs/bundle.h"
-#include "msgs/frame_link.h"
+#include "msgs/frames/bundle.h"
+#include "msgs/transport/frame_link.h"
 #include "t/unit/worker_rig_private.h"
 #include "worker/context.h"
 

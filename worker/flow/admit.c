@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "msgs/control.pb-c.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 #include "worker/flow/admit.h"
 
 uint32_t sender_slot (const sender_t *sender, uint32_t slots)

@@ -5,9 +5,9 @@
 #ifndef WORKER_FLOW_ADMIT_H
 #define WORKER_FLOW_ADMIT_H
 
-#include "msgs/frame.h"
-#include "msgs/grant.h"
-#include "msgs/zap.h"
+#include "msgs/auth/grant.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/zap.h"
 #include "worker/links/directory.h"
 #include "worker/links/epoch.h"
 #include "worker/store/store.h"

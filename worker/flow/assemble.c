@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/units.h"
 #include "worker/flow/assemble.h"

@@ -9,7 +9,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "worker/flow/target.h"
 #include "worker/links/actor.h"

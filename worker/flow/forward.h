@@ -8,8 +8,8 @@
 
 #include <zmq.h>
 
-#include "msgs/frame.h"
-#include "msgs/sock.h"
+#include "msgs/frames/frame.h"
+#include "msgs/transport/sock.h"
 #include "worker/links/broker_link.h"
 #include "worker/links/directory.h"
 #include "worker/links/notes.h"

@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <zmq.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
 
 #define HASHER_BYTES   (32 * MIB) /* of frames that wait, at most */

@@ -4,7 +4,7 @@
 #ifndef WORKER_FLOW_INGEST_H
 #define WORKER_FLOW_INGEST_H
 
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 #include "worker/flow/assemble.h"
 
 typedef struct ingest ingest_t;

@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
-#include "msgs/grant.h"
+#include "msgs/auth/grant.h"
 #include "worker/flow/orders.h"
 
 #define REPORT_NS (500 * MS)

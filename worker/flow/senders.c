@@ -8,7 +8,7 @@
 #include "common/map.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 #define SENDERS_MAX 16384
 #define KEYS_PER_FD 8

@@ -5,8 +5,8 @@
 #ifndef WORKER_FLOW_SENDERS_H
 #define WORKER_FLOW_SENDERS_H
 
-#include "msgs/aead.h"
-#include "msgs/zap.h"
+#include "msgs/frames/aead.h"
+#include "msgs/transport/zap.h"
 #include "worker/flow/admit.h"
 
 typedef struct senders senders_t;

@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 #include "worker/flow/window.h"
 #include "worker/links/notes.h"
 #include "worker/store/store.h"

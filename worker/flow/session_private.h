@@ -4,9 +4,9 @@
 #ifndef WORKER_FLOW_SESSION_PRIVATE_H
 #define WORKER_FLOW_SESSION_PRIVATE_H
 
-#include "msgs/aead.h"
-#include "msgs/bad_peers.h"
-#include "msgs/endless.h"
+#include "msgs/frames/aead.h"
+#include "msgs/transport/bad_peers.h"
+#include "msgs/transport/message_limit.h"
 #include "worker/flow/session.h"
 
 /* A piece is taken when its last buffer has come back. */

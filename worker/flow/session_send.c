@@ -5,9 +5,9 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "msgs/bundle.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/frame_send.h"
+#include "msgs/frames/bundle.h"
+#include "msgs/frames/frame_send.h"
 #include "worker/flow/session_private.h"
 
 #define BUNDLE_BYTES ((size_t)256 * 1024) /* a class of the window's buffers */

@@ -5,8 +5,8 @@
 #ifndef WORKER_FLOW_SETTLE_H
 #define WORKER_FLOW_SETTLE_H
 
-#include "msgs/frame.h"
-#include "msgs/grant.h"
+#include "msgs/auth/grant.h"
+#include "msgs/frames/frame.h"
 #include "worker/flow/forward.h"
 #include "worker/links/notes.h"
 

@@ -3,7 +3,7 @@
 #ifndef WORKER_FLOW_SMALL_H
 #define WORKER_FLOW_SMALL_H
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "worker/flow/assemble.h"
 
 /* Checks BODY (borrowed), by DIGEST if it must be hashed, stores it and sends it on. */

@@ -9,9 +9,9 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 #include "common/units.h"
-#include "msgs/frame.h"
+#include "msgs/frames/frame.h"
 #include "worker/flow/stream_server.h"
 #include "worker/links/actor.h"
 

@@ -5,7 +5,7 @@
 #ifndef WORKER_FLOW_TARGET_H
 #define WORKER_FLOW_TARGET_H
 
-#include "msgs/frame_link.h"
+#include "msgs/transport/frame_link.h"
 #include "worker/flow/forward.h"
 #include "worker/flow/window.h"
 

@@ -8,9 +8,9 @@
 #include <time.h>
 
 #include "common/log.h"
+#include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/keys.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 #include "worker/links/access.h"
 
 enum { KEYS_MAX = 65536 };

@@ -6,7 +6,7 @@
 #ifndef WORKER_LINKS_ACCESS_H
 #define WORKER_LINKS_ACCESS_H
 
-#include "msgs/zap.h"
+#include "msgs/transport/zap.h"
 #include "worker/links/directory.h"
 
 typedef struct access access_t;

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "common/clock.h"
-#include "common/daemon.h"
+#include "common/daemon/daemon.h"
 #include "common/log.h"
 #include "common/rng.h"
 #include "common/units.h"

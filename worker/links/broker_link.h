@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/fatal.h"
-#include "msgs/cluster.h"
-#include "msgs/sock.h"
+#include "common/daemon/fatal.h"
+#include "msgs/config/cluster.h"
+#include "msgs/transport/sock.h"
 #include "worker/links/access.h"
 #include "worker/links/directory.h"
 #include "worker/links/epoch.h"

@@ -2,8 +2,8 @@
 /* Validates the orders that brokers send and passes them to the callbacks in
  * config.orders. Runs on the link thread, after link_handlers has checked the epoch. */
 #include "common/log.h"
+#include "msgs/auth/grant.h"
 #include "msgs/check.h"
-#include "msgs/grant.h"
 #include "worker/links/link_private.h"
 
 enum { PIECES_MAX = 4096, KEYS_MAX = 4096 };

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "common/log.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 #include "msgs/mark.h"
 #include "worker/links/link_private.h"

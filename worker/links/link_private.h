@@ -12,9 +12,9 @@
 #include <stdatomic.h>
 
 #include "common/arena.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 #include "common/thread/thread_pool.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 #include "worker/links/actor.h"
 #include "worker/links/broker_link.h"
 #include "worker/links/names.h"

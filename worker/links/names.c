@@ -16,7 +16,7 @@
 #include "common/memory.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
-#include "msgs/backup.h"
+#include "msgs/backup/backup.h"
 
 #define EVERY_NS  (10 * SEC)
 #define SOON_NS   SEC /* the first retry; the delay then doubles up to EVERY_NS */

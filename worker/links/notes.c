@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 #include "worker/links/notes.h"
 
 enum { NOTES_MAX = 16384 };

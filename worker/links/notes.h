@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "msgs/aead.h"
 #include "msgs/copykey.h"
+#include "msgs/frames/aead.h"
 #include "worker/store/store.h"
 
 typedef struct notes notes_t;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "worker/store/cache.h"
 
 #define MARKS 16384 /* blocks that were read once; one forgets another */

@@ -12,8 +12,8 @@
 
 #include "common/buf.h"
 #include "common/clock.h"
-#include "common/histogram.h"
 #include "common/io.h"
+#include "common/metrics/histogram.h"
 #include "worker/store/batch.h"
 #include "worker/store/cache.h"
 #include "worker/store/index.h"

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "worker/store/entry.h"
 #include "worker/store/le.h"
 #include "worker/store/record.h"

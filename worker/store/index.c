@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/units.h"
 #include "worker/store/index_private.h"

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "msgs/copykey.h"
 
 #define VOLUME_VERSION   1

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 
 #include "broker/journal/log/point.h"

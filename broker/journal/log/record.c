@@ -3,7 +3,7 @@
 #include <endian.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #include "broker/journal/log/record.h"
 

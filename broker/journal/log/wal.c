@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "common/histogram.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/metrics/histogram.h"
 
 #include "broker/journal/log/wal_private.h"
 

@@ -7,7 +7,7 @@
 
 #include "broker/journal/raft/raft_private.h"
 #include "common/clock.h"
-#include "common/histogram.h"
+#include "common/metrics/histogram.h"
 
 /* Proposals from INDEX on will not commit. */
 void driver_drop_cookies (raft_driver_t *self, uint64_t index, int code)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #include "broker/journal/raft/raft_private.h"
 

@@ -10,7 +10,7 @@
 
 #include "common/bytes.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/rng.h"

@@ -9,11 +9,11 @@
 
 #include "common/bytes.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 #include "broker/journal/snapshot/lane_private.h"
 

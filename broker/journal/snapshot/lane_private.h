@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <pthread.h>
 
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 
 #include "broker/journal/snapshot/lane.h"
 

@@ -15,7 +15,7 @@
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/aead.h"
+#include "msgs/frames/aead.h"
 
 #include "broker/journal/transport/datagrams.h"
 

@@ -10,12 +10,12 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
-#include "msgs/bad_peers.h"
-#include "msgs/sock.h"
-#include "msgs/zap.h"
+#include "msgs/transport/bad_peers.h"
+#include "msgs/transport/sock.h"
+#include "msgs/transport/zap.h"
 
 #include "broker/journal/transport/peers_private.h"
 

@@ -9,7 +9,7 @@
 #include <zmq.h>
 
 #include "common/bytes.h"
-#include "msgs/zap.h"
+#include "msgs/transport/zap.h"
 
 #include "broker/journal/transport/peers_private.h"
 

@@ -7,7 +7,7 @@
 #include <zmq.h>
 
 #include "common/log.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 #include "broker/journal/transport/peers_private.h"
 

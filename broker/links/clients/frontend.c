@@ -14,7 +14,7 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 /* A client's connection is gone; its session waits a while for it to come back. */
 static void lose (links_t *self, conn_t *conn)

@@ -12,7 +12,7 @@
 #include "broker/links/transport/reply.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "msgs/handle.h"
+#include "msgs/auth/handle.h"
 #include "msgs/path.h"
 
 #define STAT_MAX    1024

@@ -6,8 +6,8 @@
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "common/units.h"
+#include "msgs/auth/token.h"
 #include "msgs/check.h"
-#include "msgs/token.h"
 
 #define LINK_SECONDS  (5 * 60)
 #define TOKEN_SECONDS (12 * 3600)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/links/proposals/pending.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define TELL_EVERY (2 * SEC)
 

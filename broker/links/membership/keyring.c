@@ -11,7 +11,7 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 #define NAMES_ARENA (16 * 1024 * 1024)
 

@@ -6,7 +6,7 @@
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 #define ROLE "rescue"
 #define NAME "admin"

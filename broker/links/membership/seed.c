@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "msgs/envelope.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
+#include "msgs/transport/envelope.h"
 
 static char *text (arena_t *arena, const char *s)
 {

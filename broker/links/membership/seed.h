@@ -6,7 +6,7 @@
 
 #include "common/arena.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
 
 #define SEED_USERS 1024

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/memory.h"
-#include "common/resolve.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 
 #define ACTIVE_MAX 256 /* at once; more count as silent, and are tried again */

@@ -6,7 +6,7 @@
 #define BROKER_LINKS_TRANSPORT_PROBE_H
 
 #include "broker/state/mail.h"
-#include "common/mailbox.h"
+#include "common/thread/mailbox.h"
 
 typedef struct prober prober_t;
 

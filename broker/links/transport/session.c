@@ -8,7 +8,7 @@
 #include "broker/state/mail.h"
 #include "common/memory.h"
 #include "common/rng.h"
-#include "msgs/sock.h"
+#include "msgs/transport/sock.h"
 
 void link_init (link_t *link, const char *name)
 {

@@ -12,9 +12,9 @@
 #include "broker/core/event.h"
 #include "common/list.h"
 #include "common/map.h"
-#include "msgs/endless.h"
-#include "msgs/envelope.h"
-#include "msgs/bad_peers.h"
+#include "msgs/transport/message_limit.h"
+#include "msgs/transport/envelope.h"
+#include "msgs/transport/bad_peers.h"
 
 /* A client may come back that long. Then nobody waits for the locks that it has; it
  * counts them as lost before. */

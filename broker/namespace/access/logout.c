@@ -4,7 +4,7 @@
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 enum { LOGOUTS_MAX = 64 };
 

@@ -12,9 +12,9 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/xattrs.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
+#include "msgs/auth/token.h"
 #include "msgs/path.h"
-#include "msgs/token.h"
 
 enum {
     PROGRAMS_EACH = 1024,

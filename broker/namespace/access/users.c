@@ -11,7 +11,7 @@
 #include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/usage.h"
 #include "common/units.h"
-#include "msgs/keys.h"
+#include "msgs/auth/keys.h"
 
 enum {
     LABEL_MAX = 63,

@@ -7,8 +7,8 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/retention/retention.h"
-#include "msgs/envelope.h"
-#include "msgs/grant.h"
+#include "msgs/auth/grant.h"
+#include "msgs/transport/envelope.h"
 
 #define TEXT_MAX 255 /* of names */
 /* Policies and users are read into so much at once, and, with the members of the cluster,

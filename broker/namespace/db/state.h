@@ -13,9 +13,9 @@
 #include <stdint.h>
 
 #include "broker/namespace/namespace.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/kv.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 #include "msgs/record.pb-c.h"
 
 enum table {

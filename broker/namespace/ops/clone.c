@@ -9,7 +9,7 @@
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/retention/retention.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 /* Finds what is copied, through VIEW. */
 static int find (op_t *op, view_t *view, const Dfs__OpClone *clone, place_t *from,

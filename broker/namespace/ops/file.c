@@ -14,7 +14,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/usage.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 #define REHASH_MAX 65536 /* extents read again for the tree hash of one commit */
 

@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "broker/namespace/records/inode.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 static bool rules_apply (const op_t *op)
 {

@@ -9,7 +9,7 @@
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/job.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 static size_t key_staged (uint8_t key[KEY_MAX], uint64_t session, uint64_t id,
                           uint32_t page)

@@ -7,7 +7,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/recent_changes.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 typedef struct plan {
     const Dfs__OpWrite *write;

@@ -10,7 +10,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "common/units.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 /* As POSIX counts: a directory has its name, "." and the ".." of those in it. One that
  * is older than the count of these has 1, which says that nobody counts. */

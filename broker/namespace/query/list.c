@@ -16,7 +16,7 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
-#include "msgs/row.h"
+#include "msgs/listing_entry.h"
 #include "msgs/unpack.h"
 
 static bool matches (const lister_t *l, const char *name, size_t len)

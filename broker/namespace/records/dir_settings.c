@@ -7,7 +7,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
 #include "common/map.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 /* --- successors --- */
 

@@ -12,7 +12,7 @@
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/retention/erase.h"
 #include "broker/namespace/retention/snapshot.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 enum {
     REMOVE_RECORDS = 6, /* that taking one name away writes, at most */

@@ -8,7 +8,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "common/map.h"
 #include "common/memory.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 #define ROWS      16384
 #define NAMES_FEW 512 /* fewer are told in any case */

@@ -23,7 +23,7 @@
 #include "broker/namespace/restore/restore_private.h"
 #include "common/units.h"
 #include "msgs/check.h"
-#include "msgs/envelope.h"
+#include "msgs/transport/envelope.h"
 
 enum {
     STEP_MIN = 256,

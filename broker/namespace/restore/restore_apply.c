@@ -16,8 +16,8 @@
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
-#include "msgs/envelope.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 /* --- the remove pass --- */
 

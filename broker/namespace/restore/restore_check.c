@@ -11,8 +11,8 @@
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
-#include "msgs/envelope.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 #define count(report, field, by) message_tell (report, field, (report)->field + (by))
 

@@ -3,7 +3,7 @@
 #ifndef CLIENT_CLI_ACCESS_GATEWAYS_H
 #define CLIENT_CLI_ACCESS_GATEWAYS_H
 
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* The configuration of the common options; returns owned, NULL on failure. */
 cluster_t *gateways_load_config (dfs_error_t *err);

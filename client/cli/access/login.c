@@ -9,7 +9,7 @@
 #include "client/cli/access/gateways.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 enum { KEY_METRICS = 256 };
 

@@ -21,7 +21,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
-#include "msgs/grant.h"
+#include "msgs/auth/grant.h"
 
 typedef struct wish {
     uint32_t replicas, min_replicas; /* 0: not said */

@@ -11,7 +11,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/units.h"
 
 const tool_option_t stat_options[] = {

@@ -13,12 +13,12 @@
 #include "client/link/known.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
-#include "common/digest.h"
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
-#include "msgs/cluster.h"
-#include "msgs/invitation.h"
-#include "msgs/keys.h"
+#include "msgs/auth/invitation.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 
 #define CARD_MAX  16384
 #define CARD_USER "clusters" /* as whom others come in, unless it is said */

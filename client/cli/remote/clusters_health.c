@@ -16,7 +16,7 @@
 #include "client/tool/table.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 #define BEST_MS 3000 /* for the answer of one that something new may go to */
 #define ALIKE   5    /* room that differs by less than a fifth */

@@ -15,7 +15,7 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* How the record is called: no directory has such a name. Returns owned. */
 static char *record_of (const char *name)

@@ -21,7 +21,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const char *value)
 {

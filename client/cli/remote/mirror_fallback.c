@@ -12,7 +12,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 #define ANSWER_MS 3000 /* for each cluster; the silent one may be among them */
 

@@ -13,7 +13,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* --- saying so --- */
 

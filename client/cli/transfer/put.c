@@ -17,7 +17,7 @@
 #include "client/tool/progress.h"
 #include "common/io.h"
 #include "common/units.h"
-#include "msgs/grant.h"
+#include "msgs/auth/grant.h"
 
 enum { KEY_IF_VERSION = 256, KEY_CHUNK_SIZE, KEY_REPLICAS };
 

@@ -11,8 +11,8 @@
 #include "client/gateway/http/exchange.h"
 #include "client/gateway/http/tls.h"
 #include "common/clock.h"
-#include "common/listen.h"
 #include "common/log.h"
+#include "common/net/listen.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/histogram.h"
-#include "common/metrics.h"
+#include "common/metrics/histogram.h"
+#include "common/metrics/metrics.h"
 
 #define ROWS 512 /* operations are constants, so there are never as many */
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/metrics.h"
+#include "common/metrics/metrics.h"
 #include "config.h"
 
 static const char *const healths[] = {"ok", "degraded", "critical"};

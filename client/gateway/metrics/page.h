@@ -6,7 +6,7 @@
 
 #include "client/gateway/metrics/counts.h"
 #include "client/gateway/metrics/watch.h"
-#include "msgs/cluster.h"
+#include "msgs/config/cluster.h"
 
 /* All that /metrics shows. */
 void page_write (const cluster_t *cluster, watch_t *watch, counts_t *counts,

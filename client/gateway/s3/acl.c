@@ -12,7 +12,7 @@
 #include "client/gateway/s3/place.h"
 #include "client/gateway/s3/routes.h"
 #include "client/gateway/s3/xml.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define BODY_MAX  (64 * 1024)
 #define ALL_USERS "http://acs.amazonaws.com/groups/global/AllUsers"

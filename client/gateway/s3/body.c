@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/chunked.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 struct body {
     request_t *request;

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "client/gateway/s3/md5.h"
-#include "common/beside.h"
 #include "common/bytes.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
+#include "common/hash/hash_batch.h"
 
 #define BESIDE_MIN 4096 /* bytes: others may have some at the same time */
 

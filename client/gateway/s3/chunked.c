@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define LINE_MAX_LEN 1024
 #define HEADERS_MAX  4096

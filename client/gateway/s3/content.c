@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/http/url.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define FIELDS_MAX 8
 #define MD5_LEN    16

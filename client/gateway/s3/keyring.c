@@ -9,7 +9,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 #define FRESH SEC
 

@@ -6,7 +6,7 @@
 
 #include "client/gateway/store.h"
 #include "client/tool/access_keys.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 typedef struct keyring keyring_t;
 

@@ -10,7 +10,7 @@
 #include "client/gateway/s3/place.h"
 #include "client/gateway/s3/walk.h"
 #include "client/gateway/s3/xml.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define KEYS_MOST 1000 /* in one answer */
 

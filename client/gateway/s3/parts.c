@@ -17,7 +17,7 @@
 #include "client/gateway/s3/store_object.h"
 #include "client/gateway/s3/xml.h"
 #include "common/clock.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 #include "common/log.h"
 #include "common/rng.h"
 #include "common/units.h"

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "client/gateway/s3/xml.h"
-#include "common/digest.h"
+#include "common/hash/digest.h"
 
 #define METHOD     "AWS4-HMAC-SHA256"
 #define SKEW       (15 * 60)

@@ -7,7 +7,7 @@
 
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"
-#include "msgs/token.h"
+#include "msgs/auth/token.h"
 
 #define LOGIN_SECONDS   (5 * 60)
 #define SESSION_SECONDS (12 * 3600)

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "common/daemon/fatal.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "common/log.h"
+
+struct fatal {
+    int fd;
+    pthread_mutex_t lock;
+    dfs_error_t first; /* code 0: none */
+};
+
+fatal_t *fatal_new (void)
+{
+    fatal_t *self = calloc (1, sizeof *self);
+
+    assert (self);
+    self->fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void fatal_destroy (fatal_t **self_p)
+{
+    if (!*self_p)
+        return;
+    close ((*self_p)->fd);
+    pthread_mutex_destroy (&(*self_p)->lock);
+    free (*self_p);
+    *self_p = NULL;
+}
+
+int fatal_fd (const fatal_t *self)
+{
+    return self->fd;
+}
+
+void fatal_say (fatal_t *self, const dfs_error_t *err)
+{
+    uint64_t one = 1;
+    char quoted[600];
+
+    log_error ("fatal", "err=%s", log_quote (quoted, sizeof quoted, err->text));
+    pthread_mutex_lock (&self->lock);
+    if (self->first.code == 0)
+        self->first = *err;
+    pthread_mutex_unlock (&self->lock);
+    ssize_t rc = write (self->fd, &one, sizeof one);
+    (void)rc;
+}
+
+int fatal_why (fatal_t *self, dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    if (self->first.code)
+        *err = self->first;
+    pthread_mutex_unlock (&self->lock);
+    return err->code;
+}

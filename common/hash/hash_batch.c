@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "common/hash/hash_batch.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/units.h"
+
+#define STRETCH ((size_t)64 * 1024) /* then somebody may have joined */
+/* Who has so many bytes waits a moment until there are enough others. Those come as
+ * bytes come over a network: the more there are, the longer it takes. */
+#define WORTH     ((size_t)128 * 1024)
+#define WAIT_BYTE 32  /* ns, for each of them */
+#define ENOUGH    4   /* as many as clients commonly send at once */
+#define SCARCE    255 /* times at most that fewer are waited for, as no more came */
+
+/* What a thread wants to have hashed; on its stack. */
+typedef struct input {
+    struct input *next;
+    const beside_kind_t *kind;
+    void *state;
+    const uint8_t *data;
+    size_t len; /* that is left */
+    pthread_cond_t changed;
+} input_t;
+
+struct beside {
+    unsigned
+        most; /* threads that hash at once: each finds several when there is much */
+    pthread_mutex_t lock; /* what follows */
+    input_t *first;       /* those that nobody is at, in order */
+    unsigned hashing;     /* threads */
+    unsigned entered;     /* threads */
+    unsigned inputs;      /* also those that somebody is at */
+    unsigned met;         /* so many were there when it took too long, … */
+    unsigned scarce; /* … which is so often enough after the next wait in vain … */
+    unsigned left;   /* … and so often from now on */
+};
+
+beside_t *beside_new (void)
+{
+    beside_t *self = calloc (1, sizeof *self);
+    long cpus = sysconf (_SC_NPROCESSORS_ONLN);
+    assert (self);
+    self->most = cpus < 4 ? 1 : (unsigned)cpus / 2;
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void beside_destroy (beside_t **self_p)
+{
+    beside_t *self = *self_p;
+    if (!self)
+        return;
+    assert (!self->first && self->hashing == 0);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+void beside_enter (beside_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->entered++;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void beside_leave (beside_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->entered--;
+    if (self->first)
+        pthread_cond_signal (&self->first->changed);
+    pthread_mutex_unlock (&self->lock);
+}
+
+/* The first of KIND. */
+static input_t *take (beside_t *self, const beside_kind_t *kind)
+{
+    input_t **at = &self->first;
+    while (*at && (*at)->kind != kind)
+        at = &(*at)->next;
+    input_t *found = *at;
+    if (found)
+        *at = found->next;
+    return found;
+}
+
+static void hashed (beside_t *self, input_t *input, size_t len)
+{
+    input->data += len;
+    input->len -= len;
+    if (input->len > 0) {
+        input->next = self->first;
+        self->first = input;
+    } else {
+        self->inputs--;
+        pthread_cond_signal (&input->changed);
+    }
+}
+
+/* With the lock, which is let go meanwhile. */
+static void hash_some (beside_t *self)
+{
+    const beside_kind_t *kind = self->first->kind;
+    input_t *inputs[DIGEST_LANES];
+    void *states[DIGEST_LANES];
+    const uint8_t *data[DIGEST_LANES];
+    size_t n = 0, len = STRETCH;
+    for (; n < kind->lanes && (inputs[n] = take (self, kind)); n++) {
+        states[n] = inputs[n]->state;
+        data[n] = inputs[n]->data;
+        len = inputs[n]->len < len ? inputs[n]->len : len;
+    }
+    self->hashing++;
+    pthread_mutex_unlock (&self->lock);
+    kind->all (states, data, n, len);
+    pthread_mutex_lock (&self->lock);
+    self->hashing--;
+    while (n > 0)
+        hashed (self, inputs[--n], len);
+}
+
+/* There are MOST inputs, or those of all who have entered. */
+static bool have_come (const beside_t *self, unsigned most)
+{
+    return self->inputs >= most || self->inputs >= self->entered;
+}
+
+/* With the lock: others may come, and the last of them then does OWN beside his. */
+static void wait_for_others (beside_t *self, input_t *own)
+{
+    const size_t len = own->len;
+    const unsigned enough = self->left > 0 ? self->met : ENOUGH;
+    uint64_t end = clock_mono () + len * WAIT_BYTE;
+    const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
+    int rc = 0;
+    self->left -= self->left > 0;
+    while (rc == 0 && !have_come (self, enough) && own->len == len)
+        rc = pthread_cond_clockwait (&own->changed, &self->lock, CLOCK_MONOTONIC,
+                                     &until);
+    if (have_come (self, ENOUGH))
+        self->scarce = self->left = 0;
+    else if (!have_come (self, enough) && own->len == len && self->hashing == 0) {
+        self->met = self->inputs;
+        self->scarce = 2 * self->scarce + 1;
+        self->left = self->scarce = self->scarce < SCARCE ? self->scarce : SCARCE;
+    }
+}
+
+void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
+                    const void *data, size_t len)
+{
+    input_t own = {.kind = kind, .state = state, .data = data, .len = len};
+    pthread_cond_init (&own.changed, NULL);
+    pthread_mutex_lock (&self->lock);
+    input_t **end = &self->first;
+    while (*end)
+        end = &(*end)->next;
+    *end = &own;
+    self->inputs++;
+    if (len >= WORTH)
+        wait_for_others (self, &own);
+    while (own.len > 0)
+        if (self->first && self->hashing < self->most)
+            hash_some (self);
+        else
+            pthread_cond_wait (&own.changed, &self->lock);
+    /* Somebody has to go on with the others. */
+    if (self->first)
+        pthread_cond_signal (&self->first->changed);
+    pthread_mutex_unlock (&self->lock);
+    pthread_cond_destroy (&own.changed);
+}
+
+static void digest_all (void *const states[], const uint8_t *const data[], size_t n,
+                        size_t len)
+{
+    digest_input_t inputs[DIGEST_LANES];
+    for (size_t i = 0; i < n; i++)
+        inputs[i] = (digest_input_t){states[i], data[i], len};
+    digest_update_all (inputs, n);
+}
+
+void beside_digest (beside_t *self, digest_t *digest, const void *data, size_t len)
+{
+    static const beside_kind_t kind = {DIGEST_LANES, digest_all};
+    if (digest_lanes () > 1 && len > 0)
+        beside_update (self, &kind, digest, data, len);
+    else
+        digest_update (digest, data, len);
+}

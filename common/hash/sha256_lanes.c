@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <pthread.h>
+
+#include "common/hash/sha256_private.h"
+
+#if defined __x86_64__
+#include <cpuid.h>
+#endif
+
+const uint32_t sha256_constants[64] __attribute__ ((aligned (16))) = {
+    0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1, 0x923f82a4,
+    0xab1c5ed5, 0xd807aa98, 0x12835b01, 0x243185be, 0x550c7dc3, 0x72be5d74, 0x80deb1fe,
+    0x9bdc06a7, 0xc19bf174, 0xe49b69c1, 0xefbe4786, 0x0fc19dc6, 0x240ca1cc, 0x2de92c6f,
+    0x4a7484aa, 0x5cb0a9dc, 0x76f988da, 0x983e5152, 0xa831c66d, 0xb00327c8, 0xbf597fc7,
+    0xc6e00bf3, 0xd5a79147, 0x06ca6351, 0x14292967, 0x27b70a85, 0x2e1b2138, 0x4d2c6dfc,
+    0x53380d13, 0x650a7354, 0x766a0abb, 0x81c2c92e, 0x92722c85, 0xa2bfe8a1, 0xa81a664b,
+    0xc24b8b70, 0xc76c51a3, 0xd192e819, 0xd6990624, 0xf40e3585, 0x106aa070, 0x19a4c116,
+    0x1e376c08, 0x2748774c, 0x34b0bcb5, 0x391c0cb3, 0x4ed8aa4a, 0x5b9cca4f, 0x682e6ff3,
+    0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7,
+    0xc67178f2};
+
+static sha256_way_t ways[SHA256_WAYS];
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+/* Once: in a virtual machine each question to the CPU is one to its host. */
+static void ask_cpu (void)
+{
+#if defined __x86_64__
+    unsigned a, b, c, d;
+
+    __builtin_cpu_init ();
+    if (__builtin_cpu_supports ("sse4.1") && __get_cpuid_count (7, 0, &a, &b, &c, &d) &&
+        (b & bit_SHA))
+        ways[SHA256_SHA_NI] = (sha256_way_t){sha256_two_sha_ni, 2, 2};
+    if (__builtin_cpu_supports ("avx512vl"))
+        ways[SHA256_AVX512] = (sha256_way_t){sha256_eight_avx512, 8, 2};
+    if (__builtin_cpu_supports ("avx2"))
+        ways[SHA256_AVX2] = (sha256_way_t){sha256_eight_avx2, 8, 3};
+#endif
+}
+
+const sha256_way_t *sha256_way_by (enum sha256_instructions instructions)
+{
+    pthread_once (&once, ask_cpu);
+    return ways[instructions].step ? &ways[instructions] : NULL;
+}
+
+const sha256_way_t *sha256_way_best (void)
+{
+    const sha256_way_t *way = NULL;
+
+    for (enum sha256_instructions by = 0; by < SHA256_WAYS && !way; by++)
+        way = sha256_way_by (by);
+    return way;
+}

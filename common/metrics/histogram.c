@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "common/metrics/histogram.h"
+
+#include "common/metrics/metrics.h"
+#include "common/units.h"
+
+#define LABELS_MAX 16
+
+histogram_t histogram_journal_sync, histogram_commit, histogram_store_sync;
+
+static const double bounds[HISTOGRAM_BOUNDS] = {0.0001, 0.00025, 0.0005, 0.001, 0.0025,
+                                                0.005,  0.01,    0.025,  0.05,  0.1,
+                                                0.25,   0.5,     1,      5,     30};
+
+void histogram_add (histogram_t *self, uint64_t ns)
+{
+    double seconds = (double)ns / (double)SEC;
+    int i = 0;
+    while (i < HISTOGRAM_BOUNDS && seconds > bounds[i])
+        i++;
+    atomic_fetch_add_explicit (&self->buckets[i], 1, memory_order_relaxed);
+    atomic_fetch_add_explicit (&self->ns, ns, memory_order_relaxed);
+}
+
+void histogram_write (histogram_t *self, FILE *file, const char *name,
+                      const char *const *labels)
+{
+    const char *with[LABELS_MAX] = {0};
+    char whole[128], le[16] = "+Inf";
+    uint64_t n = 0;
+    size_t k = 0;
+    for (; labels[k] && k < LABELS_MAX - 3; k++)
+        with[k] = labels[k];
+    with[k] = "le";
+    with[k + 1] = le;
+    snprintf (whole, sizeof whole, "%s_bucket", name);
+    for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
+        n += atomic_load_explicit (&self->buckets[i], memory_order_relaxed);
+        if (i < HISTOGRAM_BOUNDS)
+            snprintf (le, sizeof le, "%g", bounds[i]);
+        else
+            snprintf (le, sizeof le, "+Inf");
+        metrics_labelled (file, whole, (double)n, with);
+    }
+    snprintf (whole, sizeof whole, "%s_sum", name);
+    metrics_labelled (file, whole, (double)atomic_load (&self->ns) / (double)SEC,
+                      labels);
+    snprintf (whole, sizeof whole, "%s_count", name);
+    metrics_labelled (file, whole, (double)n, labels);
+}

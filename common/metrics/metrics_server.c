@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "common/metrics/metrics_server.h"
+
+#include <assert.h>
+#include <microhttpd.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/metrics/metrics.h"
+#include "common/net/listen.h"
+#include "config.h"
+
+#define CONNECTIONS 16
+#define TIMEOUT     10 /* seconds that a connection may say nothing */
+
+struct figures {
+    const figures_family_t *families;
+    struct MHD_Daemon *http;
+};
+
+static char *write_all (const figures_t *self, size_t *len)
+{
+    static const char *const none[] = {NULL};
+    char *text = NULL;
+    FILE *file = open_memstream (&text, len);
+    assert (file);
+    metrics_family (file, "dfs_build_info", "gauge", "The version of this program.");
+    metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
+    for (const figures_family_t *f = self->families; f->name; f++) {
+        metrics_family (file, f->name, "histogram", f->help);
+        histogram_write (f->histogram, file, f->name, none);
+    }
+    metrics_process (file);
+    fclose (file);
+    return text;
+}
+
+static enum MHD_Result answer (void *arg, struct MHD_Connection *connection,
+                               const char *url, const char *method, const char *version,
+                               const char *body, size_t *body_len, void **request)
+{
+    (void)version;
+    (void)body;
+    (void)request;
+    bool reads = strcmp (method, "GET") == 0 || strcmp (method, "HEAD") == 0;
+    bool known = strcmp (url, "/metrics") == 0;
+    size_t len = 0;
+    if (*body_len > 0) { /* nobody wants it */
+        *body_len = 0;
+        return MHD_YES;
+    }
+    char *text = reads && known ? write_all (arg, &len) : strdup ("See /metrics.\n");
+    assert (text);
+    struct MHD_Response *response = MHD_create_response_from_buffer (
+        reads && known ? len : strlen (text), text, MHD_RESPMEM_MUST_FREE);
+    assert (response);
+    MHD_add_response_header (response, "Content-Type",
+                             known ? "text/plain; version=0.0.4; charset=utf-8"
+                                   : "text/plain; charset=utf-8");
+    enum MHD_Result rc = MHD_queue_response (connection,
+                                             !known  ? 404u
+                                             : reads ? 200u
+                                                     : 405u,
+                                             response);
+    MHD_destroy_response (response);
+    return rc;
+}
+
+int figures_start (figures_t **self_p, const char *address,
+                   const figures_family_t *families, dfs_error_t *err)
+{
+    uint16_t port;
+    *self_p = NULL;
+    if (!address)
+        return 0;
+    const char *colon = strrchr (address, ':');
+    char *host = strndup (address, colon ? (size_t)(colon - address) : 0);
+    assert (host);
+    int fd = listen_on (host, (uint16_t)atoi (colon ? colon + 1 : "0"), &port, err);
+    free (host);
+    if (fd < 0)
+        return wrap (err, "metrics");
+    figures_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->families = families;
+    self->http = MHD_start_daemon (
+        MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, answer, self,
+        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS,
+        MHD_OPTION_CONNECTION_TIMEOUT, TIMEOUT, MHD_OPTION_END);
+    if (!self->http) {
+        close (fd);
+        free (self);
+        return fail (err, DFS_ESYS, "metrics: cannot start the HTTP server");
+    }
+    log_info ("metrics", "address=%s port=%u", address, port);
+    *self_p = self;
+    return 0;
+}
+
+void figures_stop (figures_t **self_p)
+{
+    if (!*self_p)
+        return;
+    MHD_stop_daemon ((*self_p)->http);
+    free (*self_p);
+    *self_p = NULL;
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/auth/token.h"
+
+#include <inttypes.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/hash/digest.h"
+#include "common/rng.h"
+#include "msgs/auth/keys.h"
+
+#define FRONT   33 /* "EXPIRES-ID", both 16 hexadecimal digits */
+#define PURPOSE 160
+
+int token_key (const cluster_t *cluster, const char *user, uint8_t key[32],
+               dfs_error_t *err)
+{
+    keypair_t pair;
+    int rc = keys_load_secret (cluster->keys_dir, "user", user, &pair, err);
+    if (rc == 0)
+        keys_derive (pair.secret_key, "gateway", key);
+    explicit_bzero (&pair, sizeof pair);
+    return rc;
+}
+
+static void seal (const uint8_t key[32], const char *purpose, const char *front,
+                  char out[2 * DIGEST_LEN + 1])
+{
+    uint8_t own[32], mac[DIGEST_LEN];
+    keys_derive (key, purpose, own);
+    digest_hmac (own, sizeof own, front, FRONT, mac);
+    digest_hex (mac, sizeof mac, out);
+}
+
+void token_make (const uint8_t key[32], const char *purpose, uint64_t expires,
+                 char text[TOKEN_TEXT])
+{
+    char mac[2 * DIGEST_LEN + 1];
+    snprintf (text, TOKEN_TEXT, "%016" PRIx64 "-%016" PRIx64, expires,
+              rng_secret_u64 ());
+    seal (key, purpose, text, mac);
+    snprintf (text + FRONT, TOKEN_TEXT - FRONT, "-%s", mac);
+}
+
+bool token_check (const uint8_t key[32], const char *purpose, const char *text,
+                  uint64_t now, uint64_t *id)
+{
+    char mac[2 * DIGEST_LEN + 1];
+    uint64_t expires;
+    if (strlen (text) != FRONT + sizeof mac || text[FRONT] != '-')
+        return false;
+    seal (key, purpose, text, mac);
+    if (CRYPTO_memcmp (mac, text + FRONT + 1, sizeof mac - 1) != 0)
+        return false;
+    return sscanf (text, "%16" SCNx64 "-%16" SCNx64, &expires, id) == 2 &&
+           (expires == 0 || now < expires);
+}
+
+#define USER 9 /* "USER-", 8 hexadecimal digits */
+
+static void purpose_of (const char *purpose, uint32_t user, char out[PURPOSE])
+{
+    snprintf (out, PURPOSE, "%s of user %" PRIu32, purpose, user);
+}
+
+void token_of_user (const uint8_t key[32], const char *purpose, uint32_t user,
+                    uint64_t expires, char text[TOKEN_USER])
+{
+    char own[PURPOSE];
+    purpose_of (purpose, user, own);
+    snprintf (text, USER + 1, "%08" PRIx32 "-", user);
+    token_make (key, own, expires, text + USER);
+}
+
+uint32_t token_user (const uint8_t key[32], const char *purpose, const char *text,
+                     uint64_t now)
+{
+    char own[PURPOSE];
+    uint32_t user;
+    uint64_t id;
+    if (strlen (text) <= USER || text[USER - 1] != '-' ||
+        sscanf (text, "%8" SCNx32, &user) != 1)
+        return 0;
+    purpose_of (purpose, user, own);
+    return token_check (key, own, text + USER, now, &id) ? user : 0;
+}
+
+bool token_read (const char *text, uint64_t *id, uint64_t *expires)
+{
+    return strlen (text) > USER &&
+           sscanf (text + USER, "%16" SCNx64 "-%16" SCNx64, expires, id) == 2;
+}
+
+void token_secret (const uint8_t key[32], const char *id, char secret[TOKEN_SECRET])
+{
+    char purpose[64];
+    uint8_t raw[32];
+    snprintf (purpose, sizeof purpose, "s3 secret %s", id);
+    keys_derive (key, purpose, raw);
+    EVP_EncodeBlock ((unsigned char *)secret, raw, 30);
+    explicit_bzero (raw, sizeof raw);
+}

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Writing: pieces become blocks, each of which names the one before. */
+#include "msgs/backup/backup.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/bytes.h"
+#include "common/hash/digest.h"
+#include "common/memory.h"
+#include "msgs/backup/backup_block.h"
+
+struct backup {
+    int fd;
+    uint64_t index; /* of what is whole */
+    uint64_t written;
+    uint64_t copy; /* number of the state that comes; 0: none */
+    uint64_t
+        offset;    /* of the next piece of it, or of an entry that is longer than one */
+    uint8_t *part; /* such an entry, owned */
+    uint8_t cluster_id[16];
+    uint8_t chain[DIGEST_LEN];
+};
+
+size_t backup_entry_size (size_t len)
+{
+    return BACKUP_ENTRY_HEAD + len;
+}
+
+uint8_t *backup_entry_put (uint8_t *out, const backup_entry_t *entry)
+{
+    put_le64 (out, entry->index);
+    put_le64 (out + 8, entry->term);
+    put_le32 (out + 16, (uint32_t)entry->len);
+    if (entry->len)
+        memcpy (out + BACKUP_ENTRY_HEAD, entry->data, entry->len);
+    return out + backup_entry_size (entry->len);
+}
+
+backup_t *backup_new (int fd)
+{
+    backup_t *self = memory_zalloc (sizeof *self);
+
+    self->fd = fd;
+    return self;
+}
+
+backup_t *backup_resume (int fd, dfs_error_t *err)
+{
+    static const backup_use_t none = {0};
+    backup_found_t found;
+    int rc = backup_read (fd, &none, &found, err);
+
+    if (rc < 0)
+        return NULL;
+    if (found.index == 0) {
+        fail (err, DFS_EDAMAGED,
+              "the backup is damaged or truncated at byte %llu, before the end of its "
+              "base copy of the metadata",
+              (unsigned long long)found.end);
+        return NULL;
+    }
+    if (found.damaged) {
+        fail (err, DFS_EDAMAGED, "the backup is damaged at byte %llu",
+              (unsigned long long)found.end);
+        return NULL;
+    }
+    if (ftruncate (fd, (off_t)found.end) < 0 ||
+        lseek (fd, (off_t)found.end, SEEK_SET) < 0) {
+        fail_errno (err, "cannot append to the backup");
+        return NULL;
+    }
+    backup_t *self = backup_new (fd);
+    self->index = found.index;
+    self->written = found.end;
+    memcpy (self->chain, found.chain, sizeof self->chain);
+    memcpy (self->cluster_id, found.head.cluster_id, sizeof self->cluster_id);
+    return self;
+}
+
+void backup_destroy (backup_t **self_p)
+{
+    if (!*self_p)
+        return;
+    free ((*self_p)->part);
+    free (*self_p);
+    *self_p = NULL;
+}
+
+uint64_t backup_index (const backup_t *self)
+{
+    return self->index;
+}
+
+uint64_t backup_written (const backup_t *self)
+{
+    return self->written;
+}
+
+void backup_ask (const backup_t *self, Dfs__Backup *ask)
+{
+    dfs__backup__init (ask);
+    ask->has_after = self->index > 0;
+    ask->after = self->index;
+    ask->has_copy = self->copy > 0;
+    ask->copy = self->copy;
+    ask->has_offset = self->offset > 0;
+    ask->offset = self->offset;
+}
+
+bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply)
+{
+    const ProtobufCBinaryData *piece = &reply->piece;
+
+    if (self->index == 0) /* another copy begins anew */
+        return reply->copy &&
+               reply->offset == (reply->copy == self->copy ? self->offset : 0);
+    if (reply->copy || piece->len == 0)
+        return !reply->copy;
+    return reply->offset == self->offset &&
+           (self->offset || (piece->len >= BACKUP_ENTRY_HEAD &&
+                             get_le64 (piece->data) == self->index + 1));
+}
+
+static int write_all (backup_t *self, const void *data, size_t len, dfs_error_t *err)
+{
+    const uint8_t *p = data;
+
+    while (len > 0) {
+        ssize_t n = write (self->fd, p, len);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            return fail_errno (err, "write");
+        p += n;
+        len -= (size_t)n;
+        self->written += (uint64_t)n;
+    }
+    return DFS_OK;
+}
+
+static int put_block (backup_t *self, enum block_kind kind, const void *data,
+                      size_t len, dfs_error_t *err)
+{
+    uint8_t head[BLOCK_HEAD];
+
+    block_put (head, kind, self->chain, data, len);
+    int rc = write_all (self, head, sizeof head, err);
+    if (rc == DFS_OK)
+        rc = write_all (self, data, len, err);
+    if (rc == DFS_OK)
+        digest_sha256 (head, sizeof head, self->chain);
+    return rc;
+}
+
+/* --- the state --- */
+
+/* Another copy than before: what there was of the other does not count. */
+static int begin (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+{
+    uint8_t head[BACKUP_HEAD] = {0};
+
+    if (reply->offset != 0)
+        return fail (
+            err, DFS_EPROTO,
+            "the broker sent a copy of the metadata that does not start at offset 0");
+    /* A pipe keeps it. */
+    if (self->copy && ftruncate (self->fd, 0) == 0 &&
+        lseek (self->fd, 0, SEEK_SET) == 0)
+        self->written = 0;
+    memset (self->chain, 0, sizeof self->chain);
+    memcpy (self->cluster_id, reply->cluster_id.data, sizeof self->cluster_id);
+    memcpy (head, self->cluster_id, sizeof self->cluster_id);
+    put_le64 (head + 16, reply->index);
+    put_le64 (head + 24, reply->size);
+    self->copy = reply->copy;
+    self->offset = 0;
+    return put_block (self, BLOCK_HEADER, head, sizeof head, err);
+}
+
+static int take_state (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+{
+    int rc = reply->copy == self->copy ? DFS_OK : begin (self, reply, err);
+
+    if (rc < 0)
+        return rc;
+    if (reply->offset != self->offset || reply->piece.len == 0)
+        return fail (err, DFS_EPROTO,
+                     "the broker sent a different part of the metadata than requested");
+    rc = put_block (self, BLOCK_STATE, reply->piece.data, reply->piece.len, err);
+    if (rc < 0)
+        return rc;
+    self->offset += reply->piece.len;
+    if (self->offset == reply->size) {
+        self->index = reply->index;
+        self->copy = self->offset = 0;
+    }
+    return 1;
+}
+
+/* --- entries --- */
+
+static int check_entries (const backup_t *self, const uint8_t *data, size_t len,
+                          uint64_t last, dfs_error_t *err)
+{
+    uint64_t index = self->index;
+    size_t at = 0;
+
+    while (at < len) {
+        backup_entry_t entry;
+        size_t n = block_entry (data + at, len - at, &entry);
+        if (n == 0 || entry.index != ++index)
+            return fail (err, DFS_EPROTO,
+                         "the broker sent log entries that are not consecutive");
+        at += n;
+    }
+    return index == last ? DFS_OK
+                         : fail (err, DFS_EPROTO,
+                                 "log entries are missing from the broker's reply");
+}
+
+static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
+                         dfs_error_t *err)
+{
+    const uint8_t *data = reply->piece.data;
+    size_t len = reply->piece.len;
+
+    if (len == 0)
+        return 0;
+    if (reply->offset != self->offset || reply->size > BLOCK_MAX ||
+        len > reply->size - self->offset)
+        return fail (err, DFS_EPROTO,
+                     "the broker sent a different part of a log entry than requested");
+    if (len < reply->size) { /* one entry that is longer than an answer */
+        if (!self->part)
+            self->part = memory_zalloc (BLOCK_MAX);
+        memcpy (self->part + self->offset, data, len);
+        self->offset += len;
+        if (self->offset < reply->size)
+            return 1;
+        data = self->part;
+        len = reply->size;
+    }
+    int rc = check_entries (self, data, len, reply->index, err);
+    if (rc == DFS_OK)
+        rc = put_block (self, BLOCK_ENTRIES, data, len, err);
+    if (rc < 0)
+        return rc;
+    self->offset = 0;
+    self->index = reply->index;
+    return reply->index < reply->last;
+}
+
+int backup_take (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+{
+    if (reply->cluster_id.len != sizeof self->cluster_id)
+        return fail (err, DFS_EPROTO,
+                     "invalid cluster ID in the broker's backup reply");
+    if (self->index == 0)
+        return take_state (self, reply, err);
+    if (memcmp (reply->cluster_id.data, self->cluster_id, sizeof self->cluster_id) != 0)
+        return fail (err, DFS_ECLUSTER, "the backup belongs to another cluster");
+    return take_entries (self, reply, err);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The blocks of a backup, for backup.c and backup_read.c. */
+#ifndef MSGS_BACKUP_BACKUP_BLOCK_H
+#define MSGS_BACKUP_BACKUP_BLOCK_H
+
+#include <stdint.h>
+#include <stdlib.h>
+
+#include "msgs/backup/backup.h"
+
+#define BLOCK_HEAD        64
+#define BLOCK_MAX         (2 * 1024 * 1024) /* of data in a block */
+#define BACKUP_HEAD       32                /* data of BLOCK_HEADER */
+#define BACKUP_ENTRY_HEAD 20
+
+enum block_kind { BLOCK_HEADER = 1, BLOCK_STATE, BLOCK_ENTRIES };
+
+typedef struct block {
+    enum block_kind kind;
+    size_t len;
+    uint32_t crc;
+    uint8_t before[32];
+} block_t;
+
+/* CHAIN: SHA-256 of the head of the block before. */
+void block_put (uint8_t head[BLOCK_HEAD], enum block_kind kind, const uint8_t chain[32],
+                const void *data, size_t len);
+/* False when HEAD is none. */
+bool block_get (const uint8_t head[BLOCK_HEAD], block_t *out);
+/* The entry at DATA (borrowed), and how long it is there; 0: there is none. */
+size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out);
+
+#endif

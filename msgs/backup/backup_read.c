@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The blocks of a backup, and reading them. */
+#include <string.h>
+
+#include "common/bytes.h"
+#include "common/hash/digest.h"
+#include "common/io.h"
+#include "common/memory.h"
+#include "msgs/backup/backup_block.h"
+
+static const char magic[8] = {'d', 'f', 's', '-', 'b', 'a', 'c', 'k'};
+
+/* The head's CRC covers the data's, and with it the whole block. */
+void block_put (uint8_t head[BLOCK_HEAD], enum block_kind kind, const uint8_t chain[32],
+                const void *data, size_t len)
+{
+    memcpy (head, magic, sizeof magic);
+    put_le32 (head + 8, kind);
+    put_le32 (head + 12, (uint32_t)len);
+    put_le32 (head + 16, digest_crc32c (0, data, len));
+    put_le64 (head + 20, 0);
+    memcpy (head + 28, chain, 32);
+    put_le32 (head + 60, digest_crc32c (0, head, 60));
+}
+
+bool block_get (const uint8_t head[BLOCK_HEAD], block_t *out)
+{
+    if (memcmp (head, magic, sizeof magic) != 0 ||
+        get_le32 (head + 60) != digest_crc32c (0, head, 60))
+        return false;
+    out->kind = (enum block_kind)get_le32 (head + 8);
+    out->len = get_le32 (head + 12);
+    out->crc = get_le32 (head + 16);
+    memcpy (out->before, head + 28, 32);
+    return out->len <= BLOCK_MAX;
+}
+
+size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out)
+{
+    if (len < BACKUP_ENTRY_HEAD)
+        return 0;
+    out->index = get_le64 (data);
+    out->term = get_le64 (data + 8);
+    out->len = get_le32 (data + 16);
+    out->data = data + BACKUP_ENTRY_HEAD;
+    return out->len <= len - BACKUP_ENTRY_HEAD ? backup_entry_size (out->len) : 0;
+}
+
+typedef struct scan {
+    const backup_use_t *use;
+    backup_found_t *found;
+    uint64_t state; /* bytes of it that came */
+} scan_t;
+
+static int use_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
+{
+    backup_head_t *head = &s->found->head;
+
+    memcpy (head->cluster_id, data, sizeof head->cluster_id);
+    head->index = get_le64 (data + 16);
+    head->size = get_le64 (data + 24);
+    s->found->index = s->state = 0;
+    return s->use->head ? s->use->head (head, s->use->arg, err) : 0;
+}
+
+static int use_state (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
+{
+    int rc = s->use->state ? s->use->state (data, len, s->use->arg, err) : 0;
+
+    s->state += len;
+    if (s->state == s->found->head.size)
+        s->found->index = s->found->head.index;
+    return rc;
+}
+
+static int use_entries (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
+{
+    backup_entry_t entry;
+    int rc = 0;
+
+    for (size_t at = 0, n; rc == 0 && at < len; at += n) {
+        n = block_entry (data + at, len - at, &entry);
+        if (n == 0 || entry.index != s->found->index + 1)
+            return fail (err, DFS_EDAMAGED, "log entry %llu is missing from the backup",
+                         (unsigned long long)s->found->index + 1);
+        if (s->use->entry)
+            rc = s->use->entry (&entry, s->use->arg, err);
+        s->found->index = entry.index;
+    }
+    return rc;
+}
+
+static int use_block (scan_t *s, const block_t *block, const uint8_t *data,
+                      dfs_error_t *err)
+{
+    switch (block->kind) {
+    case BLOCK_HEADER:
+        if (block->len != BACKUP_HEAD)
+            break;
+        return use_header (s, data, err);
+    case BLOCK_STATE:
+        if (s->found->index || block->len > s->found->head.size - s->state)
+            break;
+        return use_state (s, data, block->len, err);
+    case BLOCK_ENTRIES:
+        if (!s->found->index)
+            break;
+        return use_entries (s, data, block->len, err);
+    }
+    return fail (err, DFS_EDAMAGED, "the backup contains an unexpected block");
+}
+
+/* The block at AT, and its data: false when it is not whole, or not the next one. */
+static bool read_block (int fd, uint64_t at, uint64_t size, const uint8_t chain[32],
+                        uint8_t head[BLOCK_HEAD], block_t *block, uint8_t *data,
+                        dfs_error_t *err)
+{
+    static const uint8_t first[32];
+
+    if (size - at < BLOCK_HEAD || io_pread (fd, head, BLOCK_HEAD, at, err) < 0 ||
+        !block_get (head, block) || block->len > size - at - BLOCK_HEAD ||
+        io_pread (fd, data, block->len, at + BLOCK_HEAD, err) < 0)
+        return false;
+    return digest_crc32c (0, data, block->len) == block->crc &&
+           memcmp (block->before, block->kind == BLOCK_HEADER ? first : chain, 32) == 0;
+}
+
+int backup_read (int fd, const backup_use_t *use, backup_found_t *found,
+                 dfs_error_t *err)
+{
+    scan_t scan = {.use = use, .found = found};
+    uint8_t head[BLOCK_HEAD], *data = memory_zalloc (BLOCK_MAX);
+    uint64_t size = 0;
+    block_t block;
+
+    memset (found, 0, sizeof *found);
+    *err = (dfs_error_t){0};
+    int rc = io_size (fd, &size, err);
+    while (rc == 0 && found->end < size &&
+           read_block (fd, found->end, size, found->chain, head, &block, data, err)) {
+        rc = use_block (&scan, &block, data, err);
+        if (rc == 0) {
+            digest_sha256 (head, sizeof head, found->chain);
+            found->end += BLOCK_HEAD + block.len;
+        }
+    }
+    free (data);
+    if (rc == 0 && err->code < 0) /* a disk that cannot be read is no end */
+        rc = err->code;
+    if (rc == 0 && found->end == 0)
+        rc = fail (err, DFS_EINVAL, "not a dfs metadata backup");
+    found->cut = size - found->end;
+    found->damaged = found->cut > BLOCK_HEAD + BLOCK_MAX;
+    return rc;
+}

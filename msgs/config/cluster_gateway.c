@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The sections `gateways` and `links` of cluster.cfg: members that keep nothing, and come
+ * to the cluster as its users. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/config/schema.h"
+#include "msgs/config/cluster_read.h"
+
+#define COUNT(a) (sizeof (a) / sizeof (a)[0])
+
+static const schema_key_t gateway_keys[] = {
+    {"host", SCHEMA_TEXT, offsetof (cluster_node_t, host), "127.0.0.1", 0, 0, NULL},
+    {"bind", SCHEMA_TEXT, offsetof (cluster_node_t, bind), NULL, 0, 0, NULL},
+    {"port", SCHEMA_PORT, offsetof (cluster_node_t, port), "0", 0, 0, NULL},
+    {"certificate", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.certificate), NULL,
+     0, 0, NULL},
+    {"certificate-key", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.certificate_key),
+     NULL, 0, 0, NULL},
+    {"plain", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.plain), "no", 0, 0,
+     "no|yes"},
+    {"metrics-open", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.metrics_open), "no",
+     0, 0, "no|yes"},
+    {"user", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.user), "admin", 0, 0, NULL},
+    {"s3-root", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.s3_root), "/", 0, 0,
+     NULL},
+    {"s3-domain", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.s3_domain), NULL, 0, 0,
+     NULL},
+    {"s3-public", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.s3_public), "no", 0, 0,
+     "no|yes"},
+};
+
+/* A link listens nowhere. */
+static const schema_key_t link_keys[] = {
+    {"host", SCHEMA_TEXT, offsetof (cluster_node_t, host), "127.0.0.1", 0, 0, NULL},
+};
+
+/* TEXT, a file named in the config, as an absolute path. */
+static void make_absolute (const char *dir, char **text)
+{
+    if (!*text)
+        return;
+    char *path = cluster_absolute (dir, *text);
+    free (*text);
+    *text = path;
+}
+
+static int read_keys (const schema_key_t *keys, size_t n, const zpl_t *zpl,
+                      const zpl_node_t *at, cluster_node_t *node, dfs_error_t *err)
+{
+    schema_defaults (keys, n, node);
+    node->line = at->line;
+    node->name = strdup (at->name);
+    assert (node->name);
+    if (*at->value)
+        return zpl_fail (zpl, at->line, err,
+                         "'%s' is a section and cannot have a value: put its keys on "
+                         "indented lines below it",
+                         at->name);
+    return schema_read (keys, n, zpl, at, node, err);
+}
+
+static int read_link (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
+                      cluster_node_t *node, dfs_error_t *err)
+{
+    (void)dir;
+    return read_keys (link_keys, COUNT (link_keys), zpl, at, node, err);
+}
+
+static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
+                         cluster_node_t *node, dfs_error_t *err)
+{
+    cluster_gateway_t *g = &node->gateway;
+    int rc = read_keys (gateway_keys, COUNT (gateway_keys), zpl, at, node, err);
+    if (rc < 0)
+        return rc;
+    if (!g->certificate != !g->certificate_key)
+        return zpl_fail (
+            zpl, at->line, err,
+            "gateway '%s': set both 'certificate' and 'certificate-key', or neither",
+            at->name);
+    if (*g->s3_root != '/')
+        return zpl_fail (zpl, at->line, err, "s3-root: '%s' does not begin with '/'",
+                         g->s3_root);
+    make_absolute (dir, &g->certificate);
+    make_absolute (dir, &g->certificate_key);
+    bool hidden = !g->certificate && !g->plain;
+    if (!node->bind) {
+        node->bind = strdup (hidden ? "127.0.0.1" : "*");
+        assert (node->bind);
+    } else if (hidden && !cluster_is_loopback (node->bind))
+        return zpl_fail (zpl, at->line, err,
+                         "gateway '%s' has no 'certificate', so file names, "
+                         "credentials and data would cross the network unencrypted: "
+                         "set 'certificate' and 'certificate-key', bind to 127.0.0.1, "
+                         "or set 'plain = yes' to allow plain HTTP",
+                         at->name);
+    return 0;
+}
+
+bool cluster_is_loopback (const char *address)
+{
+    return strncmp (address, "127.", 4) == 0 ||
+           strcasecmp (address, "localhost") == 0 || strcmp (address, "::1") == 0 ||
+           strcmp (address, "[::1]") == 0;
+}
+
+typedef int read_f (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
+                    cluster_node_t *node, dfs_error_t *err);
+
+/* The members below SECTION, which need not be there. */
+static int read_section (const zpl_t *zpl, const char *section, const char *dir,
+                         read_f *read_one, cluster_node_t **all, size_t *n_all,
+                         dfs_error_t *err)
+{
+    const zpl_node_t *top = zpl_child (zpl_root (zpl), section);
+    size_t n = 0;
+    for (const zpl_node_t *at = top ? top->child : NULL; at; at = at->next)
+        n++;
+    if (n == 0)
+        return 0;
+    *all = calloc (n, sizeof **all);
+    assert (*all);
+    for (const zpl_node_t *at = top->child; at; at = at->next) {
+        int rc = read_one (zpl, at, dir, &(*all)[(*n_all)++], err);
+        if (rc < 0)
+            return rc;
+    }
+    return 0;
+}
+
+int cluster_read_gateways (const zpl_t *zpl, cluster_t *c, dfs_error_t *err)
+{
+    return read_section (zpl, "gateways", c->dir, read_gateway, &c->gateways,
+                         &c->n_gateways, err);
+}
+
+int cluster_read_links (const zpl_t *zpl, cluster_t *c, dfs_error_t *err)
+{
+    return read_section (zpl, "links", c->dir, read_link, &c->links, &c->n_links, err);
+}
+
+static void dump_section (const char *section, const schema_key_t *keys, size_t n_keys,
+                          const cluster_node_t *all, size_t n, FILE *file)
+{
+    if (n)
+        fprintf (file, "%s\n", section);
+    for (size_t i = 0; i < n; i++) {
+        fprintf (file, "    %s\n", all[i].name);
+        schema_print (keys, n_keys, &all[i], 8, file);
+    }
+}
+
+void cluster_dump_gateways (const cluster_t *c, void *stdio_file)
+{
+    dump_section ("gateways", gateway_keys, COUNT (gateway_keys), c->gateways,
+                  c->n_gateways, stdio_file);
+}
+
+void cluster_dump_links (const cluster_t *c, void *stdio_file)
+{
+    dump_section ("links", link_keys, COUNT (link_keys), c->links, c->n_links,
+                  stdio_file);
+}
+
+void cluster_clear_gateway (cluster_gateway_t *gateway)
+{
+    free (gateway->certificate);
+    free (gateway->certificate_key);
+    free (gateway->user);
+    free (gateway->s3_root);
+    free (gateway->s3_domain);
+}

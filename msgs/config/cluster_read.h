@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Inside of cluster.c: paths, and the rules that need more than one key. */
+#ifndef MSGS_CONFIG_CLUSTER_READ_H
+#define MSGS_CONFIG_CLUSTER_READ_H
+
+#include "common/config/zpl.h"
+#include "msgs/config/cluster.h"
+
+/* Absolute directory that holds PATH. Returns owned. */
+char *cluster_directory (const char *path, dfs_error_t *err);
+/* PATH from DIR, repeated and trailing slashes removed. Returns owned. */
+char *cluster_absolute (const char *dir, const char *path);
+/* The sections `gateways` and `links`, which need not be there. */
+int cluster_read_gateways (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
+int cluster_read_links (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
+void cluster_dump_gateways (const cluster_t *self, void *stdio_file);
+void cluster_dump_links (const cluster_t *self, void *stdio_file);
+void cluster_clear_gateway (cluster_gateway_t *gateway);
+bool cluster_is_loopback (const char *address);
+/* Names, ports, directories, replicas. DFS_ECONFIG with the line. */
+int cluster_check (const zpl_t *zpl, const cluster_t *self, dfs_error_t *err);
+
+#endif

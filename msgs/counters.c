@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/counters.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+static bool is_figure (const ProtobufCFieldDescriptor *field)
+{
+    return field->label != PROTOBUF_C_LABEL_REPEATED &&
+           (field->type == PROTOBUF_C_TYPE_UINT64 ||
+            field->type == PROTOBUF_C_TYPE_UINT32 ||
+            field->type == PROTOBUF_C_TYPE_BOOL);
+}
+
+/* The value of FIELD; false when it is no number, or not there. */
+static bool get (const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field,
+                 uint64_t *value)
+{
+    const char *base = (const char *)message;
+    uint32_t small;
+    protobuf_c_boolean has = true;
+
+    if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
+        memcpy (&has, base + field->quantifier_offset, sizeof has);
+    if (!is_figure (field) || !has)
+        return false;
+    if (field->type == PROTOBUF_C_TYPE_UINT64) {
+        memcpy (value, base + field->offset, sizeof *value);
+        return true;
+    }
+    memcpy (&small, base + field->offset, sizeof small);
+    *value = small;
+    return true;
+}
+
+/* Puts VALUE into the SIZE bytes at TO. */
+static void put (void *to, size_t size, uint64_t value)
+{
+    uint32_t small = value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
+    bool truth = value != 0;
+
+    memcpy (to,
+            size == sizeof value   ? (const void *)&value
+            : size == sizeof small ? (const void *)&small
+                                   : &truth,
+            size);
+}
+
+size_t figures_read (const ProtobufCMessage *message, figure_t *out, size_t max)
+{
+    const ProtobufCMessageDescriptor *type = message->descriptor;
+    size_t n = 0;
+
+    for (unsigned i = 0; i < type->n_fields && n < max; i++)
+        if (get (message, &type->fields[i], &out[n].value))
+            out[n++].name = type->fields[i].name;
+    return n;
+}
+
+void figures_write (ProtobufCMessage *message, const figure_t *figures, size_t n)
+{
+    static const protobuf_c_boolean has = true;
+    char *base = (char *)message;
+
+    for (size_t i = 0; i < n; i++) {
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field_by_name (message->descriptor,
+                                                             figures[i].name);
+
+        if (!field || !is_figure (field))
+            continue;
+        if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
+            memcpy (base + field->quantifier_offset, &has, sizeof has);
+        put (base + field->offset,
+             field->type == PROTOBUF_C_TYPE_UINT64 ? sizeof (uint64_t)
+                                                   : sizeof (uint32_t),
+             figures[i].value);
+    }
+}
+
+void figures_place (const ProtobufCMessage *message, void *to,
+                    const figure_place_t *places, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field_by_name (message->descriptor,
+                                                             places[i].name);
+        uint64_t value = 0;
+
+        if (field)
+            get (message, field, &value);
+        put ((char *)to + places[i].at, places[i].size, value);
+    }
+}

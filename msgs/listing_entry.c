@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/listing_entry.h"
+
+#include <string.h>
+
+#include "common/bytes.h"
+
+/* Offsets in the fixed part. Behind it stand the path and the extended attributes, each
+ * of these with the lengths of its name and value in front. */
+enum {
+    AT_INODE = 0,
+    AT_SIZE = 8,
+    AT_VERSION = 16,
+    AT_MTIME = 24,
+    AT_CTIME = 32,
+    AT_MODE = 40,
+    AT_TYPE = 42,
+    AT_SPECIAL = 43, /* for a directory: the flag setuid */
+    AT_XATTRS_LEN = 44,
+    AT_PATH_LEN = 48,
+    FIXED = 50,
+    XATTR_FIXED = 6,
+};
+
+static size_t xattrs_size (const Dfs__Attr *attr)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < attr->n_xattrs; i++)
+        size += XATTR_FIXED + attr->xattrs[i]->name.len + attr->xattrs[i]->value.len;
+    return size;
+}
+
+size_t row_size (size_t path_len, const Dfs__Attr *attr)
+{
+    return FIXED + path_len + xattrs_size (attr);
+}
+
+void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out)
+{
+    put_le64 (out + AT_INODE, attr->inode);
+    put_le64 (out + AT_SIZE, attr->size);
+    put_le64 (out + AT_VERSION, attr->version);
+    put_le64 (out + AT_MTIME, attr->mtime_ns);
+    put_le64 (out + AT_CTIME, attr->ctime_ns);
+    put_le16 (out + AT_MODE, (uint16_t)attr->mode);
+    out[AT_TYPE] = (uint8_t)attr->type;
+    out[AT_SPECIAL] = (uint8_t)(attr->has_special ? (int)attr->special : attr->setuid);
+    put_le32 (out + AT_XATTRS_LEN, (uint32_t)xattrs_size (attr));
+    put_le16 (out + AT_PATH_LEN, (uint16_t)path_len);
+    out = mempcpy (out + FIXED, path, path_len);
+    for (size_t i = 0; i < attr->n_xattrs; i++) {
+        const Dfs__Xattr *xattr = attr->xattrs[i];
+
+        put_le16 (out, (uint16_t)xattr->name.len);
+        put_le32 (out + 2, (uint32_t)xattr->value.len);
+        out = mempcpy (out + XATTR_FIXED, xattr->name.data, xattr->name.len);
+        out = mempcpy (out, xattr->value.data, xattr->value.len);
+    }
+}
+
+bool row_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row)
+{
+    size_t left = rows->len - *at;
+
+    if (left < FIXED)
+        return false;
+    uint8_t *p = rows->data + *at;
+    size_t path_len = get_le16 (p + AT_PATH_LEN),
+           xattrs_len = get_le32 (p + AT_XATTRS_LEN);
+    if (path_len > left - FIXED || xattrs_len > left - FIXED - path_len)
+        return false;
+    row->path = (ProtobufCBinaryData){path_len, p + FIXED};
+    row->xattrs = (ProtobufCBinaryData){xattrs_len, p + FIXED + path_len};
+    dfs__attr__init (&row->attr);
+    row->attr.inode = get_le64 (p + AT_INODE);
+    row->attr.size = get_le64 (p + AT_SIZE);
+    row->attr.version = get_le64 (p + AT_VERSION);
+    row->attr.mtime_ns = get_le64 (p + AT_MTIME);
+    row->attr.has_ctime_ns = true;
+    row->attr.ctime_ns = get_le64 (p + AT_CTIME);
+    row->attr.mode = get_le16 (p + AT_MODE);
+    row->attr.type = p[AT_TYPE];
+    if (row->attr.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        row->attr.has_setuid = row->attr.setuid = p[AT_SPECIAL] != 0;
+    else {
+        row->attr.has_special = p[AT_SPECIAL] != 0;
+        row->attr.special = p[AT_SPECIAL];
+    }
+    *at += FIXED + path_len + xattrs_len;
+    return true;
+}
+
+const void *row_xattr (const row_t *row, const char *name, size_t *size)
+{
+    const uint8_t *p = row->xattrs.data;
+
+    for (size_t left = row->xattrs.len; left >= XATTR_FIXED;) {
+        size_t name_len = get_le16 (p), value_len = get_le32 (p + 2);
+
+        p += XATTR_FIXED;
+        left -= XATTR_FIXED;
+        if (name_len > left || value_len > left - name_len)
+            break;
+        if (name_len == strlen (name) && memcmp (p, name, name_len) == 0) {
+            *size = value_len;
+            return p + name_len;
+        }
+        p += name_len + value_len;
+        left -= name_len + value_len;
+    }
+    return NULL;
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <string.h>
+
+#include "common/log.h"
+#include "common/net/peername.h"
+#include "common/units.h"
+#include "msgs/transport/bad_peers.h"
+#include "msgs/transport/sock.h"
+
+static void forget (bad_peers_t *self, unsigned at)
+{
+    self->n_open--;
+    memmove (&self->open[at], &self->open[at + 1],
+             (self->n_open - at) * sizeof self->open[0]);
+}
+
+static void came (bad_peers_t *self, int fd)
+{
+    if (self->n_open == BAD_PEERS_OPEN) {
+        /* The oldest is the likeliest to be through. */
+        forget (self, 0);
+        self->succeeded -= self->succeeded > 0;
+    }
+    self->open[self->n_open].fd = fd;
+    peername_text (fd, self->open[self->n_open].from, sizeof self->open[0].from);
+    self->n_open++;
+}
+
+static void tell (bad_peers_t *self, const char *door, const char *from,
+                  const char *why, uint64_t now)
+{
+    self->bad++;
+    if (self->said_at && now - self->said_at < SEC)
+        return;
+    self->said_at = now;
+    log_warn ("bad_peer", "door=%s peer=%s total=%llu text=\"%s\"", door, from,
+              (unsigned long long)self->bad, why);
+}
+
+static void went (bad_peers_t *self, const char *door, int fd, uint64_t now)
+{
+    const char *why = self->why;
+    self->why = NULL;
+    unsigned at = 0;
+    while (at < self->n_open && self->open[at].fd != fd)
+        at++;
+    bool open = at < self->n_open;
+    if (why)
+        tell (self, door, open ? self->open[at].from : "-", why, now);
+    else if (open && self->succeeded)
+        self->succeeded--;
+    else if (open)
+        tell (self, door, self->open[at].from,
+              "the peer did not send a valid handshake", now);
+    if (open)
+        forget (self, at);
+}
+
+void bad_peers_drain (bad_peers_t *self, const char *door, void *monitor, uint64_t now)
+{
+    sock_event_t event;
+    while (sock_monitor_read (monitor, &event))
+        bad_peers_event (self, door, &event, now);
+}
+
+void bad_peers_event (bad_peers_t *self, const char *door,
+                      const struct sock_event *event, uint64_t now)
+{
+    switch (event->event) {
+    case ZMQ_EVENT_ACCEPTED:
+        came (self, event->value);
+        break;
+    case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
+    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: /* the ZAP handler has said it */
+        if (++self->succeeded >= self->n_open)
+            self->n_open = self->succeeded = 0;
+        break;
+    case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
+        self->why = "the peer's handshake violates the protocol";
+        break;
+    case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
+        self->why = "the peer did not complete the handshake";
+        break;
+    case ZMQ_EVENT_DISCONNECTED:
+        went (self, door, event->value, now);
+        break;
+    default:
+        break;
+    }
+}

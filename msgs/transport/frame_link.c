@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/transport/frame_link.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "common/units.h"
+#include "msgs/frames/bundle.h"
+
+#define EVENTS                                                                         \
+    (ZMQ_EVENT_CONNECTED | ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED |              \
+     ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |                        \
+     ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |      \
+     ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
+#define REACH_NS     (500 * MS) /* a sealed port that is not reached by then is blocked */
+#define AGAIN_NS     (10 * MS)            /* the key was not taken yet */
+#define BUNDLE_BYTES ((size_t)120 * 1024) /* from 128 KiB on malloc asks the kernel */
+
+enum state {
+    STATE_CURVE,   /* frames go by CURVE */
+    STATE_TELL,    /* the key has to go first */
+    STATE_DIAL,    /* it has gone: the sealed connection is being made */
+    STATE_REFUSED, /* it came before the key: again in a moment */
+    STATE_SEALED,
+};
+
+struct frame_link {
+    void *ctx;
+    const sock_identity_t *id;
+    char host[128];
+    uint16_t sealed_port;
+    enum state state;
+    void *curve, *curve_monitor;
+    void *sealed, *sealed_monitor;
+    aead_key_t key;
+    aead_t *aead;
+    bundle_t bundle; /* has memory while frames wait in it; SEALED has room for it */
+    bool reached;    /* the sealed port takes connections */
+    uint64_t due;    /* of the next attempt, or the end of this one */
+};
+
+static void hang_up (void **sock, void **monitor)
+{
+    if (*monitor)
+        sock_monitor_close (*sock, monitor);
+    sock_close (sock);
+}
+
+static void *dial (frame_link_t *self, enum sock_kind kind, void **monitor,
+                   dfs_error_t *err)
+{
+    void *sock = sock_new (self->ctx, kind, self->id, NULL, err);
+
+    *monitor = sock ? sock_monitor (self->ctx, sock, EVENTS, err) : NULL;
+    if (sock && !*monitor)
+        sock_close (&sock);
+    return sock;
+}
+
+frame_link_t *frame_link_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
+                              const frame_peer_t *peer, dfs_error_t *err)
+{
+    frame_link_t *self = calloc (1, sizeof *self);
+    enum aead_cipher cipher = AEAD_NONE;
+
+    assert (self);
+    self->ctx = ctx;
+    self->id = id;
+    self->sealed_port = peer->sealed_port;
+    snprintf (self->host, sizeof self->host, "%s", peer->host);
+    if (id->secure && peer->sealed_port)
+        cipher = aead_choose (aead_best (), peer->cipher);
+    if (cipher != AEAD_NONE) {
+        aead_new_key (cipher, &self->key);
+        self->aead = aead_new (&self->key);
+        self->state = STATE_TELL;
+    }
+    self->curve = dial (self, kind, &self->curve_monitor, err);
+    if (!self->curve ||
+        sock_connect (self->curve, id, peer->host, peer->port, peer->key, err) < 0)
+        frame_link_destroy (&self);
+    return self;
+}
+
+void frame_link_destroy (frame_link_t **self_p)
+{
+    frame_link_t *self = *self_p;
+
+    if (!self)
+        return;
+    hang_up (&self->sealed, &self->sealed_monitor);
+    hang_up (&self->curve, &self->curve_monitor);
+    aead_destroy (&self->aead);
+    free (self->bundle.data);
+    free (self);
+    *self_p = NULL;
+}
+
+static void go_by_curve (frame_link_t *self, const char *why)
+{
+    log_info ("frames_by_curve", "peer=%s port=%u why=\"%s\"", self->host,
+              self->sealed_port, why);
+    hang_up (&self->sealed, &self->sealed_monitor);
+    self->state = STATE_CURVE;
+}
+
+static bool can_write (void *sock)
+{
+    int events = 0;
+    size_t len = sizeof events;
+
+    return zmq_getsockopt (sock, ZMQ_EVENTS, &events, &len) == 0 &&
+           events & ZMQ_POLLOUT;
+}
+
+static void tell_key (frame_link_t *self)
+{
+    uint8_t message[AEAD_KEY_MESSAGE];
+
+    aead_key_pack (&self->key, message);
+    if (can_write (self->curve) &&
+        zmq_send (self->curve, message, sizeof message, ZMQ_DONTWAIT) >= 0) {
+        self->state = STATE_REFUSED;
+        self->due = 0;
+    }
+}
+
+static void dial_sealed (frame_link_t *self, uint64_t now)
+{
+    dfs_error_t err = {0};
+    uint8_t token[32];
+
+    aead_token (&self->key, token);
+    hang_up (&self->sealed, &self->sealed_monitor);
+    self->sealed = dial (self, SOCK_SEALED_PUSH, &self->sealed_monitor, &err);
+    if (!self->sealed || sock_connect_sealed (self->sealed, self->host,
+                                              self->sealed_port, token, &err) < 0) {
+        go_by_curve (self, err.text);
+        return;
+    }
+    self->state = STATE_DIAL;
+    self->due = now + REACH_NS;
+}
+
+/* What happened to the sealed connection; true when its owner has to know. */
+static bool take_event (frame_link_t *self, const sock_event_t *event, uint64_t now)
+{
+    if (self->state != STATE_DIAL)
+        return self->state == STATE_SEALED;
+    switch (event->event) {
+    case ZMQ_EVENT_CONNECTED:
+        self->reached = true;
+        break;
+    case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
+        self->state = STATE_SEALED;
+        break;
+    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
+    case ZMQ_EVENT_DISCONNECTED:
+        self->state = STATE_REFUSED;
+        self->due = now + AGAIN_NS;
+        break;
+    default:
+        go_by_curve (
+            self, "the peer's port for AEAD-encrypted frames rejected the connection");
+    }
+    return false;
+}
+
+int frame_link_event (frame_link_t *self, sock_event_t *event, uint64_t now)
+{
+    while (self->sealed_monitor && sock_monitor_read (self->sealed_monitor, event))
+        if (take_event (self, event, now))
+            return 1;
+    while (sock_monitor_read (self->curve_monitor, event))
+        if (event->event != ZMQ_EVENT_CONNECTED)
+            return 1;
+    return 0;
+}
+
+bool frame_link_writable (frame_link_t *self, uint64_t now)
+{
+    sock_event_t event;
+
+    if (self->bundle.data)
+        return true;
+    /* On a busy machine what happened in time may be read late. */
+    while (self->state == STATE_DIAL &&
+           sock_monitor_read (self->sealed_monitor, &event))
+        take_event (self, &event, now);
+    if (self->state == STATE_TELL)
+        tell_key (self);
+    if (self->state == STATE_REFUSED && now >= self->due)
+        dial_sealed (self, now);
+    if (self->state == STATE_DIAL && !self->reached && now >= self->due)
+        go_by_curve (self, "the peer's port for AEAD-encrypted frames is unreachable");
+    return (self->state == STATE_SEALED && can_write (self->sealed)) ||
+           (self->state == STATE_CURVE && can_write (self->curve));
+}
+
+static void free_bundle (void *data, void *hint)
+{
+    (void)hint;
+    free (data);
+}
+
+void frame_link_flush (frame_link_t *self)
+{
+    zmq_msg_t body;
+
+    if (!self->bundle.data)
+        return;
+    const frame_t header = bundle_header (&self->bundle);
+    int rc = zmq_msg_init_data (&body, self->bundle.data, self->bundle.len, free_bundle,
+                                NULL);
+    assert (rc == 0);
+    self->bundle = (bundle_t){0};
+    /* Refused only when the connection is gone, which the owner hears of. */
+    if (frame_send (self->sealed, self->aead, &header, &body, false) < 0)
+        zmq_msg_close (&body);
+}
+
+int frame_link_send (frame_link_t *self, const frame_t *frame, zmq_msg_t *body,
+                     bool shared)
+{
+    if (self->state != STATE_SEALED)
+        return frame_send (self->curve, NULL, frame, body, shared);
+    if (self->bundle.data && !bundle_takes (&self->bundle, frame->length)) {
+        frame_link_flush (self);
+        if (!can_write (self->sealed))
+            return DFS_EAGAIN;
+    }
+    if (frame->length > BUNDLE_MEMBER)
+        return frame_send (self->sealed, self->aead, frame, body, shared);
+    if (!self->bundle.data)
+        self->bundle = (bundle_t){.data = malloc (BUNDLE_BYTES), .cap = BUNDLE_BYTES};
+    assert (self->bundle.data);
+    bundle_add (&self->bundle, frame, zmq_msg_data (body));
+    zmq_msg_close (body);
+    zmq_msg_init (body);
+    return DFS_OK;
+}
+
+bool frame_link_sealed (const frame_link_t *self)
+{
+    return self->state == STATE_SEALED;
+}
+
+bool frame_link_waits (const frame_link_t *self)
+{
+    return self->state == STATE_DIAL || self->state == STATE_REFUSED;
+}
+
+int frame_link_poll (const frame_link_t *self, bool write, zmq_pollitem_t *items)
+{
+    int n = 0;
+
+    items[n++] = (zmq_pollitem_t){.socket = self->curve_monitor, .events = ZMQ_POLLIN};
+    if (self->sealed)
+        items[n++] =
+            (zmq_pollitem_t){.socket = self->sealed_monitor, .events = ZMQ_POLLIN};
+    if (write && (self->state == STATE_CURVE || self->state == STATE_TELL))
+        items[n++] = (zmq_pollitem_t){.socket = self->curve, .events = ZMQ_POLLOUT};
+    if (write && self->state == STATE_SEALED)
+        items[n++] = (zmq_pollitem_t){.socket = self->sealed, .events = ZMQ_POLLOUT};
+    return n;
+}

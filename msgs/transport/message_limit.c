@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <assert.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/net/peername.h"
+#include "common/net/tcp_conn.h"
+#include "common/units.h"
+#include "msgs/transport/message_limit.h"
+#include "msgs/transport/sock.h"
+
+enum {
+    LOOKS_MAX = 512,  /* connections in one look: 1 ms */
+    FREE_RATE = 1024, /* bytes a second that are no message: ZeroMQ's heartbeats */
+    SMALL = 64 * 1024 /* on their way from one connection: no reason to hurry */
+};
+
+typedef struct caller {
+    int fd;
+    size_t place;     /* in `callers` */
+    bool heard;       /* a message of it was read since `brought` was set */
+    uint64_t brought; /* bytes, up to the end of its last message or later */
+    uint64_t at;      /* when that was */
+    uint64_t now;     /* bytes at this look */
+    char from[64];
+} caller_t;
+
+struct endless {
+    const char *door;
+    map_t *by_fd;
+    caller_t **callers;
+    size_t n;
+    size_t cap;
+    size_t next;      /* to be looked at */
+    uint64_t soon_at; /* the next look may be now … */
+    uint64_t look_at; /* … and is due now */
+};
+
+endless_t *endless_new (const char *door)
+{
+    endless_t *self = memory_zalloc (sizeof *self);
+    self->door = door;
+    self->by_fd = map_new (0); /* the kernel chooses descriptors */
+    return self;
+}
+
+void endless_destroy (endless_t **self_p)
+{
+    endless_t *self = *self_p;
+    if (!self)
+        return;
+    map_destroy (&self->by_fd, free);
+    free (self->callers);
+    free (self);
+    *self_p = NULL;
+}
+
+static void drop (endless_t *self, caller_t *caller)
+{
+    caller_t *last = self->callers[--self->n];
+    self->callers[caller->place] = last;
+    last->place = caller->place;
+    map_remove (self->by_fd, (uint64_t)caller->fd);
+    free (caller);
+}
+
+static caller_t *add (endless_t *self, int fd)
+{
+    if (self->n == self->cap) {
+        self->cap = self->cap ? 2 * self->cap : 4;
+        self->callers = realloc (self->callers, self->cap * sizeof (caller_t *));
+        assert (self->callers);
+    }
+    caller_t *caller = memory_zalloc (sizeof *caller);
+    caller->place = self->n;
+    self->callers[self->n++] = caller;
+    map_put (self->by_fd, (uint64_t)fd, caller);
+    return caller;
+}
+
+void endless_event (endless_t *self, const struct sock_event *event, uint64_t now)
+{
+    caller_t *caller = map_get (self->by_fd, (uint64_t)event->value);
+    if (event->event == ZMQ_EVENT_DISCONNECTED && caller)
+        drop (self, caller);
+    if (event->event != ZMQ_EVENT_ACCEPTED || event->value < 0)
+        return;
+    if (!caller)
+        caller = add (self, event->value);
+    if (self->look_at > now + ENDLESS_EVERY)
+        self->soon_at = self->look_at = now + ENDLESS_EVERY;
+    *caller = (caller_t){.fd = event->value, .place = caller->place, .at = now};
+    peername_text (caller->fd, caller->from, sizeof caller->from);
+}
+
+void endless_heard (endless_t *self, int fd)
+{
+    caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
+    if (caller)
+        caller->heard = true;
+}
+
+static bool readable (void *sock)
+{
+    int events = 0;
+    size_t len = sizeof events;
+    return zmq_getsockopt (sock, ZMQ_EVENTS, &events, &len) != 0 || events & ZMQ_POLLIN;
+}
+
+/* The descriptor may be another's by now. */
+static bool is_there (const caller_t *caller)
+{
+    char from[sizeof caller->from];
+    peername_text (caller->fd, from, sizeof from);
+    return strcmp (from, caller->from) == 0;
+}
+
+void endless_end (const endless_t *self, int fd)
+{
+    const caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
+    if (caller && is_there (caller))
+        arrived_shut (fd);
+}
+
+/* False: much is on its way from this one. */
+static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
+{
+    uint64_t free_bytes = (now - caller->at) / SEC * FREE_RATE;
+    if (caller->heard || caller->now < caller->brought) {
+        caller->heard = false;
+        caller->brought = caller->now;
+        caller->at = now;
+        return true;
+    }
+    if (caller->now - caller->brought <= ENDLESS_MAX + free_bytes)
+        return caller->now - caller->brought <= SMALL + free_bytes;
+    if (!is_there (caller))
+        return true;
+    log_warn ("bad_peer",
+              "door=%s peer=%s text=\"the peer is sending a message that exceeds the "
+              "size limit\"",
+              self->door, caller->from);
+    arrived_shut (caller->fd);
+    return false;
+}
+
+/* One that is due and did not come about, as there was something to read, may wait. */
+uint64_t endless_next (const endless_t *self, uint64_t now)
+{
+    if (!self->n)
+        return UINT64_MAX;
+    return self->look_at > now ? self->look_at : now + ENDLESS_EVERY;
+}
+
+void endless_look (endless_t *self, void *sock, uint64_t now)
+{
+    size_t n = self->n < LOOKS_MAX ? self->n : LOOKS_MAX;
+    if (now < self->soon_at || readable (sock))
+        return;
+    self->soon_at = self->look_at = now + ENDLESS_EVERY;
+    for (size_t i = 0; i < n; i++) {
+        caller_t *caller = self->callers[(self->next + i) % self->n];
+        if (!arrived_bytes (caller->fd, &caller->now))
+            caller->now = caller->brought;
+    }
+    /* What became whole before it was counted can be read now. */
+    if (readable (sock))
+        return;
+    bool quiet = n == self->n;
+    for (size_t i = 0; i < n; i++)
+        quiet &= judge (self, self->callers[(self->next + i) % self->n], now);
+    /* Who watches several sockets looks at all of them at once. */
+    if (quiet) {
+        self->soon_at = now + ENDLESS_QUIET / 2;
+        self->look_at = now + ENDLESS_QUIET;
+    }
+    self->next = n ? (self->next + n) % self->n : 0;
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <assert.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#include "common/clock.h"
+#include "common/units.h"
+#include "msgs/transport/sock.h"
+
+#define FEW 1024 /* items that need no memory of their own */
+
+/* To ask a socket takes up all that has come for it: from then on its descriptor
+ * becomes readable with the next thing that comes. */
+static int ask (zmq_pollitem_t *item)
+{
+    int events = 0;
+    size_t len = sizeof events;
+    if (zmq_getsockopt (item->socket, ZMQ_EVENTS, &events, &len) < 0)
+        return -1;
+    item->revents = (short)(events & item->events);
+    return 0;
+}
+
+static int prepare (zmq_pollitem_t *item, struct pollfd *fd)
+{
+    size_t len = sizeof fd->fd;
+    item->revents = 0;
+    *fd = (struct pollfd){.fd = item->fd, .events = POLLIN};
+    if (item->socket)
+        return zmq_getsockopt (item->socket, ZMQ_FD, &fd->fd, &len) < 0 ? -1
+                                                                        : ask (item);
+    fd->events = (short)((item->events & ZMQ_POLLIN ? POLLIN : 0) |
+                         (item->events & ZMQ_POLLOUT ? POLLOUT : 0));
+    return 0;
+}
+
+static int take (zmq_pollitem_t *item, const struct pollfd *fd)
+{
+    if (!fd->revents)
+        return 0;
+    if (item->socket)
+        return ask (item);
+    item->revents = (short)((fd->revents & POLLIN ? ZMQ_POLLIN : 0) |
+                            (fd->revents & POLLOUT ? ZMQ_POLLOUT : 0) |
+                            (fd->revents & ~(POLLIN | POLLOUT) ? ZMQ_POLLERR : 0));
+    return 0;
+}
+
+static int count (const zmq_pollitem_t *items, int n)
+{
+    int ready = 0;
+    for (int i = 0; i < n; i++)
+        ready += items[i].revents != 0;
+    return ready;
+}
+
+static int wait_for (zmq_pollitem_t *items, struct pollfd *fds, int n,
+                     int64_t timeout_ns)
+{
+    for (int i = 0; i < n; i++)
+        if (prepare (&items[i], &fds[i]) < 0)
+            return -1;
+    uint64_t until = timeout_ns > 0 ? clock_mono () + (uint64_t)timeout_ns : 0;
+    int64_t wait = count (items, n) ? 0 : timeout_ns;
+    for (;;) {
+        const struct timespec most = {.tv_sec = (time_t)(wait / (int64_t)SEC),
+                                      .tv_nsec = (long)(wait % (int64_t)SEC)};
+        int rc = ppoll (fds, (nfds_t)n, wait < 0 ? NULL : &most, NULL);
+        if (rc < 0)
+            return -1;
+        for (int i = 0; i < n; i++)
+            if (take (&items[i], &fds[i]) < 0)
+                return -1;
+        int ready = count (items, n);
+        if (ready || rc == 0 || wait == 0)
+            return ready;
+        /* What came was nothing to read: a connection, or room to send. */
+        uint64_t now = timeout_ns > 0 ? clock_mono () : 0;
+        if (timeout_ns > 0)
+            wait = until > now ? (int64_t)(until - now) : 0;
+    }
+}
+
+int sock_poll_ns (zmq_pollitem_t *items, int n, int64_t timeout_ns)
+{
+    struct pollfd few[FEW];
+    if (n <= FEW)
+        return wait_for (items, few, n, timeout_ns);
+    struct pollfd *many = calloc ((size_t)n, sizeof *many);
+    assert (many);
+    int rc = wait_for (items, many, n, timeout_ns), code = errno;
+    free (many);
+    errno = code;
+    return rc;
+}
+
+int sock_poll (zmq_pollitem_t *items, int n, long timeout_ms)
+{
+    return sock_poll_ns (items, n, timeout_ms < 0 ? -1 : timeout_ms * (int64_t)MS);
+}
