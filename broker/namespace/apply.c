@@ -157,16 +157,16 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
 {
     dfs_error_t refusal = {0};
     const Dfs__Op *what = readable (op, entry->op);
-    int rc = what ? program_speaks (op, entry->program, &refusal)
+    int rc = what ? program_keys_impersonate (op, entry->program, &refusal)
                   : fail (&refusal, DFS_EVERSION, "operation of a higher level");
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     if (rc == 0)
-        rc = rights_op (op, what, &refusal);
+        rc = permissions_check_op (op, what, &refusal);
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
     op->view->changing = false;
     if (rc == 0)
-        rc = audit_note (op, what, &refusal);
+        rc = audit_record_op (op, what, &refusal);
     if (op->view->broken) {
         if (err)
             *err = refusal;
@@ -256,7 +256,7 @@ static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
         return rc;
     rc = attributes_new (&ns->view, arena, result->inode, rec, false, &result->attr,
                          err);
-    return rc < 0 ? rc : rights_veil (&ns->view, ns->scratch, user, result->attr, err);
+    return rc < 0 ? rc : quota_redact (&ns->view, ns->scratch, user, result->attr, err);
 }
 
 int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void *data,
@@ -308,8 +308,8 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         attr = entry->attr;
         rc = apply_entry (&op, entry, result, err);
         if (rc == 0)
-            rc = moment_note (&op, before, err);
-        level_clear_counters (ns);
+            rc = time_index_add (&op, before, err);
+        format_level_clear_counters (ns);
         view_follow (&ns->view, namespace_level (ns), ns->counters, C_COUNT);
     }
     if (rc < 0) {

@@ -53,7 +53,7 @@ int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *
     if (rc < 0)
         return rc;
     if ((*out)->hash.len != 16 ||
-        (*out)->n_counters > level_n_counters ((*out)->format))
+        (*out)->n_counters > format_level_n_counters ((*out)->format))
         return broken (view, err, DFS_EDAMAGED, "the state record is malformed", 0);
     return 1;
 }
@@ -105,7 +105,7 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
         namespace_abandon (&self);
         wrap (err, "cannot open the metadata database");
     } else {
-        self->changed = changed_new (self->applied);
+        self->changed = recent_changes_new (self->applied);
         kv_abort (&self->view.txn); /* the first use begins one, on its own thread */
     }
     return self;
@@ -120,7 +120,7 @@ void namespace_abandon (namespace_t **self_p)
     kv_abort (&self->view.txn);
     kv_close (&self->view.kv);
     catalog_clear (&self->catalog);
-    changed_destroy (&self->changed);
+    recent_changes_destroy (&self->changed);
     arena_destroy (&self->scratch);
     arena_destroy (&self->item);
     arena_destroy (&self->leaf);
@@ -161,7 +161,7 @@ static int write_state (namespace_t *self, dfs_error_t *err)
     state.term = self->term;
     state.hash.data = hash;
     state.hash.len = sizeof hash;
-    state.n_counters = level_n_counters (state.format);
+    state.n_counters = format_level_n_counters (state.format);
     state.counters = self->counters;
     uint8_t packed[128 + 10 * C_COUNT];
     size_t len = dfs__rec_state__get_packed_size (&state);
@@ -261,7 +261,7 @@ void namespace_identity (const namespace_t *self, uint8_t cluster_id[16],
 void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n)
 {
     view->level = level;
-    view->counted = C_COUNTING < n && dirstat_counted (level, counters);
+    view->counted = C_COUNTING < n && state_dirstat_complete (level, counters);
     view->restore_root = C_RESTORE_ROOT < n ? counters[C_RESTORE_ROOT] : 0;
     view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
 }

@@ -3,7 +3,7 @@
  * history is pruned, snapshots are made, also of moments that have passed, and removed,
  * while workers die, disks are lost, copies are repaired, evened out and reclaimed, and
  * leaders change. No chunk that a kept moment needs is ever dropped, and none stays
- * that no moment needs. SIM_BUG plants one of enum planted_past. */
+ * that no moment needs. SIM_BUG plants one of enum planted_history. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -71,7 +71,7 @@ static void test_kept (void **state)
 
 /* One copy after the other goes, and nobody sees it before somebody asks for the file:
  * a simulation that does not see it proves nothing. */
-static void assert_found (enum planted_past bug)
+static void assert_found (enum planted_history bug)
 {
     int status = 0;
     pid_t child = fork ();
@@ -95,8 +95,8 @@ static void assert_found (enum planted_past bug)
 static void test_planted (void **state)
 {
     (void)state;
-    assert_found (PAST_TOO_FEW);
-    assert_found (PAST_SHORT);
+    assert_found (HISTORY_BUG_RETAINS_TOO_FEW);
+    assert_found (HISTORY_BUG_SHORT_INDEX);
 }
 
 int main (void)

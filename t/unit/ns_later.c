@@ -6,8 +6,8 @@
 #include "msgs/level.h"
 #include "msgs/record.pb-c.h"
 
-const uint32_t level_tables[T_COUNT] = {[T_FREE] = 2, [T_DROP] = 2};
-const uint32_t level_counters[C_COUNT] = {[C_CONDEMNED] = 2, [C_FORGOTTEN] = 2};
+const uint32_t format_level_tables[T_COUNT] = {[T_FREE] = 2, [T_DROP] = 2};
+const uint32_t format_level_counters[C_COUNT] = {[C_CONDEMNED] = 2, [C_FORGOTTEN] = 2};
 const level_field_t level_fields[] = {
     {&dfs__op__descriptor, "symlink", 2},
     {&dfs__op_mkdir__descriptor, "mode", 2},

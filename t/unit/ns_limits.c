@@ -416,7 +416,7 @@ static void is_called (ns_fixture_t *fx, uint64_t dir, const char *want)
 {
     ProtobufCBinaryData path;
 
-    assert_ok (history_path (fx->ns, fx->arena, dir, &path, NULL));
+    assert_ok (dir_path_get (fx->ns, fx->arena, dir, &path, NULL));
     assert_int_equal (path.len, strlen (want));
     assert_memory_equal (path.data, want, path.len);
 }

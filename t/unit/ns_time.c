@@ -239,14 +239,14 @@ static void planted_bugs_are_found (void **state)
 {
     (void)state;
     planted = true;
-    for (namespace_planted = 1; namespace_planted < PAST_BUGS; namespace_planted++) {
+    for (namespace_planted = 1; namespace_planted < HISTORY_BUGS; namespace_planted++) {
         found = 0;
         for (uint64_t seed = 1; seed <= 5 && !found; seed++)
             run (seed, 200);
         print_message ("# planted bug %d: %u differences\n", namespace_planted, found);
         assert_true (found > 0);
     }
-    namespace_planted = PAST_SOUND;
+    namespace_planted = HISTORY_BUG_NONE;
     planted = false;
 }
 #endif

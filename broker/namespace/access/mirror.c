@@ -29,7 +29,7 @@ static int count (op_t *op, int by, dfs_error_t *err)
     return table_write (op, T_ACL, key, key_id (key, 0), &all->base, PUT_ANY, err);
 }
 
-int home_leads (op_t *op, dfs_error_t *err)
+int mirror_enable_remote_links (op_t *op, dfs_error_t *err)
 {
     Dfs__RecSeed seed = *op->ns->seed;
 
@@ -40,17 +40,17 @@ int home_leads (op_t *op, dfs_error_t *err)
     return rc < 0 ? rc : state_load_seed (op->ns, err);
 }
 
-int home_say (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err)
+int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err)
 {
     bool was = acl->home != NULL, is = *home != 0;
 
-    if (!people_admin (&op->ns->catalog, op->user))
+    if (!principal_is_admin (&op->ns->catalog, op->user))
         return fail (err, DFS_EPERM, "only for administrators");
     acl->home = is ? (char *)(uintptr_t)home : NULL;
     acl->has_keeper = is;
     acl->keeper = is ? op->user : 0;
     int rc = was == is ? 0 : count (op, is ? 1 : -1, err);
-    return rc < 0 || !is ? rc : home_leads (op, err);
+    return rc < 0 || !is ? rc : mirror_enable_remote_links (op, err);
 }
 
 /* The directory that the change is in, or, of a directory, that itself. */
@@ -73,14 +73,14 @@ static int place_of (op_t *op, const where_t *where, unsigned flags, enum use us
     return rc < 0 ? rc : 0;
 }
 
-int home_check (op_t *op, const where_t *where, unsigned flags, enum use use,
+int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
                 dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
     Dfs__RecInode *rec;
     uint64_t dir;
 
-    if (use < USE_ENSURE || use == USE_AGAIN || use > USE_TREE || op->user == 0)
+    if (use < USE_ENSURE || use == USE_RESTORE_FROM || use > USE_REMOVE_TREE || op->user == 0)
         return 0;
     int rc = read_acl (op, 0, &acl, err);
     if (rc <= 0 || acl->followers == 0)

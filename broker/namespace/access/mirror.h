@@ -8,11 +8,11 @@
 
 /* ACL says that its directory comes from HOME, brought by the user of OP; "": it is
  * changed here. For administrators. */
-int home_say (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err);
+int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err);
 /* Clients are told from now on that names may lead to other clusters. */
-int home_leads (op_t *op, dfs_error_t *err);
+int mirror_enable_remote_links (op_t *op, dfs_error_t *err);
 /* DFS_EROFS when WHERE would be changed and comes from elsewhere. */
-int home_check (op_t *op, const where_t *where, unsigned flags, enum use use,
+int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
                 dfs_error_t *err);
 
 #endif

@@ -9,7 +9,7 @@
 
 #define WEEK (7ULL * 24 * 3600 * SEC)
 
-bool parts_is_top (const ProtobufCBinaryData *path, uint64_t base)
+bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base)
 {
     return !base && path->len == sizeof PATH_PARTS - 1 &&
            memcmp (path->data, PATH_PARTS, path->len) == 0;
@@ -31,7 +31,7 @@ static int find_top (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *e
     return 1;
 }
 
-int parts_right (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
+int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
                  int *right, dfs_error_t *err)
 {
     int may = DFS__RIGHT__RIGHT_ADD;
@@ -54,7 +54,7 @@ int parts_right (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
     return 0;
 }
 
-int parts_clears (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
+int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
                   uint64_t now, dfs_error_t *err)
 {
     Dfs__RecInode *rec;

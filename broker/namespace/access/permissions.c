@@ -36,12 +36,12 @@ static int said (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user
 {
     int right = 0;
 
-    if (people_gateway (catalog, user))
+    if (principal_is_gateway (catalog, user))
         return 0;
-    user = program_owner (catalog, user);
+    user = principal_owner (catalog, user);
     for (size_t i = 0; i < acl->n_shares; i++)
         if ((int)acl->shares[i]->right > right &&
-            people_counts (catalog, acl->shares[i]->who, user))
+            principal_includes (catalog, acl->shares[i]->who, user))
             right = (int)acl->shares[i]->right;
     return right;
 }
@@ -50,7 +50,7 @@ static int said (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user
  * and inherits from its latest parent. */
 static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
 {
-    return view->at ? settings_owner (view, dir, err) : 0;
+    return view->at ? dir_settings_resolve (view, dir, err) : 0;
 }
 
 /* Replaces *DIR by its parent, or by 0. */
@@ -71,7 +71,7 @@ static int go_up (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
 static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
                      dfs_error_t *err)
 {
-    int rc = settings_owner (view, &above, err);
+    int rc = dir_settings_resolve (view, &above, err);
 
     if (rc == 0)
         rc = resolve (view, &dir, err);
@@ -84,7 +84,7 @@ static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
 static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                       int *right, dfs_error_t *err)
 {
-    *right = people_admin (view->catalog, user) ? MANAGE : 0;
+    *right = principal_is_admin (view->catalog, user) ? MANAGE : 0;
     if (*right < MANAGE && resolve (view, &dir, err) < 0)
         return DFS_EDAMAGED;
     for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX; depth++) {
@@ -102,10 +102,10 @@ static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
     return 0;
 }
 
-int rights_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
+int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
                dfs_error_t *err)
 {
-    const Dfs__User *program = program_find (view->catalog, user);
+    const Dfs__User *program = principal_program_key (view->catalog, user);
 
     *right = 0;
     if (!program)
@@ -117,19 +117,19 @@ int rights_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *r
         *right = (int)program->most;
     return rc < 0 || !program->access || (int)program->most < ADD || *right >= WRITE
                ? rc
-               : parts_right (view, arena, user, dir, right, err);
+               : multipart_permission (view, arena, user, dir, right, err);
 }
 
-bool rights_whole (view_t *view, arena_t *arena, uint32_t user, int right)
+bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int right)
 {
-    const Dfs__User *program = program_find (view->catalog, user);
+    const Dfs__User *program = principal_program_key (view->catalog, user);
     Dfs__RecAcl *acl;
 
     if (program && (program->dir != ROOT_INODE || (int)program->most < right))
         return false;
     user = program ? program->owner : user;
 
-    if (people_admin (view->catalog, user))
+    if (principal_is_admin (view->catalog, user))
         return true;
     if (read_acl (view, arena, 0, &acl, NULL) <= 0 || acl->privates > 0)
         return false;
@@ -146,7 +146,7 @@ static int by_number (const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-bool rights_has (const uint64_t *dirs, size_t n, uint64_t dir)
+bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
 {
     return n > 0 && bsearch (&dir, dirs, n, sizeof *dirs, by_number);
 }
@@ -186,13 +186,13 @@ static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **ou
 
     *out = NULL;
     *n = 0;
-    const Dfs__User *program = program_find (view->catalog, user);
+    const Dfs__User *program = principal_program_key (view->catalog, user);
     if (program) {
         int right;
         uint64_t top = program->dir;
-        rc = settings_owner (view, &top, err);
+        rc = dir_settings_resolve (view, &top, err);
         if (rc == 0)
-            rc = rights_at (view, arena, user, top, &right, err);
+            rc = permissions_at (view, arena, user, top, &right, err);
         if (rc == 0 && right >= READ)
             rc = add_way (view, arena, top, out, n, &cap, err);
         if (rc < 0)
@@ -226,7 +226,7 @@ static ways_t *kept_of (const view_t *view, uint32_t user)
 
 /* Each look at a directory that nobody may read asks for them, and they take a look at
  * all that is shared with anybody. */
-int rights_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **out, size_t *n,
+int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out, size_t *n,
                  dfs_error_t *err)
 {
     ways_t *kept = kept_of (view, user);
@@ -274,7 +274,7 @@ static int is_young (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
 
     if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + YOUNG)
         return rc < 0 ? rc : 0;
-    return program_find (view->catalog, user) ? rec->by == user
+    return principal_program_key (view->catalog, user) ? rec->by == user
                                               : inode_owner (rec) == user;
 }
 
@@ -285,9 +285,9 @@ static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir
     size_t len = key_id (key, ROOT_INODE);
     MDB_val k, v;
     Dfs__RecAcl *all;
-    int rc = rights_at (view, arena, user, dir, right, err);
+    int rc = permissions_at (view, arena, user, dir, right, err);
 
-    if (rc < 0 || people_admin (view->catalog, program_owner (view->catalog, user)))
+    if (rc < 0 || principal_is_admin (view->catalog, principal_owner (view->catalog, user)))
         return rc;
     rc = read_acl (view, arena, 0, &all, err);
     if (rc <= 0 || all->privates == 0)
@@ -312,7 +312,7 @@ static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir
 }
 
 /* Gateways ask for it once a second for each key that is used. */
-int rights_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
+int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
                   dfs_error_t *err)
 {
     ways_t *kept = kept_of (view, user);
@@ -336,15 +336,15 @@ static int least (enum use use, const place_t *at)
     case USE_ADD:
         return ADD;
     case USE_PUT:
-    case USE_AGAIN:
-    case USE_INSTEAD:
+    case USE_RESTORE_FROM:
+    case USE_RESTORE_TO:
         return at->inode ? WRITE : ADD;
     case USE_CHANGE:
     case USE_REMOVE:
-    case USE_TREE:
+    case USE_REMOVE_TREE:
         return WRITE;
     case USE_MANAGE:
-    case USE_LIMIT:
+    case USE_SET_QUOTA:
         return MANAGE;
     default:
         return READ;
@@ -367,7 +367,7 @@ static int right_by_names (view_t *view, arena_t *arena, uint32_t user, uint64_t
             return rc < 0 ? rc : 0;
         uint64_t dir = get64 ((const uint8_t *)k.mv_data + 8);
         int here;
-        rc = rights_at (view, arena, user, dir, &here, err);
+        rc = permissions_at (view, arena, user, dir, &here, err);
         if (rc < 0)
             return rc;
         *right = here > *right ? here : *right;
@@ -382,38 +382,38 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
 {
     bool itself = use == USE_READ || use == USE_CHANGE || use == USE_MANAGE;
     bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    bool tree = directory && (use == USE_TREE || use == USE_INSTEAD);
+    bool tree = directory && (use == USE_REMOVE_TREE || use == USE_RESTORE_TO);
     int need = least (use, at), right = 0;
     uint64_t dir, *ways;
     size_t n;
 
-    if (use == USE_LIMIT && at->inode == ROOT_INODE)
+    if (use == USE_SET_QUOTA && at->inode == ROOT_INODE)
         return 0;
     /* What a directory said that is gone is not asked any more. */
-    if ((use == USE_PAST || use == USE_AGAIN) && at->rest_len > 0)
+    if ((use == USE_HISTORY || use == USE_RESTORE_FROM) && at->rest_len > 0)
         return 0;
     int rc = judged (view, arena, at, itself, &dir, err);
     if (rc == 0)
-        rc = rights_at (view, arena, user, dir, &right, err);
+        rc = permissions_at (view, arena, user, dir, &right, err);
     if (rc < 0)
         return rc;
     if (right < need && at->inode && !at->parent && !directory && !view->at)
         rc = right_by_names (view, arena, user, at->inode, &right, err);
     if (right >= need && tree)
-        rc = rights_least (view, arena, user, at->inode, &right, err);
+        rc = permissions_min_in_tree (view, arena, user, at->inode, &right, err);
     if (rc < 0 || right >= need)
         return rc < 0 ? rc : 1;
-    if (need == WRITE && right == ADD && at->inode && use != USE_TREE && !tree)
+    if (need == WRITE && right == ADD && at->inode && use != USE_REMOVE_TREE && !tree)
         return is_young (view, arena, user, at->inode, now, err);
-    if (use == USE_TREE)
-        return parts_clears (view, arena, user, at, now, err);
+    if (use == USE_REMOVE_TREE)
+        return multipart_may_remove (view, arena, user, at, now, err);
     if (use > USE_ENSURE || !directory)
         return 0;
-    rc = rights_at (view, arena, user, at->inode, &right, err);
+    rc = permissions_at (view, arena, user, at->inode, &right, err);
     if (rc < 0 || right >= READ)
         return rc < 0 ? rc : 1;
-    rc = rights_ways (view, arena, user, &ways, &n, err);
-    return rc < 0 ? rc : rights_has (ways, n, at->inode);
+    rc = permissions_visible_dirs (view, arena, user, &ways, &n, err);
+    return rc < 0 ? rc : permissions_dirs_contain (ways, n, at->inode);
 }
 
 /* It tells of nothing but the user. */
@@ -421,26 +421,26 @@ static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
 {
     uint64_t *ways;
     size_t n;
-    int rc = rights_ways (view, arena, user, &ways, &n, err);
+    int rc = permissions_visible_dirs (view, arena, user, &ways, &n, err);
 
     if (rc < 0 || n > 0)
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
     return fail (err, DFS_EPERM, "permission denied: nothing is shared with %s yet",
-                 people_name (view->catalog, user));
+                 principal_name (view->catalog, user));
 }
 
-int rights_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+int permissions_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
                      unsigned flags, enum use use, uint64_t now, dfs_error_t *err)
 {
     view_t asked = *view;
     place_t at = {0};
 
-    if (use == USE_NOTHING || people_admin (view->catalog, user))
+    if (use == USE_NOTHING || principal_is_admin (view->catalog, user))
         return 0;
     if (use == USE_ADMIN)
         return fail (err, DFS_EPERM, "only for administrators");
     if (use < USE_MANAGE &&
-        rights_whole (view, arena, user, use <= USE_PAST ? READ : WRITE))
+        permissions_everywhere (view, arena, user, use <= USE_HISTORY ? READ : WRITE))
         return 0;
     asked.asker = user;
     int rc = walk (&asked, arena, where, flags | WALK_PARENTS, &at, err);
@@ -459,16 +459,16 @@ int rights_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t 
     return rc > 0 ? 0 : rc < 0 ? rc : deny (view, arena, user, err);
 }
 
-int rights_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+int permissions_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
                   unsigned flags, enum use use, dfs_error_t *err)
 {
-    return rights_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
+    return permissions_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
 }
 
-int rights_follow (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
 {
     int right = READ;
-    int rc = view->asker ? rights_at (view, arena, view->asker, dir, &right, err) : 0;
+    int rc = view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
 
     return rc < 0 ? rc : right >= READ ? 0 : refuse (err, DFS_EPERM);
 }

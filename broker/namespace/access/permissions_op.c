@@ -59,7 +59,7 @@ static need_t need_of (const Dfs__Op *op)
         need.flags = object (op->commit->object);
         return need;
     case DFS__OP__OP_MKDIR:
-        need = AT (op->mkdir, parts_is_top (&op->mkdir->path, op->mkdir->path_base)
+        need = AT (op->mkdir, multipart_is_root (&op->mkdir->path, op->mkdir->path_base)
                                   ? USE_NOTHING
                                   : missing (op->mkdir->object));
         need.flags =
@@ -78,7 +78,7 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_RMDIR:
         return AT (op->rmdir, USE_REMOVE);
     case DFS__OP__OP_UNLINK:
-        need = AT (op->unlink, op->unlink->recursive ? USE_TREE : USE_REMOVE);
+        need = AT (op->unlink, op->unlink->recursive ? USE_REMOVE_TREE : USE_REMOVE);
         need.flags = object (op->unlink->object);
         return need;
     case DFS__OP__OP_RENAME:
@@ -94,8 +94,8 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_LINK: /* by its other name it can be changed */
         return FROM_TO (op->link, USE_CHANGE, USE_ENSURE);
     case DFS__OP__OP_RESTORE:
-        need = AT (op->restore, USE_AGAIN);
-        need.other = USE_INSTEAD;
+        need = AT (op->restore, USE_RESTORE_FROM);
+        need.other = USE_RESTORE_TO;
         need.to = (where_t){op->restore->to_base, op->restore->to.data,
                             op->restore->to.len};
         return need;
@@ -112,7 +112,7 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_QUOTA_SET:
         if (op->quota_set->who)
             return need;
-        need = AT (op->quota_set, USE_LIMIT);
+        need = AT (op->quota_set, USE_SET_QUOTA);
         need.flags = WALK_FOLLOW;
         return need;
     case DFS__OP__OP_KEY_EDIT: /* everybody's own */
@@ -155,45 +155,45 @@ static need_t need_of (const Dfs__Op *op)
 }
 #pragma GCC diagnostic pop
 
-int rights_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
     view_t then = *op->view;
     need_t need = need_of (what);
     int rc = 0;
 
     op->proves = false;
-    if (people_gateway (op->view->catalog, op->user) &&
+    if (principal_is_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN)
         return fail (err, DFS_EPERM, "a gateway changes only what others ask it to");
     if (what->op_case == DFS__OP__OP_RESTORE && restore_is_decided (op, what->restore))
         return 0;
-    rc = home_check (op, &need.where, need.flags, need.use, err);
+    rc = mirror_check_writable (op, &need.where, need.flags, need.use, err);
     if (rc == 0)
-        rc = home_check (op, &need.to, need.to_flags, need.other, err);
+        rc = mirror_check_writable (op, &need.to, need.to_flags, need.other, err);
     if (rc < 0)
         return rc;
-    if (people_admin (op->view->catalog, op->user))
+    if (principal_is_admin (op->view->catalog, op->user))
         return 0;
     /* A gateway has seen what it names: it hashed that, or read it for who asks. */
     op->proves =
-        !people_gateway (op->view->catalog, op->asker) &&
-        !rights_whole (op->view, op->scratch, op->asker, DFS__RIGHT__RIGHT_READ);
+        !principal_is_gateway (op->view->catalog, op->asker) &&
+        !permissions_everywhere (op->view, op->scratch, op->asker, DFS__RIGHT__RIGHT_READ);
     if (need.at)
-        rc = past_view (op->view, need.at, op->index, &then, err);
+        rc = history_view (op->view, need.at, op->index, &then, err);
     if (rc == 0)
-        rc = rights_check_at (need.at ? &then : op->view, op->scratch, op->user,
+        rc = permissions_check_at (need.at ? &then : op->view, op->scratch, op->user,
                               &need.where, need.flags, need.use, op->time, err);
     return rc < 0 || need.other == USE_NOTHING
                ? rc
-               : rights_check_at (op->view, op->scratch, op->user, &need.to,
+               : permissions_check_at (op->view, op->scratch, op->user, &need.to,
                                   need.to_flags, need.other, op->time, err);
 }
 
 /* --- what is said at a directory --- */
 
-int rights_lose (op_t *op, dfs_error_t *err)
+int permissions_note_revoked (op_t *op, dfs_error_t *err)
 {
-    return acl_count (op, 0, true, err);
+    return acl_update_totals (op, 0, true, err);
 }
 
 /* *DIR becomes the directory above it; 0: there is none. */
@@ -226,7 +226,7 @@ static int find_said (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
     return rc;
 }
 
-int rights_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+int permissions_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
 {
     bool closed;
 
@@ -241,16 +241,16 @@ int rights_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
         if (rc == 0)
             rc = find_said (op, &to, &closed, err);
     }
-    return rc < 0 || to == from ? rc : rights_lose (op, err);
+    return rc < 0 || to == from ? rc : permissions_note_revoked (op, err);
 }
 
 static int find_who (const catalog_t *catalog, const char *name, uint32_t *who,
                      dfs_error_t *err)
 {
-    const Dfs__User *user = people_find (catalog, name);
+    const Dfs__User *user = principal_find (catalog, name);
 
     *who = user ? user->id : 0;
-    return user || people_everyone (name)
+    return user || principal_is_everyone (name)
                ? 0
                : fail (err, DFS_ENOENT, "no user or group '%.63s'", name);
 }
@@ -277,11 +277,11 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
         rc = fail (err, DFS_EINVAL, "nothing is above the root");
     if (rc == 0 && ask->who)
         rc = find_who (&op->ns->catalog, ask->who, &share.who, err);
-    if (rc == 0 && program_find (&op->ns->catalog, share.who))
+    if (rc == 0 && principal_program_key (&op->ns->catalog, share.who))
         rc = fail (err, DFS_EINVAL, "%s is a key of %s, and may what %s may", ask->who,
-                   people_name (&op->ns->catalog, program_owner (&op->ns->catalog, share.who)),
-                   people_name (&op->ns->catalog, program_owner (&op->ns->catalog, share.who)));
-    if (rc == 0 && people_gateway (&op->ns->catalog, share.who))
+                   principal_name (&op->ns->catalog, principal_owner (&op->ns->catalog, share.who)),
+                   principal_name (&op->ns->catalog, principal_owner (&op->ns->catalog, share.who)));
+    if (rc == 0 && principal_is_gateway (&op->ns->catalog, share.who))
         rc = fail (err, DFS_EINVAL, "%s is a gateway, and only speaks for others",
                    ask->who);
     if (rc == 0)
@@ -301,7 +301,7 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
             shares[n++] = acl.shares[i];
     }
     /* Who makes something private goes on with what they could do there. */
-    bool keeps = ask->closed && !ask->who && !people_admin (&op->ns->catalog, op->user);
+    bool keeps = ask->closed && !ask->who && !principal_is_admin (&op->ns->catalog, op->user);
     if (keeps) {
         share.who = op->user;
         size_t kept = 0;
@@ -327,13 +327,13 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
         acl.has_closed = acl.closed = ask->closed;
         lost |= ask->closed;
     }
-    rc = ask->home ? home_say (op, ask->home, &acl, err) : 0;
+    rc = ask->home ? mirror_set_primary (op, ask->home, &acl, err) : 0;
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);
     inode_touch (op, at.inode); /* mirrors record permissions */
     rc = acl_write (op, at.inode, &acl, err);
-    return rc < 0 ? rc : acl_count (op, acl.closed - was_private, lost, err);
+    return rc < 0 ? rc : acl_update_totals (op, acl.closed - was_private, lost, err);
 }
 
 /* --- questions --- */
@@ -354,7 +354,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
     dfs__rights_reply__init (out);
     arena_reset (self->scratch);
     if (rc == 0)
-        rc = rights_check (&self->view, self->scratch, asker, WHERE (ask), WALK_FOLLOW,
+        rc = permissions_check (&self->view, self->scratch, asker, WHERE (ask), WALK_FOLLOW,
                            USE_READ, err);
     if (rc == 0)
         rc = walk_existing (&self->view, self->scratch, WHERE (ask), WALK_FOLLOW, &at,
@@ -364,7 +364,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
     if (rc == 0 && ask->who && who == 0)
         who = ANYONE;
     if (rc == 0)
-        rc = rights_at (&self->view, self->scratch, who,
+        rc = permissions_at (&self->view, self->scratch, who,
                         at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent,
                         &right, err);
     if (rc == 0)
@@ -374,15 +374,15 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
         return rc;
     out->has_right = right > 0;
     out->right = (Dfs__Right)right;
-    set_field (out, admin, who != 0 && people_admin (catalog, who));
+    set_field (out, admin, who != 0 && principal_is_admin (catalog, who));
     if (rc == 0)
         return 0;
     set_field (out, closed, acl->closed);
     out->rows = arena_alloc (arena, (acl->n_shares + 1) * sizeof *out->rows);
     for (size_t i = 0; out->rows && i < acl->n_shares; i++) {
         const Dfs__Share *share = acl->shares[i];
-        const char *name = people_name (catalog, share->who);
-        const char *by = share->by ? people_name (catalog, share->by) : NULL;
+        const char *name = principal_name (catalog, share->who);
+        const char *by = share->by ? principal_name (catalog, share->by) : NULL;
         if (is_void (catalog, share))
             continue;
         Dfs__RightsRow *row = arena_alloc (arena, sizeof *row);
@@ -394,7 +394,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
         row->by = by ? arena_dup (arena, by, strlen (by)) : NULL;
         row->has_time_ns = share->has_time_ns;
         row->time_ns = share->time_ns;
-        set_field (row, counts, people_counts (catalog, share->who, who));
+        set_field (row, counts, principal_includes (catalog, share->who, who));
         out->rows[out->n_rows++] = row;
     }
     return out->rows ? 0 : refuse (err, DFS_ENOMEM);

@@ -13,7 +13,7 @@ bool namespace_reads_all (namespace_t *self, uint32_t user)
 {
     arena_reset (self->leaf);
     return state_begin (self, NULL) == 0 &&
-           rights_whole (&self->view, self->leaf, user, DFS__RIGHT__RIGHT_READ);
+           permissions_everywhere (&self->view, self->leaf, user, DFS__RIGHT__RIGHT_READ);
 }
 
 uint64_t namespace_rights_lost (namespace_t *self)
@@ -77,7 +77,7 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, b
         if (root->shares[i]->right >= DFS__RIGHT__RIGHT_READ)
             everyone |= mark (root->shares[i], users, n, out);
     for (size_t i = 0; i < n; i++)
-        out[i] = people_admin (&self->catalog, users[i]->id) ||
+        out[i] = principal_is_admin (&self->catalog, users[i]->id) ||
                  (open && !users[i]->gateway && (everyone || out[i]));
     for (size_t i = 0; i < n; i++) { /* programs: with their owner */
         const bool *owner =

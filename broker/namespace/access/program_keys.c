@@ -23,25 +23,25 @@ enum {
     FORGOTTEN = 2,              /* ...so many for each that is removed */
 };
 
-const Dfs__User *program_find (const catalog_t *catalog, uint32_t user)
+const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
 
     return found && found->owner ? found : NULL;
 }
 
-uint32_t program_owner (const catalog_t *catalog, uint32_t user)
+uint32_t principal_owner (const catalog_t *catalog, uint32_t user)
 {
-    const Dfs__User *program = program_find (catalog, user);
+    const Dfs__User *program = principal_program_key (catalog, user);
 
     return program ? program->owner : user;
 }
 
-bool program_gives (const catalog_t *catalog, uint32_t user)
+bool principal_may_chown (const catalog_t *catalog, uint32_t user)
 {
-    const Dfs__User *program = program_find (catalog, user);
+    const Dfs__User *program = principal_program_key (catalog, user);
 
-    return program ? program->mount : people_admin (catalog, user);
+    return program ? program->mount : principal_is_admin (catalog, user);
 }
 
 static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
@@ -73,7 +73,7 @@ static int forget_old (op_t *op, dfs_error_t *err)
     return rc;
 }
 
-int programs_remove (op_t *op, uint32_t owner, dfs_error_t *err)
+int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     int rc = 0;
@@ -92,12 +92,12 @@ static int check_owner (const op_t *op, const Dfs__OpKeyEdit *ask,
     const catalog_t *catalog = &op->ns->catalog;
     const char *name = ask->owner;
 
-    *owner = name ? people_find (catalog, name) : catalog_user (catalog, op->user);
-    if (program_find (catalog, op->user))
+    *owner = name ? principal_find (catalog, name) : catalog_user (catalog, op->user);
+    if (principal_program_key (catalog, op->user))
         return fail (err, DFS_EPERM, "a program makes no keys");
-    if (name && !people_admin (catalog, op->user) && (!*owner || (*owner)->id != op->user))
+    if (name && !principal_is_admin (catalog, op->user) && (!*owner || (*owner)->id != op->user))
         return fail (err, DFS_EPERM, "only administrators make keys for others");
-    if (ask->mount && !people_admin (catalog, op->user))
+    if (ask->mount && !principal_is_admin (catalog, op->user))
         return fail (err, DFS_EPERM,
                      "only administrators make keys that speak for a machine");
     if (!*owner || (*owner)->group || (*owner)->owner || (*owner)->gateway)
@@ -124,7 +124,7 @@ static int check_way (const catalog_t *catalog, const Dfs__OpKeyEdit *ask,
     if (ask->has_key == (ask->access != NULL))
         return fail (err, DFS_EINVAL, "a program has one key");
     if (ask->has_key)
-        return people_check_key (catalog, &ask->key, err);
+        return users_check_key (catalog, &ask->key, err);
     if (strspn (ask->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != ACCESS_LEN ||
         strlen (ask->access) != ACCESS_LEN)
         return fail (err, DFS_EINVAL, "an id has %d letters and digits", ACCESS_LEN);
@@ -144,7 +144,7 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *ask, uint32_t owner, uint64
 
     if (!ask->has_path || !ask->has_most || ask->most > DFS__RIGHT__RIGHT_WRITE)
         return fail (err, DFS_EINVAL, "a program may read, add or write in a directory");
-    int rc = rights_check_at (op->view, op->scratch, owner, WHERE (ask), WALK_FOLLOW,
+    int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (ask), WALK_FOLLOW,
                               USE_READ, op->time, err);
     if (rc == 0)
         rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
@@ -153,7 +153,7 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *ask, uint32_t owner, uint64
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "a key reaches a directory");
     if (rc == 0)
-        rc = rights_at (op->view, op->scratch, owner, at.inode, &right, err);
+        rc = permissions_at (op->view, op->scratch, owner, at.inode, &right, err);
     *dir = at.inode;
     return rc < 0 || right >= (int)ask->most
                ? rc
@@ -173,7 +173,7 @@ static int add (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
 
     if (rc == 0)
         rc = check_owner (op, ask, &owner, err);
-    if (rc == 0 && people_find (catalog, ask->name))
+    if (rc == 0 && principal_find (catalog, ask->name))
         rc = fail (err, DFS_EEXIST, "there is a user or key of this name");
     if (rc == 0)
         rc = check_room (catalog, owner->id, err);
@@ -205,9 +205,9 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
 
     if (!ask->remove)
         return add (op, ask, err);
-    const Dfs__User *old = people_find (catalog, ask->name);
+    const Dfs__User *old = principal_find (catalog, ask->name);
     if (!old || !old->owner ||
-        (old->owner != op->user && !people_admin (catalog, op->user)))
+        (old->owner != op->user && !principal_is_admin (catalog, op->user)))
         return fail (err, DFS_ENOENT, "no such key");
     int rc = write_removed (op, old, err);
     if (rc == 0)
@@ -229,7 +229,7 @@ static const Dfs__User *by_access (const catalog_t *catalog, const char *id)
  * older clusters run theirs. */
 static bool is_door (const catalog_t *catalog, uint32_t asker)
 {
-    return people_gateway (catalog, asker) || people_admin (catalog, asker);
+    return principal_is_gateway (catalog, asker) || principal_is_admin (catalog, asker);
 }
 
 /* PROGRAM (may be NULL) has a key of access that is good, and ASKER may find its
@@ -252,13 +252,13 @@ static bool is_person (const catalog_t *catalog, uint32_t who)
            !user->disabled;
 }
 
-int program_speaks (op_t *op, uint32_t who, dfs_error_t *err)
+int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
 
     if (!who)
         return 0;
-    if (!may_find (catalog, program_find (catalog, who), op->asker) &&
+    if (!may_find (catalog, principal_program_key (catalog, who), op->asker) &&
         !(is_door (catalog, op->asker) && is_person (catalog, who)))
         return fail (err, DFS_EPERM, "who is spoken for cannot come in any more");
     op->user = who;
@@ -281,9 +281,9 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     uint64_t dir = program->dir;
     int rc = state_begin (self, err);
     if (rc == 0)
-        rc = settings_owner (&self->view, &dir, err);
+        rc = dir_settings_resolve (&self->view, &dir, err);
     if (rc == 0)
-        rc = history_path (self, arena, dir, &path, err);
+        rc = dir_path_get (self, arena, dir, &path, err);
     arena_reset (self->scratch);
     if (rc == 0)
         rc = walk_existing (&self->view, self->scratch,
@@ -293,7 +293,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
         rc = fail (err, DFS_ENOENT, "the directory of this key no longer exists");
     self->view.ways = self->ways;
     if (rc == 0)
-        rc = rights_least (&self->view, self->scratch, program->id, dir, &right, err);
+        rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir, &right, err);
     self->view.ways = NULL;
     if (rc < 0)
         return rc;
@@ -329,7 +329,7 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
     if (rc == 0)
         rc = inode_must (&self->view, self->scratch, at.inode, &rec, err);
     if (rc == 0)
-        rc = xattrs_tell (arena, rec, NULL, &attr, err);
+        rc = xattrs_describe (arena, rec, NULL, &attr, err);
     out->settings = attr.xattrs;
     for (size_t i = 0; rc == 0 && i < attr.n_xattrs; i++)
         if (path_xattr_is_setting (attr.xattrs[i]->name.data, attr.xattrs[i]->name.len))

@@ -8,17 +8,17 @@
 
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err);
 /* NULL: USER is no program. */
-const Dfs__User *program_find (const catalog_t *catalog, uint32_t user);
+const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user);
 /* The owner of a program; others are their own. */
-uint32_t program_owner (const catalog_t *catalog, uint32_t user);
+uint32_t principal_owner (const catalog_t *catalog, uint32_t user);
 /* USER may say whose files are on their machine: an administrator, a broker, or the mount
  * of a whole machine. */
-bool program_gives (const catalog_t *catalog, uint32_t user);
+bool principal_may_chown (const catalog_t *catalog, uint32_t user);
 /* The operation is that of WHO (0: of who asks), a program with a key of access or a
  * person who logged in. Who asks may speak for them: else DFS_EPERM. */
-int program_speaks (op_t *op, uint32_t who, dfs_error_t *err);
+int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err);
 /* OWNER is removed: so are their programs. The catalog is as before until it is loaded
  * again. */
-int programs_remove (op_t *op, uint32_t owner, dfs_error_t *err);
+int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err);
 
 #endif

@@ -28,7 +28,7 @@ static int check (view_t *view, arena_t *arena, uint64_t id, bool above,
                    : dirstat_is_within (&now, arena, id, now.restore_root, err);
     else if (rc > 0)
         rc = above ? 0
-                   : links_within (&now, arena, id, rec, now.restore_root, LINKS_ANY,
+                   : hardlinks_within (&now, arena, id, rec, now.restore_root, HARDLINKS_ANY,
                                    err);
     view->broken |= now.broken;
     return rc > 0 ? restore_gate_refuse (err) : rc;

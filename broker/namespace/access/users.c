@@ -20,7 +20,7 @@ enum {
 };
 #define INVITATION_KEPT (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
 
-const Dfs__User *people_find (const catalog_t *catalog, const char *name)
+const Dfs__User *principal_find (const catalog_t *catalog, const char *name)
 {
     for (size_t i = 0; i < catalog->n_users; i++)
         if (!catalog->users[i]->removed && strcmp (catalog->users[i]->name, name) == 0)
@@ -28,33 +28,33 @@ const Dfs__User *people_find (const catalog_t *catalog, const char *name)
     return NULL;
 }
 
-bool people_admin (const catalog_t *catalog, uint32_t user)
+bool principal_is_admin (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
 
     return !user || (found && found->admin && !found->disabled && !found->removed);
 }
 
-bool people_gateway (const catalog_t *catalog, uint32_t user)
+bool principal_is_gateway (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
 
     return found && found->gateway;
 }
 
-bool people_everyone (const char *name)
+bool principal_is_everyone (const char *name)
 {
     return strcmp (name, KEYS_EVERYONE) == 0;
 }
 
-const char *people_name (const catalog_t *catalog, uint32_t who)
+const char *principal_name (const catalog_t *catalog, uint32_t who)
 {
     const Dfs__User *user = who ? catalog_user (catalog, who) : NULL;
 
     return user ? user->name : who ? "?" : KEYS_EVERYONE;
 }
 
-bool people_counts (const catalog_t *catalog, uint32_t who, uint32_t user)
+bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user)
 {
     const Dfs__User *group = who && who != user ? catalog_user (catalog, who) : NULL;
 
@@ -80,7 +80,7 @@ static Dfs__UserKey *key_of (const Dfs__User *user, const ProtobufCBinaryData *k
 }
 
 /* A key lets in as one user. */
-int people_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
+int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
                       dfs_error_t *err)
 {
     if (key->len != 32)
@@ -119,18 +119,18 @@ static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *e
     for (size_t i = 0; i < user->n_keys; i++)
         if (!is_over (user->keys[i], op->time))
             keys[n++] = user->keys[i];
-    if (n >= PEOPLE_KEYS)
+    if (n >= USER_KEYS_MAX)
         return fail (err, DFS_ETOOBIG,
                      "%s has %d keys, and no more are kept: 'dfs-client admin user "
                      "forget' takes those of a machine away",
-                     user->name, PEOPLE_KEYS);
+                     user->name, USER_KEYS_MAX);
     keys[n++] = key;
     user->keys = keys;
     user->n_keys = n;
     return 0;
 }
 
-int people_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
+int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
 {
     int rc = catalog_check_room (&op->ns->catalog, user, err);
 
@@ -155,7 +155,7 @@ static int check_last (const catalog_t *catalog, const Dfs__User *user,
 {
     for (size_t i = 0; i < catalog->n_users; i++) {
         const Dfs__User *other = catalog->users[i];
-        if (other != user && comes_in (other) && people_admin (catalog, other->id))
+        if (other != user && comes_in (other) && principal_is_admin (catalog, other->id))
             return 0;
     }
     return !user->admin ? 0
@@ -171,7 +171,7 @@ static int asked_key (op_t *op, const Dfs__OpUserEdit *ask, Dfs__UserKey **key,
 
     if (rc < 0 || !ask->has_key)
         return rc;
-    rc = people_check_key (&op->ns->catalog, &ask->key, err);
+    rc = users_check_key (&op->ns->catalog, &ask->key, err);
     if (rc < 0)
         return rc;
     Dfs__UserKey *made = arena_alloc (op->scratch, sizeof *made);
@@ -196,7 +196,7 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
     Dfs__UserKey *key = NULL;
     int rc = keys_check_user (ask->name, err);
 
-    if (rc == 0 && people_find (catalog, ask->name))
+    if (rc == 0 && principal_find (catalog, ask->name))
         rc = fail (err, DFS_EEXIST, "there is a user of this name");
     if (rc == 0 && catalog->n_users >= USERS_MAX)
         rc = fail (err, DFS_ETOOBIG, "too many users");
@@ -214,7 +214,7 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
         set_field (&user, gateway, true);
     user.keys = &key;
     user.n_keys = key != NULL;
-    return people_write (op, &user, err);
+    return users_write (op, &user, err);
 }
 
 /* USER, a copy of OLD, without the keys of the machine LABEL. */
@@ -250,8 +250,8 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
     if (ask->step == DFS__USER_STEP__USER_ADD)
         return add_user (op, ask, err);
     if (ask->step == DFS__USER_STEP__USER_GUEST)
-        return people_guest (op, ask, err);
-    const Dfs__User *old = people_find (catalog, ask->name);
+        return users_set_remote (op, ask, err);
+    const Dfs__User *old = principal_find (catalog, ask->name);
     if (!old || old->group)
         return fail (err, DFS_ENOENT, "no such user");
     Dfs__User user = *old;
@@ -276,7 +276,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
         user.n_keys = 0;
         user.access = NULL;
         if (rc == 0)
-            rc = programs_remove (op, user.id, err);
+            rc = program_keys_remove_all (op, user.id, err);
         break;
     case DFS__USER_STEP__USER_FORGET:
         rc = forget_machine (op, old, &user, ask->label ? ask->label : "", err);
@@ -285,7 +285,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
         rc = fail (err, DFS_EINVAL, "what becomes of the user is not said");
     }
     if (rc == 0)
-        rc = people_write (op, &user, err);
+        rc = users_write (op, &user, err);
     /* Their programs went, too. */
     return rc < 0 || ask->step != DFS__USER_STEP__USER_REMOVE
                ? rc
@@ -308,7 +308,7 @@ static void set_member (Dfs__User *group, uint32_t member, bool remove)
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *ask, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = people_find (catalog, ask->name);
+    const Dfs__User *old = principal_find (catalog, ask->name);
     Dfs__User group = DFS__USER__INIT;
     int rc = keys_check_user (ask->name, err);
 
@@ -334,7 +334,7 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *ask, dfs_error_t *err)
     for (size_t i = 0; i < group.n_members; i++)
         group.members[i] = old->members[i];
     for (size_t i = 0; i < ask->n_members; i++) {
-        const Dfs__User *user = people_find (catalog, ask->members[i]);
+        const Dfs__User *user = principal_find (catalog, ask->members[i]);
         if (!user || user->group || user->owner || user->gateway)
             return fail (err, DFS_ENOENT, "no user '%.63s'", ask->members[i]);
         set_member (&group, user->id, ask->remove);
@@ -343,8 +343,8 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *ask, dfs_error_t *err)
         group.n_members = 0;
         set_field (&group, removed, true);
     }
-    rc = ask->remove ? rights_lose (op, err) : 0;
-    return rc < 0 ? rc : people_write (op, &group, err);
+    rc = ask->remove ? permissions_note_revoked (op, err) : 0;
+    return rc < 0 ? rc : users_write (op, &group, err);
 }
 
 /* --- what they do who were invited --- */
@@ -382,7 +382,7 @@ int op_join (op_t *op, const Dfs__OpJoin *ask, dfs_error_t *err)
                      date (invitation->ends_ns, when), old->name);
     int rc = check_label (ask->label, err);
     if (rc == 0)
-        rc = people_check_key (catalog, &ask->key, err);
+        rc = users_check_key (catalog, &ask->key, err);
     if (rc < 0)
         return rc;
     Dfs__User user = *old;
@@ -396,7 +396,7 @@ int op_join (op_t *op, const Dfs__OpJoin *ask, dfs_error_t *err)
     for (size_t i = 0; rc == 0 && i < user.n_keys; i++)
         if (user.keys[i] == invitation)
             user.keys[i] = &used;
-    return rc < 0 ? rc : people_write (op, &user, err);
+    return rc < 0 ? rc : users_write (op, &user, err);
 }
 
 /* --- who there is --- */
@@ -416,7 +416,7 @@ static int tell_usage (namespace_t *self, uint32_t user, arena_t *arena,
     dfs__user_usage__init (row);
     row->user = user;
     out->usages[out->n_usages++] = row;
-    return usage_tell (&usage, arena, &row->below, err);
+    return usage_describe (&usage, arena, &row->below, err);
 }
 
 /* Of USER, a copy, only what another cluster needs to let them in: no machines, no times. */
@@ -446,7 +446,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
                       arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
-    bool admin = people_admin (catalog, asker);
+    bool admin = principal_is_admin (catalog, asker);
     size_t room = PAGE_BYTES;
     int rc = state_begin (self, err);
 
@@ -473,7 +473,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
         }
         ProtobufCBinaryData path = {0};
         if (user.has_dir && !user.removed)
-            rc = history_path (self, arena, user.dir, &path, err);
+            rc = dir_path_get (self, arena, user.dir, &path, err);
         if (rc < 0)
             return rc;
         /* The catalog may change before the answer is sent. */

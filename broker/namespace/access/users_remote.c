@@ -26,7 +26,7 @@ static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *byte
                      Dfs__UserKey **out, dfs_error_t *err)
 {
     Dfs__UserKey *key = arena_alloc (op->scratch, sizeof *key);
-    int rc = key ? people_check_key (&op->ns->catalog, bytes, err)
+    int rc = key ? users_check_key (&op->ns->catalog, bytes, err)
                  : fail (err, DFS_ENOMEM, "no room for a key");
 
     if (rc < 0)
@@ -62,10 +62,10 @@ static int set_keys (op_t *op, const Dfs__OpUserEdit *ask, const Dfs__User *old,
     return rc;
 }
 
-int people_guest (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+int users_set_remote (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = people_find (catalog, ask->name);
+    const Dfs__User *old = principal_find (catalog, ask->name);
     Dfs__User user = DFS__USER__INIT;
     int rc = keys_check_guest (ask->name, err);
 
@@ -73,9 +73,9 @@ int people_guest (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
         rc = fail (err, DFS_EEXIST, "somebody else is called so, until they are removed");
     if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
         rc = fail (err, DFS_ETOOBIG, "too many users");
-    if (rc == 0 && ask->n_keys > PEOPLE_KEYS)
+    if (rc == 0 && ask->n_keys > USER_KEYS_MAX)
         rc = fail (err, DFS_ETOOBIG, "%zu keys: nobody has more than %d", ask->n_keys,
-                   PEOPLE_KEYS);
+                   USER_KEYS_MAX);
     if (rc < 0)
         return rc;
     if (old)
@@ -86,5 +86,5 @@ int people_guest (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
         set_field (&user, origin, ask->origin);
     }
     rc = set_keys (op, ask, old, &user, err);
-    return rc < 0 ? rc : people_write (op, &user, err);
+    return rc < 0 ? rc : users_write (op, &user, err);
 }

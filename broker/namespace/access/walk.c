@@ -206,7 +206,7 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
         Dfs__RecDentry *dentry;
         int rc = dentry_read (view, arena, dir, name, name_len, &dentry, err);
         if (rc == 0)
-            rc = past_absent (view, arena, dir, err);
+            rc = history_names_check_complete (view, arena, dir, err);
         if (rc < 0)
             return rc;
         *out = (place_t){.parent = dir, .name = name, .name_len = name_len};
@@ -222,7 +222,7 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
             (p < end || flags & WALK_FOLLOW)) {
             if (++links > SYMLINKS_MAX)
                 return refuse (err, DFS_ELOOP);
-            rc = rights_follow (view, arena, dir, err);
+            rc = permissions_check_symlink (view, arena, dir, err);
             if (rc < 0)
                 return rc;
             rc = expand (view, arena, out->inode, &p, &end, err);

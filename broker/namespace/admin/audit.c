@@ -197,7 +197,7 @@ static int forget_old (op_t *op, dfs_error_t *err)
     return 0;
 }
 
-int audit_note (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
     char text[TEXT] = "";
 
@@ -229,7 +229,7 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
     int rc = state_begin (self, err);
 
     dfs__audit_reply__init (out);
-    if (rc == 0 && !people_admin (&self->catalog, asker))
+    if (rc == 0 && !principal_is_admin (&self->catalog, asker))
         rc = fail (err, DFS_EPERM, "only administrators can read the audit log");
     out->rows = arena_alloc (arena, PAGE_ROWS * sizeof *out->rows);
     if (rc < 0 || !out->rows)
@@ -255,7 +255,7 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
         if (!row->what)
             return fail (err, DFS_ENOMEM, "out of memory for the reply");
         if (rec->has_user) {
-            const char *name = people_name (&self->catalog, rec->user);
+            const char *name = principal_name (&self->catalog, rec->user);
             row->user = arena_dup (arena, name, strlen (name));
         }
         out->rows[out->n_rows++] = row;

@@ -7,7 +7,7 @@
 #include "broker/namespace/db/state.h"
 
 /* WHAT was done. Nothing for changes of files: history has them. */
-int audit_note (op_t *op, const Dfs__Op *what, dfs_error_t *err);
+int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err);
 /* Records TEXT as an action of USER. An entry has at most one such record. */
 int audit_write (op_t *op, uint32_t user, const char *text, dfs_error_t *err);
 

@@ -80,7 +80,7 @@ int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err)
     for (size_t i = 0; rc == 0 && i < seed->n_users; i++)
         rc = catalog_check_user (seed->users[i], err);
     if (rc == 0)
-        rc = level_enter (op, seed->feature_level, NULL, err);
+        rc = format_level_enter (op, seed->feature_level, NULL, err);
     if (rc < 0)
         return rc;
     rc = write_seed (op, seed, err);

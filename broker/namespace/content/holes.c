@@ -13,7 +13,7 @@ static bool is_hole (const Dfs__RecExtent *extent)
     return extent_kind (extent) == DFS__EXTENT_KIND__EXTENT_HOLE;
 }
 
-uint64_t holes_in (Dfs__RecExtent *const *extents, size_t n)
+uint64_t holes_count (Dfs__RecExtent *const *extents, size_t n)
 {
     uint64_t bytes = 0;
 
@@ -58,7 +58,7 @@ int holes_after_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < n; i++) {
-        added += holes_in (edits[i].extents, edits[i].n);
+        added += holes_count (edits[i].extents, edits[i].n);
         if (removed < rec->hole_bytes)
             rc = count_removed (op, rec->root, &edits[i], &budget, &removed, err);
     }

@@ -8,7 +8,7 @@
 #include "broker/namespace/content/page_splice.h"
 
 /* Returns the number of bytes in the holes among N extents. */
-uint64_t holes_in (Dfs__RecExtent *const *extents, size_t n);
+uint64_t holes_count (Dfs__RecExtent *const *extents, size_t n);
 /* Computes the count that REC has after N EDITS. Changes nothing. */
 int holes_after_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
                        size_t n, uint64_t *holes, dfs_error_t *err);

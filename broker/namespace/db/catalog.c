@@ -280,7 +280,7 @@ int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
         return fail (err, DFS_ETOOBIG, "too many policies");
     rc = check_variant (&op->ns->catalog, &fresh, err);
     if (rc == 0)
-        rc = rules_take_over (op, &fresh, err);
+        rc = retention_inherit (op, &fresh, err);
     if (rc < 0)
         return rc;
     rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);

@@ -11,27 +11,27 @@ uint32_t namespace_level (const namespace_t *self)
     return atomic_load_explicit (&self->level, memory_order_relaxed);
 }
 
-bool level_has_table (uint32_t level, enum table table)
+bool format_level_has_table (uint32_t level, enum table table)
 {
-    return level_tables[table] <= level;
+    return format_level_tables[table] <= level;
 }
 
-size_t level_n_counters (uint32_t level)
+size_t format_level_n_counters (uint32_t level)
 {
     size_t n = 0;
 
-    while (n < C_COUNT && level_counters[n] <= level)
+    while (n < C_COUNT && format_level_counters[n] <= level)
         n++;
     return n;
 }
 
-void level_clear_counters (namespace_t *ns)
+void format_level_clear_counters (namespace_t *ns)
 {
-    for (size_t i = level_n_counters (namespace_level (ns)); i < C_COUNT; i++)
+    for (size_t i = format_level_n_counters (namespace_level (ns)); i < C_COUNT; i++)
         ns->counters[i] = 0;
 }
 
-int level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err)
+int format_level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err)
 {
     int rc = level_known (level, needs, "the cluster", err);
 
@@ -45,9 +45,9 @@ int level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err)
 /* Level 1 did not record how much history was pruned, nor the sizes of directories. */
 static int begin_level_2 (op_t *op, dfs_error_t *err)
 {
-    int rc = past_raise_whole (op, 0, op->index, err);
+    int rc = history_set_complete_from (op, 0, op->index, err);
 
-    return rc < 0 ? rc : dirstat_begin (op, err);
+    return rc < 0 ? rc : dirstat_backfill_start (op, err);
 }
 
 int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err)
@@ -57,7 +57,7 @@ int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err)
 
     if (ask->level <= before)
         return DFS_OK; /* asked for twice */
-    int known = level_enter (op, ask->level, ask->needs, err);
+    int known = format_level_enter (op, ask->level, ask->needs, err);
     if (known < 0)
         return known;
     Dfs__RecSeed seed = *ns->seed;

@@ -21,7 +21,7 @@ void state_hash_whole (const namespace_t *ns, uint8_t hash[16])
 {
     uint8_t packed[8 * C_COUNT];
     uint8_t *p = packed;
-    size_t n = level_n_counters (namespace_level (ns));
+    size_t n = format_level_n_counters (namespace_level (ns));
     for (size_t i = 0; i < n; i++)
         p = put64 (p, ns->counters[i]);
     unsigned __int128 sum = ns->sum + state_hash_record (T_META, "counters", 8, packed,

@@ -222,7 +222,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
 {
     view_t *view = op->view;
     namespace_t *ns = op->ns;
-    if (!level_has_table (namespace_level (ns), table))
+    if (!format_level_has_table (namespace_level (ns), table))
         return 0;
     ns->view.ways_epoch += table == T_ACL || table == T_USER;
     MDB_cursor *cursor = kept_cursor (view, table, err);
@@ -279,7 +279,7 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
 {
     const void *old;
     size_t len;
-    if (!level_has_table (namespace_level (op->ns), table))
+    if (!format_level_has_table (namespace_level (op->ns), table))
         return 0;
     op->ns->view.ways_epoch += table == T_ACL || table == T_USER;
     int rc = table_fetch (op->view, table, key, key_len, &old, &len, err);

@@ -109,7 +109,7 @@ static int check_level (fsck_t *f, const Dfs__RecState *state)
                     ", but the seed record says %" PRIu32,
                     state->format, seed->feature_level);
     for (int table = 0; rc >= 0 && table < T_COUNT; table++)
-        if (!level_has_table (state->format, (enum table)table) &&
+        if (!format_level_has_table (state->format, (enum table)table) &&
             table_size (&f->view, (enum table)table) > 0)
             fsck_fault (f,
                         "%s: the table has records, but does not exist at format level "

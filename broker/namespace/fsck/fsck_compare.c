@@ -35,7 +35,7 @@ static void check_content (fsck_t *f, uint64_t id, const Dfs__RecInode *inode)
             size += list[i]->length;
         extents += n;
         chunks += extents_chunks (list, n);
-        holes += holes_in (list, n);
+        holes += holes_count (list, n);
         if (n < TREE_GROUP)
             break;
     }

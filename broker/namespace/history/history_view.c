@@ -14,7 +14,7 @@
 #include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
 
-int past_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
+int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
                dfs_error_t *err)
 {
     if (at > applied)
@@ -22,7 +22,7 @@ int past_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
                      "version %" PRIu64 " is still to come: the last one is %" PRIu64,
                      at, applied);
     *out = *now;
-    out->at_ns = moment_time (out, at);
+    out->at_ns = time_index_time (out, at);
     out->at = at;
     return 0;
 }
@@ -45,10 +45,10 @@ static uint64_t whole_from (view_t *view, uint32_t policy)
     return own > all ? own : all;
 }
 
-int past_raise_whole (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err)
+int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err)
 {
     uint8_t key[4], value[8];
-    if (whole_of (op->view, policy) >= index || PLANTED_PAST (PAST_SILENT))
+    if (whole_of (op->view, policy) >= index || PLANTED_HISTORY (HISTORY_BUG_SILENT_PRUNE))
         return 0;
     past_alter (op);
     put32 (key, policy);
@@ -66,12 +66,12 @@ static void print_time (uint64_t time_ns, char out[32])
         out[0] = 0;
 }
 
-int past_gone (view_t *view, uint32_t policy, dfs_error_t *err)
+int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err)
 {
     char text[32], name[256];
     uint64_t whole = whole_from (view, policy);
-    uint64_t time = moment_time (view, whole);
-    snapshot_near (view, view->at, policy, name);
+    uint64_t time = time_index_time (view, whole);
+    snapshot_nearest (view, view->at, policy, name);
     const char *near = name[0] ? "; the nearest snapshot is " : "";
     if (whole <= view->at)
         return fail (err, DFS_EPRUNED, "version %" PRIu64 " is not kept any more%s%s",
@@ -84,13 +84,13 @@ int past_gone (view_t *view, uint32_t policy, dfs_error_t *err)
                  near, name);
 }
 
-bool past_is_whole (view_t *view, arena_t *arena, uint32_t policy)
+bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)
 {
     return view->at >= whole_from (view, policy) ||
            snapshot_covers (view, arena, view->at, policy);
 }
 
-int past_absent (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int history_names_check_complete (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     if (view->at == 0)
@@ -99,15 +99,15 @@ int past_absent (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
     if (rc < 0)
         return rc;
     uint32_t policy = rec->policy;
-    if (!past_is_whole (view, arena, policy))
-        return past_gone (view, policy, err);
+    if (!history_is_complete (view, arena, policy))
+        return history_refuse_pruned (view, policy, err);
     view_t now = *view;
     now.at = 0;
     rc = inode_read (&now, arena, dir, &rec, err);
     if (rc <= 0 || rec->pruned <= view->at ||
-        snapshot_spared (&now, arena, view->at, policy, rec->pruned))
+        snapshot_was_exempt (&now, arena, view->at, policy, rec->pruned))
         return rc < 0 ? rc : 0;
-    return past_gone (view, policy, err);
+    return history_refuse_pruned (view, policy, err);
 }
 
 /* --- which moment is meant --- */
@@ -124,10 +124,10 @@ static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *in
     print_time (time, text);
     if (time > now)
         return fail (err, DFS_EINVAL, "%s is in the future", text);
-    int rc = moment_find (&ns->view, time, ns->applied, index, err);
+    int rc = time_index_find (&ns->view, time, ns->applied, index, err);
     if (rc != 0)
         return rc;
-    uint64_t version, first = moment_first (&ns->view, &version);
+    uint64_t version, first = time_index_first (&ns->view, &version);
     char known[32];
     print_time (first, known);
     return fail (err, DFS_EPRUNED,
@@ -156,7 +156,7 @@ int namespace_moment (namespace_t *self, const Dfs__Moment *asked, uint64_t now_
     if (rc >= 0 && time)
         rc = find_time (self, time, now_ns, &out->index, err);
     if (rc >= 0)
-        rc = past_view (&self->view, out->index, self->applied, &view, err);
+        rc = history_view (&self->view, out->index, self->applied, &view, err);
     if (rc < 0)
         return rc;
     out->has_time_ns = view.at_ns != 0;

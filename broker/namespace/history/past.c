@@ -195,6 +195,6 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     past_alter (op);
     op->ns->counters[C_PAST]--;
     if (rc == 0 && table == T_PAST_INODE)
-        rc = settings_forget (op, get64 (row->key + 9), err);
+        rc = dir_settings_prune (op, get64 (row->key + 9), err);
     return rc < 0 ? rc : page_release (op, root, err);
 }

@@ -53,33 +53,33 @@ uint64_t past_history_max (const catalog_t *catalog, uint32_t policy);
 
 /* OUT is NOW as it was after index AT, of APPLIED. What it finds missing or damaged
  * does not break NOW. */
-int past_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
+int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
                dfs_error_t *err);
 /* From INDEX on nothing is missing of what POLICY keeps. */
-int past_raise_whole (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err);
+int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err);
 /* Nothing is missing at the view's moment of what is under POLICY. */
-bool past_is_whole (view_t *view, arena_t *arena, uint32_t policy);
+bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy);
 /* DFS_EPRUNED for something under POLICY (0: any) that is not kept any more. */
-int past_gone (view_t *view, uint32_t policy, dfs_error_t *err);
+int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err);
 /* A name that DIR does not have at the view's moment: 0, or DFS_EPRUNED when it may
  * have been there. */
-int past_absent (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
+int history_names_check_complete (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
 
 /* --- names of a directory, now and before --- */
 
-typedef struct past_names {
+typedef struct history_names_init {
     uint8_t key[KEY_MAX]; /* of dentry: the name found last, or to begin behind */
     size_t len;
-} past_names_t;
-enum { PAST_ENOUGH = 2 };
+} history_names_t;
+enum { HISTORY_NAMES_LIMIT = 2 };
 
 /* Before the first name of DIR behind AFTER. */
-void past_names (past_names_t *names, uint64_t dir, const void *after, size_t len);
+void history_names_init (history_names_t *names, uint64_t dir, const void *after, size_t len);
 /* To the next name that is there or was. 1, 0 at the end, negative. */
-int past_names_step (view_t *view, past_names_t *names, dfs_error_t *err);
+int history_names_step (view_t *view, history_names_t *names, dfs_error_t *err);
 /* To the next one that was there at the view's moment: *OUT, with VALUE packed and
- * borrowed. PAST_ENOUGH behind *MAX that were not. ARENA is reset at each name. */
-int past_names_next (view_t *view, arena_t *arena, past_names_t *names, size_t *max,
+ * borrowed. HISTORY_NAMES_LIMIT behind *MAX that were not. ARENA is reset at each name. */
+int history_names_next (view_t *view, arena_t *arena, history_names_t *names, size_t *max,
                      const void **value, size_t *len, Dfs__RecDentry **out,
                      dfs_error_t *err);
 

@@ -18,9 +18,9 @@ size_t snapshot_key (uint8_t key[KEY_MAX], uint64_t index, const char *name);
 int snapshot_next (view_t *view, arena_t *arena, uint64_t index, const char *name,
                    snapshot_row_t *out, dfs_error_t *err);
 /* Makes OUT of what a cursor found: 1, or negative. */
-int snapshot_take (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
+int snapshot_unpack (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
                    snapshot_row_t *out, dfs_error_t *err);
 /* It has what is under POLICY. */
-bool snapshot_has (const Dfs__RecSnapshot *rec, uint32_t policy);
+bool snapshot_has_policy (const Dfs__RecSnapshot *rec, uint32_t policy);
 
 #endif

@@ -62,7 +62,7 @@ static int thin (op_t *op, uint64_t second, dfs_error_t *err)
     return 0;
 }
 
-int moment_note (op_t *op, uint64_t before, dfs_error_t *err)
+int time_index_add (op_t *op, uint64_t before, dfs_error_t *err)
 {
     uint64_t second = op->time / SEC;
     uint8_t key[KEY_MAX], value[8];
@@ -74,7 +74,7 @@ int moment_note (op_t *op, uint64_t before, dfs_error_t *err)
     return rc < 0 ? rc : thin (op, second, err);
 }
 
-int moment_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *index,
+int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *index,
                  dfs_error_t *err)
 {
     uint64_t second = time_ns / SEC, at, last, next, any;
@@ -91,7 +91,7 @@ int moment_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *ind
     return rc < 0 ? rc : 1;
 }
 
-uint64_t moment_time (view_t *view, uint64_t index)
+uint64_t time_index_time (view_t *view, uint64_t index)
 {
     uint64_t low, high, second, first;
     if (row_from (view, 0, &low, &first, NULL) <= 0 || first > index ||
@@ -109,7 +109,7 @@ uint64_t moment_time (view_t *view, uint64_t index)
     return row_before (view, low + 1, &second, &first, NULL) > 0 ? second * SEC : 0;
 }
 
-uint64_t moment_first (view_t *view, uint64_t *index)
+uint64_t time_index_first (view_t *view, uint64_t *index)
 {
     uint64_t second;
     return row_from (view, 0, &second, index, NULL) > 0 ? second * SEC : 0;

@@ -33,7 +33,7 @@ int remake_pages (op_t *op, const Dfs__RecInode *rec, uint32_t policy, uint64_t 
 static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                               dfs_error_t *err)
 {
-    bool gives = program_gives (&op->ns->catalog, op->user);
+    bool gives = principal_may_chown (&op->ns->catalog, op->user);
     inode_part_owner (op, rec);
     if (set->has_mode)
         inherit_set_mode (rec, set->mode, set->setuid);
@@ -54,7 +54,7 @@ static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode
 int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                       dfs_error_t *err)
 {
-    int rc = xattrs_forget_content (op, rec, err);
+    int rc = xattrs_drop_content (op, rec, err);
     if (rc < 0 || !set)
         return rc;
     if (set->path_base || set->path.len || set->has_policy)
@@ -78,7 +78,7 @@ static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
 {
     bool same = (!set->has_uid || (rec->has_uid && rec->uid == set->uid)) &&
                 (!set->has_gid || (rec->has_gid && rec->gid == set->gid));
-    return same || program_gives (&op->ns->catalog, op->user)
+    return same || principal_may_chown (&op->ns->catalog, op->user)
                ? 0
                : fail (err, DFS_EPERM,
                        "only a key made with --mount gives files to users of a machine");
@@ -102,7 +102,7 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     if (setattr->has_policy) {
         rc = catalog_assign (&op->ns->catalog, setattr->policy, err);
         if (rc == 0)
-            rc = rules_leave (op, rec->policy, setattr->policy, err);
+            rc = retention_check_reassign (op, rec->policy, setattr->policy, err);
         if (rc < 0)
             return rc;
         remake = root && setattr->policy != rec->policy;
@@ -118,6 +118,6 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     if (setattr->has_policy)
         set_field (rec, policy, setattr->policy);
     answer (op, at.inode, rec);
-    changed_note (op, at.parent, at.name, at.name_len, at.inode);
+    recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
     return inode_replace (op, at.inode, rec, err);
 }

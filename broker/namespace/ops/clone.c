@@ -70,7 +70,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = xattrs_keep_settings (op->scratch, rec, then, err);
     if (rc == 0 &&
         namespace_level (op->ns) < 3) { /* level 2 rolls the policy back too */
-        rc = rules_leave (op, rec->policy, then->policy, err);
+        rc = retention_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
     if (rc == 0)
@@ -89,7 +89,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     place_t from, to;
     view_t view = *op->view;
     Dfs__RecInode *rec;
-    int rc = clone->at ? past_view (op->view, clone->at, op->index - 1, &view, err) : 0;
+    int rc = clone->at ? history_view (op->view, clone->at, op->index - 1, &view, err) : 0;
     if (rc == 0)
         rc = find (op, clone->at ? &view : op->view, clone, &from, &rec, err);
     if (rc == 0)
@@ -112,7 +112,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         namespace_level (op->ns) >= 3)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
     if (rc == 0)
-        rc = old ? quota_check_for (op, &to, &its, usage_owner (old), err)
+        rc = old ? quota_check_new_for (op, &to, &its, usage_owner (old), err)
                  : quota_check_new (op, &to, &its, err);
     if (rc == 0)
         rc = make_parents (op, &to, err);
@@ -124,7 +124,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     uint64_t id;
     inode_init (op, &copy, rec->type, rec->mode, rec->policy, &id);
     take_content (&copy, rec);
-    links_begin (op, &copy, to.parent);
+    hardlinks_set_parent (op, &copy, to.parent);
     answer (op, id, &copy);
     if (old)
         inherit_from_replaced (op, old, clone->object, &copy);

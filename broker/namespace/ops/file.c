@@ -253,7 +253,7 @@ static void set_content (plan_t *plan, uint64_t root, Dfs__RecInode *rec)
     bool append = plan->append;
     uint64_t chunks = plan->staged.chunks + extents_chunks (plan->extents, plan->n);
     uint64_t extents = plan->staged.extents + plan->n;
-    uint64_t holes = plan->staged.hole_bytes + holes_in (plan->extents, plan->n);
+    uint64_t holes = plan->staged.hole_bytes + holes_count (plan->extents, plan->n);
     set_field (rec, size, plan->commit->size + (append ? plan->old->size : 0));
     set_field (rec, extents, extents + (append ? plan->old->extents : 0));
     rec->has_chunks = !append || plan->old->has_chunks;
@@ -276,7 +276,7 @@ static int plan_quota (op_t *op, const plan_t *plan, dfs_error_t *err)
     if (!plan->new_inode)
         return quota_check_size (op, plan->old, size, err);
     return plan->old
-               ? quota_check_for (op, &plan->at, &its, usage_owner (plan->old), err)
+               ? quota_check_new_for (op, &plan->at, &its, usage_owner (plan->old), err)
                : quota_check_new (op, &plan->at, &its, err);
 }
 
@@ -330,7 +330,7 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     uint64_t id = plan.at.inode;
     if (plan.new_inode) {
         inode_init (op, rec, DFS__FILE_TYPE__FILE_REGULAR, 0644, plan.policy, &id);
-        links_begin (op, rec, plan.at.parent);
+        hardlinks_set_parent (op, rec, plan.at.parent);
         rec->n_xattrs = plan.old ? plan.old->n_xattrs : 0;
         rec->xattrs = plan.old ? plan.old->xattrs : NULL;
     }
@@ -344,7 +344,7 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
         rc = renew_attributes (op, commit->set, rec, err);
     answer (op, id, rec);
     if (!plan.new_inode)
-        changed_note (op, plan.at.parent, plan.at.name, plan.at.name_len, id);
+        recent_changes_add (op, plan.at.parent, plan.at.name, plan.at.name_len, id);
     op->shares = commit->append;
     if (rc < 0 || !plan.new_inode)
         return rc < 0 ? rc : inode_replace (op, id, rec, err);

@@ -82,7 +82,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     rec.special = make->special;
     rec.has_rdev = make->has_rdev;
     rec.rdev = make->rdev;
-    links_begin (op, &rec, at.parent);
+    hardlinks_set_parent (op, &rec, at.parent);
     if (make->has_target) {
         set_field (&rec, target, make->target);
         set_field (&rec, size, make->target.len);
@@ -98,7 +98,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     inherit_group (at.dir, &rec);
     answer (op, id, &rec);
     if (rc == 0 && make->elsewhere)
-        rc = home_leads (op, err);
+        rc = mirror_enable_remote_links (op, err);
     if (rc == 0)
         rc = inode_add (op, id, &rec, err);
     return rc < 0 ? rc : place_inode (op, &at, id, rec.type, err);

@@ -72,7 +72,7 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
             at->rest++;
         inode_init (op, &rec, DFS__FILE_TYPE__FILE_DIRECTORY,
                     at->passing ? 0755 | DIR_IMPLICIT : 0755, policy, &id);
-        links_begin (op, &rec, parent);
+        hardlinks_set_parent (op, &rec, parent);
         if (rec.has_subdirs && at->rest < end)
             rec.subdirs = 1; /* the next one */
         rc = inherit_from_directory (op, at, &rec, err);
@@ -138,7 +138,7 @@ int op_mkdir (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     inode_init (op, &rec, DFS__FILE_TYPE__FILE_DIRECTORY, 0755, policy, &id);
     if (mkdir->has_mode)
         inherit_set_mode (&rec, mkdir->mode, mkdir->setuid);
-    links_begin (op, &rec, at.parent);
+    hardlinks_set_parent (op, &rec, at.parent);
     if (mkdir->has_mtime_ns)
         rec.mtime_ns = mkdir->mtime_ns;
     answer (op, id, &rec);
@@ -239,7 +239,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
     Dfs__RecInode rec;
     uint64_t id;
     inode_init (op, &rec, DFS__FILE_TYPE__FILE_SYMLINK, 0777, policy, &id);
-    links_begin (op, &rec, at.parent);
+    hardlinks_set_parent (op, &rec, at.parent);
     set_field (&rec, target, symlink->target);
     set_field (&rec, size, symlink->target.len);
     if (symlink->has_mtime_ns)
@@ -270,9 +270,9 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     rc = quota_check (op, to.parent, rec->parent, &its, err);
     if (rc < 0)
         return rc;
-    rc = held_adopt (op, from.inode, rec, err);
+    rc = open_files_adopt (op, from.inode, rec, err);
     if (rc == 0)
-        rc = links_add (op, from.inode, rec, to.parent, err);
+        rc = hardlinks_add (op, from.inode, rec, to.parent, err);
     rec->nlink++;
     rec->ctime_ns = op->time;
     answer (op, from.inode, rec);

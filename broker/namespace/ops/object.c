@@ -96,7 +96,7 @@ int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, file, &rec, err);
     if (rc == 0)
-        rc = links_move (op, file, rec, at->parent, dir, err);
+        rc = hardlinks_move (op, file, rec, at->parent, dir, err);
     if (rc == 0)
         rc = inode_amend (op, file, rec, err);
     op->from = at;
@@ -138,7 +138,7 @@ static int lower (op_t *op, const place_t *inside, const place_t *at, dfs_error_
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, inside->inode, &rec, err);
     if (rc == 0)
-        rc = links_move (op, inside->inode, rec, inside->parent, at->parent, err);
+        rc = hardlinks_move (op, inside->inode, rec, inside->parent, at->parent, err);
     if (rc == 0)
         rc = inode_amend (op, inside->inode, rec, err);
     op->from = inside;

@@ -52,7 +52,7 @@ static int check_quota (op_t *op, const place_t *from, const Dfs__RecInode *rec,
     for (int i = 0; i < D_SUMS; i++)
         by.n[i] += row.n[i];
     if (rc >= 0)
-        rc = quota_replaced (op, to, &by, err);
+        rc = quota_subtract_replaced (op, to, &by, err);
     return rc < 0 ? rc : quota_check (op, to->parent, from->parent, &by, err);
 }
 
@@ -96,10 +96,10 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rc == 0 && (elsewhere || subdirs))
         rc = touch_directory (op, from.parent, NULL, -subdirs, err);
     if (rc == 0 && subdirs)
-        rc = rights_move (op, from.parent, to.parent, err);
+        rc = permissions_note_move (op, from.parent, to.parent, err);
     if (rc == 0)
         rc = subdirs ? dirstat_move (op, from.inode, from.parent, to.parent, err)
-                     : links_move (op, from.inode, rec, from.parent, to.parent, err);
+                     : hardlinks_move (op, from.inode, rec, from.parent, to.parent, err);
     if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
         if (subdirs)
             set_field (rec, parent, to.parent);

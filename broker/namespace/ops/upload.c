@@ -125,7 +125,7 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     row.length = leaf.length;
     row.extents = (uint32_t)stage->n_extents;
     row.chunks = (uint32_t)extents_chunks (extents, stage->n_extents);
-    message_tell (&row, hole_bytes, holes_in (extents, stage->n_extents));
+    message_tell (&row, hole_bytes, holes_count (extents, stage->n_extents));
     row.hash.data = hash;
     row.hash.len = sizeof hash;
     rc2 = table_write (op, T_STAGED, key, len, &row.base, PUT_NEW, err);

@@ -30,7 +30,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     if (at.type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail (err, DFS_EINVAL, "not a regular file");
     plan->inode = at.inode;
-    changed_note (op, at.parent, at.name, at.name_len, at.inode);
+    recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
     if (rc < 0)
         return rc;

@@ -107,7 +107,7 @@ int attributes_new (const view_t *view, arena_t *arena, uint64_t id,
         return refuse (err, DFS_ENOMEM);
     view_t now = *view;
     return rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && view->counted && !view->at
-               ? quota_below (&now, id, arena, &attr->below, err)
+               ? quota_dir_usage (&now, id, arena, &attr->below, err)
                : 0;
 }
 
@@ -146,7 +146,7 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
     if (rc == 0)
         rc = attributes_new (view, arena, at.inode, rec, false, attr, err);
     if (rc == 0 && how & STAT_XATTRS)
-        rc = xattrs_tell (arena, rec, NULL, *attr, err);
+        rc = xattrs_describe (arena, rec, NULL, *attr, err);
     if (rc == 0 && how & STAT_QUOTAS && view->counted && !view->at)
         rc = quota_list (view, scratch,
                          rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode

@@ -49,12 +49,12 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
     }
     rc = attributes_new (l->view, arena, inode, rec, l->asked->basic, out, l->err);
     if (rc == 0 && l->bounded)
-        rc = rights_veil (l->view, l->scratch, l->asker, *out, l->err);
+        rc = quota_redact (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && !l->asked->basic)
-        rc = settings_describe (l->view, l->scratch, l->asker, *out, l->err);
+        rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc < 0 || !l->asked->xattrs)
         return rc;
-    return xattrs_tell (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
+    return xattrs_describe (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
                         l->err);
 }
 
@@ -109,7 +109,7 @@ bool list_may_read (lister_t *l, uint64_t dir)
 {
     int right = DFS__RIGHT__RIGHT_READ;
 
-    if (l->bounded && rights_at (l->view, l->scratch, l->asker, dir, &right, l->err) < 0)
+    if (l->bounded && permissions_at (l->view, l->scratch, l->asker, dir, &right, l->err) < 0)
         l->view->broken = true;
     return right >= DFS__RIGHT__RIGHT_READ;
 }
@@ -117,7 +117,7 @@ bool list_may_read (lister_t *l, uint64_t dir)
 /* There is something for who asks in directory DIR, or below it. */
 static bool opens (lister_t *l, uint64_t dir)
 {
-    return !l->bounded || rights_has (l->ways, l->n_ways, dir) || list_may_read (l, dir);
+    return !l->bounded || permissions_dirs_contain (l->ways, l->n_ways, dir) || list_may_read (l, dir);
 }
 
 /* Looks at the record of a name. 0 go on, 1 the page ends before it, 2 go down into it:
@@ -152,7 +152,7 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     if (wanted && (l->asked->lost || l->asked->contents)) {
         bool ended = false;
         int rc = type == DFS__FILE_TYPE__FILE_REGULAR
-                     ? list_look_through (l, inode, &lost, &ended)
+                     ? list_scan_content (l, inode, &lost, &ended)
                      : 0;
         if (rc < 0 || ended)
             return rc < 0 ? rc : 1;
@@ -251,9 +251,9 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
     int right = 0, rc;
 
     l->asker = reader_asker (reader);
-    l->bounded = !rights_whole (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
+    l->bounded = !permissions_everywhere (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
     rc = l->bounded && asked->removed
-             ? rights_at (view, arena, l->asker, dir, &right, err)
+             ? permissions_at (view, arena, l->asker, dir, &right, err)
              : 0;
     if (rc == 0 && l->bounded && asked->removed &&
         (asked->recursive || right < DFS__RIGHT__RIGHT_READ))
@@ -262,7 +262,7 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
                    "or on the entire namespace if the listing is recursive");
     if (rc < 0)
         return rc;
-    return l->bounded ? rights_ways (view, arena, l->asker, &l->ways, &l->n_ways, err)
+    return l->bounded ? permissions_visible_dirs (view, arena, l->asker, &l->ways, &l->n_ways, err)
                       : 0;
 }
 
@@ -289,9 +289,9 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
     if (!l || !listing)
         rc = refuse (err, DFS_ENOMEM);
     else if (asked->at)
-        rc = past_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view, err);
+        rc = history_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view, err);
     if (rc >= 0)
-        rc = rights_check (&snapshot.view, reader_scratch (self), reader_asker (self),
+        rc = permissions_check (&snapshot.view, reader_scratch (self), reader_asker (self),
                            WHERE (asked), WALK_FOLLOW, USE_READ, err);
     if (rc == 0)
         rc = walk_existing (&snapshot.view, reader_scratch (self), WHERE (asked),
@@ -319,7 +319,7 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
                    : asked->limit > LIST_MAX ? LIST_MAX
                                              : asked->limit;
         rc = asked->removed
-                 ? removed_list (&snapshot.view, at.inode, asked, arena, listing, err)
+                 ? list_deleted (&snapshot.view, at.inode, asked, arena, listing, err)
                  : list (l, &at);
     }
     reader_give (self, &snapshot, rc == 0 && listing->has_cursor && !asked->at);

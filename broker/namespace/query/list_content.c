@@ -36,7 +36,7 @@ static int add_content (lister_t *l, const Dfs__RecExtent *e)
     return 0;
 }
 
-int list_look_through (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
+int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
 {
     Dfs__RecInode *rec;
     uint64_t root, all, at = l->part, n_lost = l->part_lost;

@@ -24,7 +24,7 @@ enum {
 };
 
 typedef struct place_in {
-    past_names_t names;
+    history_names_t names;
     size_t prefix; /* length of the path to it, with the slash behind */
 } place_in_t;
 
@@ -49,7 +49,7 @@ static void go_down (removed_t *r, uint64_t dir, size_t prefix)
 {
     place_in_t *level = &r->levels[r->depth++];
     level->prefix = prefix;
-    past_names (&level->names, dir, "", 0);
+    history_names_init (&level->names, dir, "", 0);
 }
 
 /* An entry for the path at hand, LEN long, which DENTRY led to until entry END. */
@@ -70,7 +70,7 @@ static int add (removed_t *r, size_t len, const Dfs__RecDentry *dentry, uint64_t
     if (rc < 0)
         return rc;
     set_field (entry, removed, end);
-    set_field (entry, removed_ns, moment_time (r->view, end));
+    set_field (entry, removed_ns, time_index_time (r->view, end));
     const Dfs__User *user = catalog_user (r->view->catalog, dentry->until_by);
     if (user)
         entry->removed_by = arena_dup (r->arena, user->name, strlen (user->name));
@@ -86,7 +86,7 @@ static int add (removed_t *r, size_t len, const Dfs__RecDentry *dentry, uint64_t
 /* The name that NAMES are at, which is not there now. */
 static int look_at_past (removed_t *r, size_t len)
 {
-    const past_names_t *names = &here (r)->names;
+    const history_names_t *names = &here (r)->names;
     const void *value;
     size_t value_len;
     uint64_t end;
@@ -108,7 +108,7 @@ static int next (removed_t *r)
     place_in_t *level = here (r);
     Dfs__RecDentry *dentry;
     arena_reset (r->scratch);
-    int rc = past_names_step (r->view, &level->names, r->err);
+    int rc = history_names_step (r->view, &level->names, r->err);
     if (rc <= 0) {
         r->depth--;
         return rc;
@@ -155,7 +155,7 @@ static int go_on (removed_t *r, uint64_t dir)
             r->depth == DEPTH)
             return fail (r->err, DFS_EINVAL, "invalid listing cursor");
         memcpy (r->path + level->prefix, p, n);
-        past_names (&level->names, dir, p, n);
+        history_names_init (&level->names, dir, p, n);
         if (!slash)
             return 0;
         int rc = dentry_read (r->view, r->scratch, dir, p, n, &dentry, r->err);
@@ -169,7 +169,7 @@ static int go_on (removed_t *r, uint64_t dir)
     return 0;
 }
 
-int removed_list (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
+int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
                   Dfs__Listing *out, dfs_error_t *err)
 {
     removed_t *r = arena_zalloc (arena, sizeof *r);

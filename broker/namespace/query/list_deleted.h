@@ -5,7 +5,7 @@
 #include "broker/namespace/records/dentry.h"
 
 /* A page of what was removed from directory DIR and is not there again, into OUT. */
-int removed_list (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
+int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
                   Dfs__Listing *out, dfs_error_t *err);
 
 #endif

@@ -19,14 +19,14 @@ static int found (lister_t *l, int rc, const void *value, size_t len, MDB_val *k
                   MDB_val *v)
 {
     if (rc != 1)
-        return rc == PAST_ENOUGH ? full (l) : rc;
+        return rc == HISTORY_NAMES_LIMIT ? full (l) : rc;
     memcpy (&v->mv_data, &value, sizeof value);
     v->mv_size = len;
     *k = (MDB_val){.mv_size = l->then.len, .mv_data = l->then.key};
     return 1;
 }
 
-int list_past_next (lister_t *l, MDB_val *k, MDB_val *v)
+int list_history_next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     const void *value = NULL;
     Dfs__RecDentry *dentry;
@@ -35,13 +35,13 @@ int list_past_next (lister_t *l, MDB_val *k, MDB_val *v)
         l->asked->keys || l->levels[l->depth - 1].prefix + NAME_MAX_LEN > PATH_MAX_LEN;
     size_t max = endless ? SIZE_MAX : before;
     arena_reset (l->scratch);
-    int rc = past_names_next (l->view, l->scratch, &l->then, &max, &value, &len,
+    int rc = history_names_next (l->view, l->scratch, &l->then, &max, &value, &len,
                               &dentry, l->err);
     l->visited += endless ? 0 : before - max;
     return found (l, rc, value, len, k, v);
 }
 
-int list_past_from (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
+int list_history_seek (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
                     MDB_val *v)
 {
     const void *value = NULL;
@@ -53,5 +53,5 @@ int list_past_from (lister_t *l, const void *key, size_t len, bool with, MDB_val
     int rc = with && len > 8 ? dentry_find (l->view, l->scratch, key, len, &value,
                                             &size, &dentry, l->err)
                              : 0;
-    return rc ? found (l, rc, value, size, k, v) : list_past_next (l, k, v);
+    return rc ? found (l, rc, value, size, k, v) : list_history_next (l, k, v);
 }

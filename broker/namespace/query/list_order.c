@@ -47,7 +47,7 @@ static int next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     if (!l->view->at)
         return arrived (l, mdb_cursor_get (l->cursor, k, v, MDB_NEXT), k);
-    int rc = list_past_next (l, k, v);
+    int rc = list_history_next (l, k, v);
     return rc == 1 ? is_wanted (l, k) : rc;
 }
 
@@ -58,7 +58,7 @@ static int seek (lister_t *l, const char *after, size_t len, bool with, MDB_val 
     uint8_t key[KEY_MAX];
     size_t n = key_dentry (key, here (l)->dir, after, len);
     if (l->view->at) {
-        int found = list_past_from (l, key, n, with, k, v);
+        int found = list_history_seek (l, key, n, with, k, v);
         return found == 1 ? is_wanted (l, k) : found;
     }
     *k = (MDB_val){.mv_size = n, .mv_data = key};
@@ -179,7 +179,7 @@ static void go_down (lister_t *l, uint64_t dir)
 int list_descend (lister_t *l, uint64_t dir, MDB_val *k, MDB_val *v)
 {
     go_down (l, dir);
-    int rc = past_absent (l->view, l->scratch, dir, l->err);
+    int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
     return rc < 0 ? rc : behind (l, "", 0, k, v);
 }
 
@@ -211,7 +211,7 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
     bool keys = l->asked->keys;
     const char *p = (const char *)l->asked->cursor.data;
     const char *end = p + (l->asked->has_cursor ? l->asked->cursor.len : 0);
-    int there = past_absent (l->view, l->scratch, here (l)->dir, l->err);
+    int there = history_names_check_complete (l->view, l->scratch, here (l)->dir, l->err);
     if (there < 0)
         return there;
     while (p < end) {

@@ -37,7 +37,7 @@ typedef struct lister {
     arena_t *arena;   /* of the answer */
     const Dfs__List *asked;
     MDB_cursor *cursor;
-    past_names_t then; /* at a moment: the name found last */
+    history_names_t then; /* at a moment: the name found last */
     level_t *levels;
     size_t depth; /* levels in use */
     /* At hand, relative; by keys a directory's ends in a slash. */
@@ -75,15 +75,15 @@ int list_ascend (lister_t *l, MDB_val *k, MDB_val *v);
  * --- */
 
 /* From KEY of dentry on; !WITH: behind it. */
-int list_past_from (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
+int list_history_seek (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
                     MDB_val *v);
 /* Behind the one found last. */
-int list_past_next (lister_t *l, MDB_val *k, MDB_val *v);
+int list_history_next (lister_t *l, MDB_val *k, MDB_val *v);
 
 /* --- list_content.c --- */
 
 /* Counts extents of the file INODE whose chunk is lost, or says what they hold; *ENDED
  * when the page ends in the middle of it. */
-int list_look_through (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended);
+int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended);
 
 #endif

@@ -41,9 +41,9 @@ static int check (namespace_t *self, view_t *view, const where_t *where, unsigne
 {
     /* What entries do may not depend on what one broker keeps: only questions may. */
     view->ways = view->at ? NULL : self->ways;
-    int rc = rights_check (view, self->scratch, self->asker, where,
+    int rc = permissions_check (view, self->scratch, self->asker, where,
                            how & STAT_FOLLOW ? WALK_FOLLOW : 0,
-                           how & STAT_OPEN ? USE_READ : USE_LOOK, err);
+                           how & STAT_OPEN ? USE_READ : USE_STAT, err);
     view->ways = NULL;
     return rc;
 }
@@ -57,12 +57,12 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
     if (rc == 0)
         rc = attributes_stat (&self->view, self->scratch, where, how, arena, attr, err);
     if (rc == 0)
-        rc = rights_veil (&self->view, self->scratch, self->asker, *attr, err);
+        rc = quota_redact (&self->view, self->scratch, self->asker, *attr, err);
     if (rc == 0)
-        rc = settings_describe (&self->view, self->scratch, self->asker, *attr, err);
+        rc = permissions_describe (&self->view, self->scratch, self->asker, *attr, err);
     return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
                ? rc
-               : quota_own (&self->view, program_owner (&self->catalog, self->asker),
+               : quota_list_user (&self->view, principal_owner (&self->catalog, self->asker),
                             arena, *attr, err);
 }
 
@@ -75,7 +75,7 @@ static int view_then (namespace_t *self, uint64_t at, view_t *out, dfs_error_t *
         out->at_ns = self->then_ns;
         return 0;
     }
-    int rc = past_view (&self->view, at, self->applied, out, err);
+    int rc = history_view (&self->view, at, self->applied, out, err);
     if (rc == 0) {
         self->then = at;
         self->then_ns = out->at_ns;
@@ -97,7 +97,7 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
     if (rc == 0)
         rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
     return rc < 0 ? rc
-                  : settings_describe (&past, self->scratch, self->asker, *attr, err);
+                  : permissions_describe (&past, self->scratch, self->asker, *attr, err);
 }
 
 int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,

@@ -134,7 +134,7 @@ static int path_of (history_gather_t *g, uint64_t dir, const ProtobufCBinaryData
     return out->data ? 0 : refuse (g->err, DFS_ENOMEM);
 }
 
-int history_path (namespace_t *self, arena_t *arena, uint64_t dir,
+int dir_path_get (namespace_t *self, arena_t *arena, uint64_t dir,
                   ProtobufCBinaryData *out, dfs_error_t *err)
 {
     dfs_error_t why;
@@ -164,7 +164,7 @@ static Dfs__HistoryRow *add (history_gather_t *g, Dfs__HistoryWhat what, uint64_
     dfs__history_row__init (row);
     row->what = what;
     row->index = index;
-    uint64_t time = moment_time (g->view, index);
+    uint64_t time = time_index_time (g->view, index);
     row->has_time_ns = time != 0;
     row->time_ns = time;
     const Dfs__User *found = catalog_user (g->view->catalog, user);
@@ -180,7 +180,7 @@ static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index
     int right = DFS__RIGHT__RIGHT_READ, rc = 0;
     arena_reset (g->scratch);
     if (g->bounded)
-        rc = rights_at (g->view, g->scratch, g->asker, dir, &right, g->err);
+        rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
     if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* nor what is called so there */
         if (what == DFS__HISTORY_WHAT__HISTORY_MOVED_TO)
             add (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
@@ -319,7 +319,7 @@ static int add_versions (history_gather_t *g, uint64_t id, uint64_t from, uint64
 }
 
 /* How the record *LAST of a name ended, or a directory above it. */
-static int add_end (history_gather_t *g, const last_t *last)
+static int add_end (history_gather_t *g, const last_name_t *last)
 {
     const Dfs__RecDentry *d = last->ended;
     const ProtobufCBinaryData name = {last->name_len, (uint8_t *)(uintptr_t)last->name};
@@ -339,7 +339,7 @@ static int add_end (history_gather_t *g, const last_t *last)
 }
 
 /* From the holder *LAST of a name back to where it was made, whatever it was called. */
-static int follow (history_gather_t *g, arena_t *names, last_t last, bool by_name)
+static int follow (history_gather_t *g, arena_t *names, last_name_t last, bool by_name)
 {
     for (;;) {
         const Dfs__RecDentry *d = last.dentry;
@@ -351,7 +351,7 @@ static int follow (history_gather_t *g, arena_t *names, last_t last, bool by_nam
         if (rc < 0 || by_name)
             return rc;
         uint64_t since = d->since;
-        rc = history_name (g->view, names, since, d->from_dir, d->from_name.data,
+        rc = last_name_in_dir (g->view, names, since, d->from_dir, d->from_name.data,
                            d->from_name.len, &last, g->err);
         if (rc <= 0 || last.end != since)
             return rc < 0 ? rc : 0;
@@ -368,9 +368,9 @@ static int compare (const void *a, const void *b)
 
 static int gather (history_gather_t *g, arena_t *names, const Dfs__History *asked)
 {
-    last_t last;
+    last_name_t last;
     int rc =
-        history_last (g->view, names, WHERE (asked), 0, !g->bounded, &last, g->err);
+        last_name_of_path (g->view, names, WHERE (asked), 0, !g->bounded, &last, g->err);
     if (rc < 0)
         return rc;
     for (;;) {
@@ -389,7 +389,7 @@ static int gather (history_gather_t *g, arena_t *names, const Dfs__History *aske
                         &value, &len, &last.end, g->err);
         if (rc == 0 && !g->bounded &&
             since > 1) { /* in another directory of that name */
-            rc = history_last (g->view, names, WHERE (asked), since - 1, true, &last,
+            rc = last_name_of_path (g->view, names, WHERE (asked), since - 1, true, &last,
                                g->err);
             if (rc == 0)
                 continue;
@@ -421,12 +421,12 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
     g.out = *out = arena_alloc (arena, sizeof **out);
     Dfs__History own = *asked;
     /* Other names of the file may be where who asks sees nothing. */
-    if (!rights_whole (&snapshot.view, reader_scratch (self), reader_asker (self),
+    if (!permissions_everywhere (&snapshot.view, reader_scratch (self), reader_asker (self),
                        DFS__RIGHT__RIGHT_READ)) {
         own.has_name = own.name = g.bounded = true;
         g.asker = reader_asker (self);
-        rc = rights_check (&snapshot.view, reader_scratch (self), reader_asker (self),
-                           WHERE (asked), 0, USE_PAST, err);
+        rc = permissions_check (&snapshot.view, reader_scratch (self), reader_asker (self),
+                           WHERE (asked), 0, USE_HISTORY, err);
     }
     if (g.out)
         dfs__history_reply__init (g.out);

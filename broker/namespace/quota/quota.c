@@ -58,7 +58,7 @@ static bool row_exceeds (const dirstat_t *row, const sums_t *by)
            quota_exceeds (row->n[D_QUOTA_FILES], entries (row->n), entries (by->n));
 }
 
-int quota_check_own (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
+int quota_check_dir_only (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
 {
     dirstat_t row;
     int rc = op->ns->counters[C_QUOTAS] ? dirstat_read (op->view, dir, &row, err) : 0;
@@ -74,7 +74,7 @@ int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
     while (dir) {
         dirstat_t row;
         arena_reset (op->ns->item);
-        int rc = dirstat_whole (op->view, op->ns->item, dir, &row, err);
+        int rc = dirstat_read_with_parent (op->view, op->ns->item, dir, &row, err);
         if (rc < 0)
             return rc;
         if (row_exceeds (&row, by)) {
@@ -86,7 +86,7 @@ int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
     return 0;
 }
 
-int quota_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err)
+int quota_subtract_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err)
 {
     Dfs__RecInode *old;
 
@@ -102,11 +102,11 @@ int quota_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err)
         for (int i = 0; i < D_SUMS; i++)
             less.n[i] += row.n[i];
     }
-    sums_take (by, &less);
+    sums_subtract (by, &less);
     return rc < 0 ? rc : 0;
 }
 
-int quota_check_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
+int quota_check_new_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
                      dfs_error_t *err)
 {
     sums_t by = *its;
@@ -115,15 +115,15 @@ int quota_check_for (op_t *op, const place_t *at, const sums_t *its, uint32_t ow
         return 0;
     for (size_t i = 0; i < at->rest_len; i++) /* each but the last is a directory */
         by.n[D_DIRECTORIES] += at->rest[i] != '/' && (i == 0 || at->rest[i - 1] == '/');
-    int rc = quota_replaced (op, at, &by, err);
+    int rc = quota_subtract_replaced (op, at, &by, err);
     if (rc == 0)
         rc = quota_check (op, at->parent, 0, &by, err);
-    return rc < 0 ? rc : usage_check (op, owner, its, err);
+    return rc < 0 ? rc : quota_check_user (op, owner, its, err);
 }
 
 int quota_check_new (op_t *op, const place_t *at, const sums_t *its, dfs_error_t *err)
 {
-    return quota_check_for (op, at, its, program_owner (&op->ns->catalog, op->user),
+    return quota_check_new_for (op, at, its, principal_owner (&op->ns->catalog, op->user),
                             err);
 }
 
@@ -133,7 +133,7 @@ int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
     const sums_t by = {.n[D_BYTES] = size - rec->size};
 
     int rc = quota_check (op, rec->parent, 0, &by, err);
-    return rc < 0 ? rc : usage_check (op, usage_owner (rec), &by, err);
+    return rc < 0 ? rc : quota_check_user (op, usage_owner (rec), &by, err);
 }
 
 int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
@@ -145,7 +145,7 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
     if (ask->bytes > INT64_MAX || ask->files > INT64_MAX)
         return fail (err, DFS_EINVAL, "a quota is at most 8 EiB");
     if (ask->who)
-        return usage_limit (op, ask, err);
+        return usage_set_quota (op, ask, err);
     int rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
     if (rc < 0)
         return rc;
@@ -156,7 +156,7 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
                      "the brokers still count what is there; try again in a while");
     rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
     if (rc == 0)
-        rc = dirstat_whole (op->view, op->scratch, at.inode, &row, err);
+        rc = dirstat_read_with_parent (op->view, op->scratch, at.inode, &row, err);
     if (rc < 0)
         return rc;
     if (ask->has_bytes)
@@ -185,7 +185,7 @@ static void tell (const dirstat_t *row, Dfs__Below *out)
     out->quota_files = row->n[D_QUOTA_FILES];
 }
 
-int quota_below (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
+int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
                  dfs_error_t *err)
 {
     dirstat_t row;
@@ -208,7 +208,7 @@ int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
         return refuse (err, DFS_ENOMEM);
     while (dir && out->n_quotas < QUOTAS_TOLD) {
         dirstat_t row;
-        int rc = dirstat_whole (view, scratch, dir, &row, err);
+        int rc = dirstat_read_with_parent (view, scratch, dir, &row, err);
         if (rc < 0)
             return rc;
         if (row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES]) {
@@ -227,7 +227,7 @@ int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
     return 0;
 }
 
-int quota_own (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
+int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
                dfs_error_t *err)
 {
     usage_t usage;
@@ -241,7 +241,7 @@ int quota_own (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
         return refuse (err, DFS_ENOMEM);
     dfs__quota__init (quota);
     out->quotas[out->n_quotas++] = quota;
-    return usage_tell (&usage, arena, &quota->below, err);
+    return usage_describe (&usage, arena, &quota->below, err);
 }
 
 /* --- those that are nearly used up --- */
@@ -285,9 +285,9 @@ static bool describe_directory (namespace_t *self, uint32_t asker, uint64_t dir,
           nearly (row.n[D_QUOTA_FILES], entries (row.n))))
         return false;
     arena_reset (self->scratch);
-    if (rights_at (&self->view, self->scratch, asker, dir, &right, NULL) < 0 ||
+    if (permissions_at (&self->view, self->scratch, asker, dir, &right, NULL) < 0 ||
         right < DFS__RIGHT__RIGHT_READ ||
-        history_path (self, self->leaf, dir, &path, NULL) < 0)
+        dir_path_get (self, self->leaf, dir, &path, NULL) < 0)
         return false;
     return describe (path_escape (path.data, path.len, shown, sizeof shown),
                      row.n[D_BYTES], row.n[D_QUOTA_BYTES], entries (row.n),
@@ -315,7 +315,7 @@ size_t namespace_quotas_used (namespace_t *self, uint32_t asker,
     for (size_t i = 0; i < catalog->n_users && n < max; i++) {
         const Dfs__User *user = catalog->users[i];
         usage_t usage;
-        if ((user->id == asker || people_admin (catalog, asker)) && !user->removed &&
+        if ((user->id == asker || principal_is_admin (catalog, asker)) && !user->removed &&
             usage_read (&self->view, user->id, &usage, NULL) == 0)
             n += describe (user->name, usage.bytes, usage.quota_bytes, usage.files,
                            usage.quota_files, out[n]);

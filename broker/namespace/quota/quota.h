@@ -16,15 +16,15 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err);
 /* As quota_check, but only for the quota of DIR itself. */
-int quota_check_own (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
+int quota_check_dir_only (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
 /* As quota_check, for something new that is ITS, at AT in place of what is there, with
  * the directories that are missing on the way. */
 int quota_check_new (op_t *op, const place_t *at, const sums_t *its, dfs_error_t *err);
 /* As quota_check_new, for a file that will belong to the user OWNER. */
-int quota_check_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
+int quota_check_new_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
                      dfs_error_t *err);
 /* Less below AT->parent when the name AT goes to something else: for quota_check. */
-int quota_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err);
+int quota_subtract_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err);
 /* As quota_check, where file REC gets SIZE. */
 int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
                       dfs_error_t *err);
@@ -33,10 +33,10 @@ int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
 int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
                 Dfs__Attr *out, dfs_error_t *err);
 /* Adds that of USER, if there is one, as inode 0. */
-int quota_own (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
+int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
                dfs_error_t *err);
 /* What lies below DIR, as clients are told. */
-int quota_below (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
+int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
                  dfs_error_t *err);
 
 #endif

@@ -5,20 +5,20 @@
 
 enum { READ = DFS__RIGHT__RIGHT_READ };
 
-int rights_veil (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
                  dfs_error_t *err)
 {
     int right = 0, rc = 0;
 
-    if ((!attr->below && !attr->n_quotas) || rights_whole (view, arena, user, READ))
+    if ((!attr->below && !attr->n_quotas) || permissions_everywhere (view, arena, user, READ))
         return 0;
     if (attr->below)
-        rc = rights_at (view, arena, user, attr->inode, &right, err);
+        rc = permissions_at (view, arena, user, attr->inode, &right, err);
     if (right < READ)
         attr->below = NULL;
     for (size_t i = 0; rc == 0 && i < attr->n_quotas; i++) {
         Dfs__Below *b = attr->quotas[i]->below;
-        rc = rights_at (view, arena, user, attr->quotas[i]->inode, &right, err);
+        rc = permissions_at (view, arena, user, attr->quotas[i]->inode, &right, err);
         if (rc < 0 || right >= READ)
             continue;
         uint64_t files = b->files + b->directories + b->others;

@@ -32,10 +32,10 @@ int acl_delete (op_t *op, uint64_t dir, dfs_error_t *err)
     if (rc <= 0)
         return rc;
     rc = table_del (op, T_ACL, key, key_id (key, dir), err);
-    return rc < 0 || !acl.closed ? rc : acl_count (op, -1, false, err);
+    return rc < 0 || !acl.closed ? rc : acl_update_totals (op, -1, false, err);
 }
 
-int acl_count (op_t *op, int by, bool lost, dfs_error_t *err)
+int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err)
 {
     Dfs__RecAcl all;
     int rc = acl_read (op, 0, &all, err);

@@ -14,6 +14,6 @@ int acl_delete (op_t *op, uint64_t dir, dfs_error_t *err);
 /* Updates the totals: BY more directories are private; LOST: a user has lost a
  * permission.
  */
-int acl_count (op_t *op, int by, bool lost, dfs_error_t *err);
+int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err);
 
 #endif

@@ -99,7 +99,7 @@ static int write_record (op_t *op, uint64_t parent, const void *name, size_t len
     }
     uint8_t key[KEY_MAX];
     size_t n = key_dentry (key, parent, name, len);
-    changed_note (op, parent, name, len, inode);
+    recent_changes_add (op, parent, name, len, inode);
     return table_write (op, T_DENTRY, key, n, &rec.base, how, err);
 }
 
@@ -155,8 +155,8 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
         rc = unpack (op->view, leaf, get64 (key), value, len, &old, err);
     if (rc > 0) {
         uint64_t id = old->inode;
-        changed_note (op, get64 (key), key + 8, n - 8, id);
-        rc = dirstat_waits (op, key, n, old->since, err);
+        recent_changes_add (op, get64 (key), key + 8, n - 8, id);
+        rc = dirstat_backfill_pending (op, key, n, old->since, err);
         op->uncounted = rc > 0;
         rc = rc < 0 ? rc : policy_of (op, id, &inode, err);
     }

@@ -49,7 +49,7 @@ static int write_lineage (op_t *op, uint64_t dir, lineage_t row, dfs_error_t *er
 }
 
 /* A successor exists when it is named, and so has none itself: there are no cycles. */
-int settings_owner (view_t *view, uint64_t *dir, dfs_error_t *err)
+int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
 {
     for (;;) {
         lineage_t row;
@@ -60,7 +60,7 @@ int settings_owner (view_t *view, uint64_t *dir, dfs_error_t *err)
     }
 }
 
-int settings_succeed (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err)
+int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err)
 {
     lineage_t old, new;
     int rc = read_lineage (op->view, dir, &old, err);
@@ -76,7 +76,7 @@ int settings_succeed (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err)
         rc = write_lineage (op, heir, new, err);
     if (rc == 0)
         rc = acl_delete (op, dir, err);
-    return rc < 0 ? rc : acl_count (op, 0, true, err);
+    return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
 /* Returns 1 if there is a current or a past record of inode ID. */
@@ -93,7 +93,7 @@ static int is_known (view_t *view, uint64_t id, dfs_error_t *err)
                                 &end, err);
 }
 
-int settings_forget (op_t *op, uint64_t id, dfs_error_t *err)
+int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
 {
     if (table_size (op->view, T_ACL) == 0)
         return 0;
@@ -123,11 +123,11 @@ int settings_forget (op_t *op, uint64_t id, dfs_error_t *err)
 
 /* --- permissions --- */
 
-int settings_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
-    int rc = settings_owner (view, &dir, err);
+    int rc = dir_settings_resolve (view, &dir, err);
 
     if (rc == 0)
         rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
@@ -146,7 +146,7 @@ static uint64_t hash_shares (const Dfs__RecAcl *acl)
     return hash;
 }
 
-int settings_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
                        dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -157,10 +157,10 @@ int settings_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *a
 
     if (attr->type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return 0;
-    if (!rights_whole (view, arena, user, right))
-        rc = rights_at (view, arena, user, dir, &right, err);
+    if (!permissions_everywhere (view, arena, user, right))
+        rc = permissions_at (view, arena, user, dir, &right, err);
     if (rc == 0 && view->at)
-        rc = settings_owner (view, &dir, err);
+        rc = dir_settings_resolve (view, &dir, err);
     if (rc == 0)
         rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
                          arena, &acl, err);
@@ -177,10 +177,10 @@ int settings_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *a
     return rc < 0 ? rc : 0;
 }
 
-int settings_protect (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+int dir_settings_make_private (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
 {
     Dfs__RecAcl source, acl;
-    int rc = settings_owner (op->view, &from, err);
+    int rc = dir_settings_resolve (op->view, &from, err);
 
     if (rc == 0)
         rc = acl_read (op, from, &source, err);
@@ -194,12 +194,12 @@ int settings_protect (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
     }
     set_field (&acl, closed, true);
     rc = acl_write (op, to, &acl, err);
-    return rc < 0 ? rc : acl_count (op, 1, true, err);
+    return rc < 0 ? rc : acl_update_totals (op, 1, true, err);
 }
 
 /* --- quotas: in dirstat while the directory exists, and in acl afterwards --- */
 
-int settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err)
+int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err)
 {
     unsigned records = op->records;
     Dfs__RecAcl acl;
@@ -223,7 +223,7 @@ static int set_quota (op_t *op, uint64_t dir, uint64_t bytes, uint64_t files,
 
     if (!bytes && !files)
         return 0;
-    int rc = dirstat_whole (op->view, op->scratch, dir, &row, err);
+    int rc = dirstat_read_with_parent (op->view, op->scratch, dir, &row, err);
     row.n[D_QUOTA_BYTES] = bytes;
     row.n[D_QUOTA_FILES] = files;
     return rc < 0 ? rc : dirstat_write (op, dir, &row, err);
@@ -239,7 +239,7 @@ static int activate (op_t *op, uint64_t dir, Dfs__RecAcl *acl, dfs_error_t *err)
     return rc < 0 ? rc : acl_write (op, dir, acl, err);
 }
 
-int settings_revive (op_t *op, uint64_t dir, dfs_error_t *err)
+int dir_settings_revive (op_t *op, uint64_t dir, dfs_error_t *err)
 {
     Dfs__RecAcl acl;
     int rc = acl_read (op, dir, &acl, err);
@@ -247,11 +247,11 @@ int settings_revive (op_t *op, uint64_t dir, dfs_error_t *err)
     return rc <= 0 ? rc : activate (op, dir, &acl, err);
 }
 
-int settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
+int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
 {
     Dfs__RecAcl acl;
     dirstat_t row;
-    int rc = settings_owner (op->view, &from, err);
+    int rc = dir_settings_resolve (op->view, &from, err);
 
     if (rc == 0 && namespace_level (op->ns) >= 3 &&
         (rc = dirstat_read (op->view, from, &row, err)) > 0)
@@ -263,5 +263,5 @@ int settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
     acl.home = NULL;
     acl.has_keeper = false;
     rc = activate (op, to, &acl, err);
-    return rc < 0 || !acl.closed ? rc : acl_count (op, 1, false, err);
+    return rc < 0 || !acl.closed ? rc : acl_update_totals (op, 1, false, err);
 }

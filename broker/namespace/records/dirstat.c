@@ -32,7 +32,7 @@ void sums_add (sums_t *to, const sums_t *by)
         to->n[i] += by->n[i];
 }
 
-void sums_take (sums_t *from, const sums_t *by)
+void sums_subtract (sums_t *from, const sums_t *by)
 {
     for (int i = 0; i < D_SUMS; i++)
         from->n[i] -= by->n[i];
@@ -73,7 +73,7 @@ int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err)
     return 1;
 }
 
-int dirstat_whole (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
+int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
                    dfs_error_t *err)
 {
     Dfs__RecInode *rec;
@@ -92,7 +92,7 @@ int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
 {
     while (dir && dir != top) {
         dirstat_t row;
-        int rc = dirstat_whole (view, arena, dir, &row, err);
+        int rc = dirstat_read_with_parent (view, arena, dir, &row, err);
         if (rc < 0)
             return rc;
         dir = row.n[D_PARENT];
@@ -192,7 +192,7 @@ int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_
         return rc;
     by = below (&row);
     by.n[D_DIRECTORIES]++;
-    sums_take (&less, &by);
+    sums_subtract (&less, &by);
     less.n[D_DIRECTORIES] += op->uncounted && from;
     row.n[D_PARENT] = to;
     rc = dirstat_change (op, from, &less, err);
@@ -213,6 +213,6 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
     if (rc >= 0)
         rc = replace (op, dir, rc > 0, &old, &nothing, err);
     if (rc == 0)
-        rc = settings_retire (op, dir, &old, err);
+        rc = dir_settings_retire (op, dir, &old, err);
     return rc < 0 || op->detached ? rc : dirstat_change (op, parent, &less, err);
 }

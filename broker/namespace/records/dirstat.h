@@ -31,12 +31,12 @@ typedef struct dirstat {
 /* What REC itself adds to the directories above it. */
 sums_t sums_of (const Dfs__RecInode *rec);
 void sums_add (sums_t *to, const sums_t *by);
-void sums_take (sums_t *from, const sums_t *by);
+void sums_subtract (sums_t *from, const sums_t *by);
 
 /* The row of DIR: 1, 0 (there is none: zeros), negative. */
 int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err);
 /* As dirstat_read, and never without the parent. 0 or negative. */
-int dirstat_whole (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
+int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
                    dfs_error_t *err);
 /* Returns 1 if the existing directory DIR is TOP or lies below it, else 0 or negative.
  */
@@ -55,14 +55,14 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err);
 /* --- counting what was there before level 2 --- */
 
 /* Whether COUNTERS of a state at LEVEL say that all of it is done. */
-bool dirstat_counted (uint32_t level, const uint64_t *counters);
+bool state_dirstat_complete (uint32_t level, const uint64_t *counters);
 
 /* A job does it. */
-int dirstat_begin (op_t *op, dfs_error_t *err);
+int dirstat_backfill_start (op_t *op, dfs_error_t *err);
 /* Goes on with it; 1 at the end. */
-int dirstat_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
+int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 /* Name KEY, made by entry SINCE, is not counted yet. 1, 0, negative. */
-int dirstat_waits (op_t *op, const void *key, size_t len, uint64_t since,
+int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t since,
                    dfs_error_t *err);
 
 #endif

@@ -39,12 +39,12 @@ static int part_removed (op_t *op, dfs_error_t *err)
     }
 }
 
-bool dirstat_counted (uint32_t level, const uint64_t *counters)
+bool state_dirstat_complete (uint32_t level, const uint64_t *counters)
 {
     return level >= 2 && counters[C_COUNTING] == 0;
 }
 
-int dirstat_begin (op_t *op, dfs_error_t *err)
+int dirstat_backfill_start (op_t *op, dfs_error_t *err)
 {
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     int rc = part_removed (op, err);
@@ -58,7 +58,7 @@ int dirstat_begin (op_t *op, dfs_error_t *err)
     return rc;
 }
 
-int dirstat_waits (op_t *op, const void *key, size_t len, uint64_t since,
+int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t since,
                    dfs_error_t *err)
 {
     uint8_t id[KEY_MAX];
@@ -109,16 +109,16 @@ static int count_name (op_t *op, gathered_t *g, uint64_t dir,
     if (rc < 0)
         return rc;
     if (rec->nlink > 1)
-        rc = links_find (op, id, rec, dir, err);
+        rc = hardlinks_backfill (op, id, rec, dir, err);
     else {
         const sums_t sums = sums_of (rec);
-        links_begin (op, rec, dir);
+        hardlinks_set_parent (op, rec, dir);
         sums_add (&g->sums, &sums);
     }
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
 
-int dirstat_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX] = {0};
     size_t len = job->after.len < KEY_MAX - 1 ? job->after.len : 0;

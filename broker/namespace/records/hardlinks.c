@@ -6,7 +6,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dirstat.h"
 
-void links_begin (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
+void hardlinks_set_parent (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
 {
     bool says =
         rec->type == DFS__FILE_TYPE__FILE_DIRECTORY || namespace_level (op->ns) >= 2;
@@ -24,8 +24,8 @@ static int count_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *er
 
     if (old == dir)
         return 0;
-    links_begin (op, rec, dir);
-    sums_take (&less, &more);
+    hardlinks_set_parent (op, rec, dir);
+    sums_subtract (&less, &more);
     int rc = dirstat_change (op, old, &less, err);
     return rc < 0 ? rc : dirstat_change (op, dir, &more, err);
 }
@@ -64,7 +64,7 @@ static int any (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
     return rc < 0 ? rc : 0;
 }
 
-int links_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+int hardlinks_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                dfs_error_t *err)
 {
     uint64_t left;
@@ -79,7 +79,7 @@ int links_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
 }
 
-int links_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                   dfs_error_t *err)
 {
     uint64_t left = 0, other = rec->parent;
@@ -98,7 +98,7 @@ int links_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     return rc < 0 ? rc : count_in (op, rec, other, err);
 }
 
-int links_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64_t to,
+int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64_t to,
                 dfs_error_t *err)
 {
     uint64_t left = 1;
@@ -115,7 +115,7 @@ int links_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64
     return rc < 0 || !goes ? rc : count_in (op, rec, to, err);
 }
 
-int links_find (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+int hardlinks_backfill (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                 dfs_error_t *err)
 {
     uint64_t left;
@@ -124,8 +124,8 @@ int links_find (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
 }
 
-int links_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
-                  uint64_t top, enum links_which which, dfs_error_t *err)
+int hardlinks_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
+                  uint64_t top, enum hardlinks_which which, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     uint64_t dir = 0;
@@ -137,11 +137,11 @@ int links_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode
         int rc =
             table_seek (view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v, err);
         if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
-            return rc < 0 ? rc : which == LINKS_ALL;
+            return rc < 0 ? rc : which == HARDLINKS_ALL;
         dir = get64 ((const uint8_t *)k.mv_data + 8);
         rc = dirstat_is_within (view, arena, dir, top, err);
-        if (rc < 0 || rc == (which == LINKS_ANY))
+        if (rc < 0 || rc == (which == HARDLINKS_ANY))
             return rc;
     }
-    return which == LINKS_ANY;
+    return which == HARDLINKS_ANY;
 }

@@ -11,7 +11,7 @@ enum { PAST_TAIL = 9 }; /* behind the name in a key of past_dentry: 0, ~index */
 
 /* 1 with the first record of TABLE from the place of NAMES on, and the length of its
  * (directory, name); 0, negative. */
-static int look (view_t *view, enum table table, const past_names_t *names, MDB_val *k,
+static int look (view_t *view, enum table table, const history_names_t *names, MDB_val *k,
                  size_t *len, dfs_error_t *err)
 {
     MDB_val v;
@@ -33,19 +33,19 @@ static bool is_before (const MDB_val *a, size_t a_len, const MDB_val *b, size_t 
 }
 
 /* Behind all that the past has of the name. */
-static void go_behind (past_names_t *names)
+static void go_behind (history_names_t *names)
 {
     memset (names->key + names->len, 0, 1);
     memset (names->key + names->len + 1, 0xff, PAST_TAIL);
     names->len += 1 + PAST_TAIL;
 }
 
-void past_names (past_names_t *names, uint64_t dir, const void *after, size_t len)
+void history_names_init (history_names_t *names, uint64_t dir, const void *after, size_t len)
 {
     names->len = key_dentry (names->key, dir, after, len);
 }
 
-int past_names_step (view_t *view, past_names_t *names, dfs_error_t *err)
+int history_names_step (view_t *view, history_names_t *names, dfs_error_t *err)
 {
     MDB_val now, past;
     size_t now_len = 0, past_len = 0;
@@ -60,13 +60,13 @@ int past_names_step (view_t *view, past_names_t *names, dfs_error_t *err)
     return 1;
 }
 
-int past_names_next (view_t *view, arena_t *arena, past_names_t *names, size_t *max,
+int history_names_next (view_t *view, arena_t *arena, history_names_t *names, size_t *max,
                      const void **value, size_t *len, Dfs__RecDentry **out,
                      dfs_error_t *err)
 {
     for (;;) {
         arena_reset (arena);
-        int rc = past_names_step (view, names, err);
+        int rc = history_names_step (view, names, err);
         if (rc > 0)
             rc =
                 dentry_find (view, arena, names->key, names->len, value, len, out, err);
@@ -75,7 +75,7 @@ int past_names_next (view_t *view, arena_t *arena, past_names_t *names, size_t *
         if (rc != 0)
             return rc;
         if (*max == 0)
-            return PAST_ENOUGH;
+            return HISTORY_NAMES_LIMIT;
         (*max)--;
     }
 }

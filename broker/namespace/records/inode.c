@@ -44,7 +44,7 @@ int inode_must (view_t *view, arena_t *arena, uint64_t id, Dfs__RecInode **out,
 {
     int rc = inode_read (view, arena, id, out, err);
     if (rc == 0)
-        return view->at ? past_gone (view, 0, err)
+        return view->at ? history_refuse_pruned (view, 0, err)
                         : broken (view, err, DFS_EDAMAGED, "an inode is missing", id);
     return rc < 0 ? rc : 0;
 }
@@ -147,7 +147,7 @@ void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode
     rec->type = type;
     rec->mode = mode & 07777;
     if (op->user)
-        set_field (rec, uid, program_owner (&op->ns->catalog, op->user));
+        set_field (rec, uid, principal_owner (&op->ns->catalog, op->user));
     inode_part_owner (op, rec);
     rec->nlink = 1;
     rec->mtime_ns = op->time;
@@ -248,7 +248,7 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
         return rc;
     const sums_t less = sums_of (old);
     sums_t by = sums_of (rec);
-    sums_take (&by, &less);
+    sums_subtract (&by, &less);
     rc = dirstat_change (op, old->parent, &by, err);
     if (rc == 0)
         rc = usage_change (op, old, rec, err);
@@ -295,7 +295,7 @@ int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
         return rc;
     op->ns->view.ways_epoch += rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     if (rec->nlink > 1) {
-        rc = links_remove (op, id, rec, dir, err);
+        rc = hardlinks_remove (op, id, rec, dir, err);
         if (rc < 0)
             return rc;
         rec->nlink--;
@@ -305,7 +305,7 @@ int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
         return inode_amend (op, id, rec, err);
     }
     return rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && is_kept (op, id)
-               ? held_orphan (op, id, rec, err)
+               ? open_files_orphan (op, id, rec, err)
                : inode_remove (op, id, err);
 }
 
@@ -325,6 +325,6 @@ int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
     if (old->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         return dirstat_remove (op, id, old->parent, err);
     const sums_t its = sums_of (old);
-    sums_take (&less, &its);
+    sums_subtract (&less, &its);
     return op->detached ? 0 : dirstat_change (op, old->parent, &less, err);
 }

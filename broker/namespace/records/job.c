@@ -186,13 +186,13 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         rc = erase_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_COPIED:
-        rc = copied_step (op, job, err);
+        rc = restore_links_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_SNAPSHOT:
         rc = snapshot_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_COUNT:
-        rc = dirstat_step (op, job, err);
+        rc = dirstat_backfill_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_RESTORE:
     case DFS__JOB_KIND__JOB_ROLLBACK:

@@ -9,15 +9,15 @@
 
 enum { HOLDERS_LOOKED = 1000 }; /* of names on the way to a path that is not there */
 
-int history_name (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
-                  const void *name, size_t len, last_t *out, dfs_error_t *err)
+int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
+                  const void *name, size_t len, last_name_t *out, dfs_error_t *err)
 {
     view_t then = *view;
     uint8_t key[KEY_MAX];
     const void *value;
     size_t value_len;
     then.at = at;
-    *out = (last_t){.dir = dir, .at = at};
+    *out = (last_name_t){.dir = dir, .at = at};
     size_t n = key_dentry (key, dir, name, len);
     int rc = dentry_read (&then, arena, dir, name, len, &out->dentry, err);
     if (rc > 0 && at)
@@ -46,15 +46,15 @@ typedef struct search {
 
 /* The path from P on, below DIR at AT. 1, 0, negative. */
 static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *p,
-                       last_t *out)
+                       last_name_t *out)
 {
     const char *slash = memchr (p, '/', (size_t)(s->end - p));
     size_t len = slash ? (size_t)(slash - p) : (size_t)(s->end - p);
     if (len > NAME_MAX_LEN)
         return refuse (s->err, DFS_ENAMETOOLONG);
     for (;;) {
-        last_t own;
-        int rc = history_name (s->view, s->arena, at, dir, p, len, &own, s->err);
+        last_name_t own;
+        int rc = last_name_in_dir (s->view, s->arena, at, dir, p, len, &own, s->err);
         if (rc <= 0)
             return rc;
         own.name = p;
@@ -76,8 +76,8 @@ static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *
     }
 }
 
-int history_last (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
-                  bool deep, last_t *out, dfs_error_t *err)
+int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
+                  bool deep, last_name_t *out, dfs_error_t *err)
 {
     char *path = arena_alloc (arena, PATH_MAX_LEN + 1);
     if (!path)

@@ -35,9 +35,9 @@ static int note (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
 
 /* --- orphans --- */
 
-int held_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
-    int rc = links_remove (op, id, rec, 0, err);
+    int rc = hardlinks_remove (op, id, rec, 0, err);
     if (rc < 0)
         return rc;
     rec->nlink = 0;
@@ -49,7 +49,7 @@ int held_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
 
-int held_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     uint64_t session = rec->orphan_owner;
@@ -100,7 +100,7 @@ int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err)
     return rc;
 }
 
-int held_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err)
+int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_pair (key, session, 0);

@@ -28,9 +28,9 @@ struct changed {
     map_t *last;    /* rows, by their directories */
 };
 
-changed_t *changed_new (uint64_t index)
+recent_changes_t *recent_changes_new (uint64_t index)
 {
-    changed_t *self = memory_zalloc (sizeof *self);
+    recent_changes_t *self = memory_zalloc (sizeof *self);
 
     self->rows = memory_zalloc (ROWS * sizeof *self->rows);
     self->last = map_new (0);
@@ -38,9 +38,9 @@ changed_t *changed_new (uint64_t index)
     return self;
 }
 
-void changed_destroy (changed_t **self_p)
+void recent_changes_destroy (recent_changes_t **self_p)
 {
-    changed_t *self = *self_p;
+    recent_changes_t *self = *self_p;
 
     if (!self)
         return;
@@ -53,7 +53,7 @@ void changed_destroy (changed_t **self_p)
 }
 
 /* ROW makes room for the next one. */
-static void forget (changed_t *self, row_t *row)
+static void forget (recent_changes_t *self, row_t *row)
 {
     if (!row->name)
         return;
@@ -63,9 +63,9 @@ static void forget (changed_t *self, row_t *row)
     free (row->name);
 }
 
-void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode)
+void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode)
 {
-    changed_t *self = op->ns->changed;
+    recent_changes_t *self = op->ns->changed;
 
     if (op->untold || len == 0)
         return;
@@ -83,12 +83,12 @@ void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_
 }
 
 /* The last row of DIR, or NULL; then the one before ROW. */
-static const row_t *first_of (const changed_t *self, uint64_t dir)
+static const row_t *first_of (const recent_changes_t *self, uint64_t dir)
 {
     return map_get (self->last, dir);
 }
 
-static const row_t *before (const changed_t *self, const row_t *row)
+static const row_t *before (const recent_changes_t *self, const row_t *row)
 {
     bool there = row->before && row->before + ROWS > self->count;
 
@@ -96,7 +96,7 @@ static const row_t *before (const changed_t *self, const row_t *row)
 }
 
 /* Ends when they do not fit into ROOM. */
-static size_t count_after (const changed_t *self, uint64_t dir, uint64_t after, size_t room,
+static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t after, size_t room,
                            size_t *bytes)
 {
     size_t n = 0;
@@ -125,15 +125,15 @@ static bool is_most (view_t *view, uint64_t dir, size_t n)
 int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
                        arena_t *arena, Dfs__StatResult *out, dfs_error_t *err)
 {
-    const changed_t *changed = self->changed;
+    const recent_changes_t *changed = self->changed;
     const int read = DFS__RIGHT__RIGHT_READ;
     int right = read;
     size_t bytes;
 
     arena_reset (self->scratch);
-    int rc = rights_whole (&self->view, self->scratch, self->asker, read)
+    int rc = permissions_everywhere (&self->view, self->scratch, self->asker, read)
                  ? 0
-                 : rights_at (&self->view, self->scratch, self->asker, dir, &right, err);
+                 : permissions_at (&self->view, self->scratch, self->asker, dir, &right, err);
     if (rc < 0 || right < read || after < changed->from)
         return rc;
     size_t n = count_after (changed, dir, after, *room, &bytes);

@@ -6,14 +6,14 @@
 
 #include "broker/namespace/db/state.h"
 
-typedef struct changed changed_t;
+typedef struct changed recent_changes_t;
 
 /* Knows of entries after INDEX. */
-changed_t *changed_new (uint64_t index);
-void changed_destroy (changed_t **self_p);
+recent_changes_t *recent_changes_new (uint64_t index);
+void recent_changes_destroy (recent_changes_t **self_p);
 
 /* NAME in directory DIR leads to INODE from now on, or no longer, or to a file that OP changes.
  */
-void changed_note (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode);
+void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode);
 
 #endif

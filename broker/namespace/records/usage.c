@@ -80,7 +80,7 @@ int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
     return rc < 0 || !to ? rc : add (op, to, new->size, 1, err);
 }
 
-int usage_check (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
+int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
 {
     char quota[32], free[32], more[32];
     usage_t usage;
@@ -93,7 +93,7 @@ int usage_check (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
     if (quota_exceeds (usage.quota_bytes, usage.bytes, by->n[D_BYTES]))
         return fail (err, DFS_EQUOTA,
                      "%s may have %s, of which %s is left, and this needs %s",
-                     people_name (&op->ns->catalog, user),
+                     principal_name (&op->ns->catalog, user),
                      units_format_size (quota, sizeof quota, usage.quota_bytes),
                      units_format_size (free, sizeof free,
                                         quota_left (usage.quota_bytes, usage.bytes)),
@@ -101,14 +101,14 @@ int usage_check (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
     return quota_exceeds (usage.quota_files, usage.files,
                           by->n[D_FILES] + by->n[D_OTHERS])
                ? fail (err, DFS_EQUOTA, "%s may have %llu files, and has them",
-                       people_name (&op->ns->catalog, user),
+                       principal_name (&op->ns->catalog, user),
                        (unsigned long long)usage.quota_files)
                : 0;
 }
 
-int usage_limit (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
+int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
 {
-    const Dfs__User *user = people_find (&op->ns->catalog, ask->who);
+    const Dfs__User *user = principal_find (&op->ns->catalog, ask->who);
     usage_t usage;
 
     if (!user || user->group || user->owner)
@@ -125,7 +125,7 @@ int usage_limit (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
     return write_row (op, user->id, &usage, err);
 }
 
-int usage_tell (const usage_t *usage, arena_t *arena, Dfs__Below **out,
+int usage_describe (const usage_t *usage, arena_t *arena, Dfs__Below **out,
                 dfs_error_t *err)
 {
     Dfs__Below *below = *out = arena_alloc (arena, sizeof *below);

@@ -19,11 +19,11 @@ int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err);
 int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
                   dfs_error_t *err);
 /* DFS_EQUOTA when BY more is too much for USER. */
-int usage_check (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err);
+int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err);
 /* The limits that ASK has for ask->who. */
-int usage_limit (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
+int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
 /* As clients are told; from ARENA. */
-int usage_tell (const usage_t *usage, arena_t *arena, Dfs__Below **out,
+int usage_describe (const usage_t *usage, arena_t *arena, Dfs__Below **out,
                 dfs_error_t *err);
 
 #endif

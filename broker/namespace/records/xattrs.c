@@ -92,7 +92,7 @@ int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode
     return rc;
 }
 
-int xattrs_forget_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
 {
     if (rec->n_xattrs == 0)
         return 0;
@@ -146,7 +146,7 @@ uint64_t xattrs_hash (const Dfs__RecInode *rec)
     return hash;
 }
 
-int xattrs_tell (arena_t *arena, const Dfs__RecInode *rec,
+int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
                  const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err)
 {
     if (rec->n_xattrs == 0)

@@ -10,14 +10,14 @@
 int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode *rec,
                    dfs_error_t *err);
 /* The content of REC becomes another one. */
-int xattrs_forget_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
+int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
 /* Replaces the settings (path_xattr_is_setting) of the old record THEN, in memory, by
  * those of CURRENT. */
 int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
                           Dfs__RecInode *then, dfs_error_t *err);
 /* Those of REC for an answer, from ARENA; only the one called ONLY unless that is NULL.
  */
-int xattrs_tell (arena_t *arena, const Dfs__RecInode *rec,
+int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
                  const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err);
 
 /* Of all names and values of REC, which has some: the same in every cluster. */

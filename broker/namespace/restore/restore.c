@@ -66,7 +66,7 @@ static int refuse_present (dfs_error_t *err)
 
 static int set_point (restore_t *r, uint64_t at, dfs_error_t *err)
 {
-    int rc = past_view (r->op->view, at, r->op->ns->applied, &r->then, err);
+    int rc = history_view (r->op->view, at, r->op->ns->applied, &r->then, err);
 
     set_field (r->job, at, at);
     message_tell (r->report, at, at);
@@ -85,8 +85,8 @@ static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
                        job->index);
     r->report = r->state->report;
     r->reads_all =
-        rights_whole (op->view, op->scratch, r->state->user, DFS__RIGHT__RIGHT_READ);
-    int rc = restore_widen (r, err);
+        permissions_everywhere (op->view, op->scratch, r->state->user, DFS__RIGHT__RIGHT_READ);
+    int rc = restore_reserve (r, err);
     return rc < 0 ? rc : set_point (r, job->at, err);
 }
 
@@ -137,7 +137,7 @@ static int examine (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
     if (rc == 0 && (int)state->pass == FIND) {
         if ((rc = walk_on (r, err)) <= 0)
             return rc;
-        const uint64_t at = restore_found (r);
+        const uint64_t at = restore_find_result (r);
         state->n_runs = 0;
         rc = at ? set_point (r, at, err) : refuse_present (err);
         if (rc == 0)
@@ -233,7 +233,7 @@ static int suspend (restore_t *r, dfs_error_t *err)
 static int release (restore_t *r, dfs_error_t *err)
 {
     publish (r, 0);
-    return copied_end (r->op, r->state->key, err);
+    return restore_links_release (r->op, r->state->key, err);
 }
 
 /* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if it continues,
@@ -327,9 +327,9 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
 {
     op_t *op = r->op;
     dirstat_t row = {{0}};
-    last_t last;
+    last_name_t last;
     int rc =
-        history_last (op->view, op->scratch, WHERE (ask), 0, r->reads_all, &last, err);
+        last_name_of_path (op->view, op->scratch, WHERE (ask), 0, r->reads_all, &last, err);
 
     if (rc < 0)
         return rc;
@@ -354,7 +354,7 @@ static int find_source (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *er
     int rc = ask->at ? set_point (r, ask->at, err) : find_deleted (r, ask, &from, err);
 
     if (rc == 0 && ask->at)
-        rc = rights_check (&r->then, op->scratch, op->user, WHERE (ask), 0, USE_LOOK,
+        rc = permissions_check (&r->then, op->scratch, op->user, WHERE (ask), 0, USE_STAT,
                            err);
     if (rc == 0 && ask->at)
         rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, &from, err);

@@ -35,15 +35,15 @@ static int remove_name (restore_t *r, const pair_t *pair, uint64_t id, bool dire
 static int visit_to_remove (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     const bool directory = side_is_directory (&pair->have);
-    int rc = pair->have.id ? restore_judge (r, pair, err) : 0;
+    int rc = pair->have.id ? restore_decide (r, pair, err) : 0;
 
     if (rc < 0 || !pair->have.id)
         return rc;
-    if (pair->verdict == VERDICT_KEEP && directory)
+    if (pair->verdict == DECISION_KEEP && directory)
         return restore_descend (r, pair, pair->want.id, pair->have.id, 0, err);
-    if (pair->verdict != VERDICT_REPLACE)
+    if (pair->verdict != DECISION_REPLACE)
         return 0;
-    return directory ? restore_descend (r, pair, 0, pair->have.id, LEVEL_DOOMED, err)
+    return directory ? restore_descend (r, pair, 0, pair->have.id, DIR_TO_REMOVE, err)
                      : remove_name (r, pair, pair->have.id, false, err);
 }
 
@@ -52,7 +52,7 @@ static int leave_to_remove (restore_t *r, uint64_t dir, unsigned flags,
                             dfs_error_t *err)
 {
     pair_t pair;
-    int rc = flags & LEVEL_DOOMED ? dentry_none (r->op->view, dir, err) : 0;
+    int rc = flags & DIR_TO_REMOVE ? dentry_none (r->op->view, dir, err) : 0;
 
     restore_position (r, &pair);
     return rc <= 0 ? rc : remove_name (r, &pair, dir, true, err);
@@ -103,7 +103,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t di
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         set_field (rec, subdirs, 0);
     set_field (rec, restored, op->index);
-    links_begin (op, rec, dir);
+    hardlinks_set_parent (op, rec, dir);
     inode_touch (op, id);
     return inode_add (op, id, rec, err);
 }
@@ -121,7 +121,7 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
         rc = add_inode (r, id, latest, pair->dir, err);
     return rc < 0 || !side_is_directory (&pair->want)
                ? rc
-               : settings_revive (r->op, id, err);
+               : dir_settings_revive (r->op, id, err);
 }
 
 static int add_copy (restore_t *r, const pair_t *pair, uint32_t policy, uint64_t *id,
@@ -161,7 +161,7 @@ static int add_name (restore_t *r, const pair_t *pair, uint64_t id, dfs_error_t 
     int rc =
         dentry_add (op, pair->dir, pair->name, pair->len, id, pair->want.type, err);
 
-    if (rc < 0 || !(pair->flags & LEVEL_FRESH))
+    if (rc < 0 || !(pair->flags & DIR_CREATED))
         return rc < 0 ? rc : touch_directory (op, pair->dir, NULL, directory, err);
     if (!directory) /* a restored directory keeps its modification time */
         return 0;
@@ -178,7 +178,7 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
     uint64_t end;
 
     *id = pair->want.id;
-    int rc = settings_owner (r->op->view, id, err);
+    int rc = dir_settings_resolve (r->op->view, id, err);
     if (rc == 0)
         rc = can_revive (r, *id, &latest, &end, err);
     if (rc > 0 && *id != pair->want.id) /* the successor may have a place of its own */
@@ -188,7 +188,7 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
     else if (rc == 0) {
         rc = add_copy (r, pair, (latest ? latest : pair->want.rec)->policy, id, err);
         if (rc == 0)
-            rc = settings_copy (r->op, pair->want.id, *id, err);
+            rc = dir_settings_copy (r->op, pair->want.id, *id, err);
     }
     return rc < 0 ? rc : add_name (r, pair, *id, err);
 }
@@ -198,7 +198,7 @@ static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (restore_same_content (r, pair) && restore_same_attributes (pair))
         return 0;
     int rc = take_source (r, pair, err);
-    changed_note (r->op, pair->dir, pair->name, pair->len, pair->have.id);
+    recent_changes_add (r->op, pair->dir, pair->name, pair->len, pair->have.id);
     return rc < 0 ? rc : inode_replace (r->op, pair->have.id, pair->have.rec, err);
 }
 
@@ -210,7 +210,7 @@ static int add_link (restore_t *r, pair_t *pair, uint64_t id, dfs_error_t *err)
     int rc = inode_must (op->view, r->arena, id, &rec, err);
 
     if (rc == 0)
-        rc = links_add (op, id, rec, pair->dir, err);
+        rc = hardlinks_add (op, id, rec, pair->dir, err);
     if (rc < 0)
         return rc;
     rec->nlink++;
@@ -227,7 +227,7 @@ static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
                       uint64_t *id, dfs_error_t *err)
 {
     pair_t linked = *pair;
-    int rc = copied_find (r->op, r->state->key, pair->want.id, id, err);
+    int rc = restore_links_find (r->op, r->state->key, pair->want.id, id, err);
 
     if (rc < 0 || *id || !current || !r->state->in_place || current->nlink == 0 ||
         current->since > r->op->index)
@@ -236,15 +236,15 @@ static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
     linked.have = (side_t){pair->want.id, current->type, current};
     const bool unchanged =
         restore_same_content (r, &linked) && restore_same_attributes (&linked);
-    rc = links_within (r->op->view, r->arena, pair->want.id, current, r->job->made[0],
-                       unchanged ? LINKS_ANY : LINKS_ALL, err);
+    rc = hardlinks_within (r->op->view, r->arena, pair->want.id, current, r->job->made[0],
+                       unchanged ? HARDLINKS_ANY : HARDLINKS_ALL, err);
     *id = rc > 0 ? pair->want.id : 0;
     return rc < 0 ? rc : 0;
 }
 
 static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
-    const bool shared = !pair->top && copied_may_meet (pair->want.rec);
+    const bool shared = !pair->top && restore_links_possible (pair->want.rec);
     Dfs__RecInode *latest;
     uint64_t id = 0, end = 0;
     int deleted = can_revive (r, pair->want.id, &latest, &end, err), rc = 0;
@@ -258,7 +258,7 @@ static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
     rc = deleted ? revive (r, pair, id, latest, err)
                  : add_copy (r, pair, pair->want.rec->policy, &id, err);
     if (rc == 0 && shared && !deleted)
-        rc = copied_note (r->op, r->state->key, pair->want.id, id, err);
+        rc = restore_links_add (r->op, r->state->key, pair->want.id, id, err);
     return rc < 0 ? rc : add_name (r, pair, id, err);
 }
 
@@ -283,28 +283,28 @@ static int take_over (restore_t *r, const pair_t *pair, dfs_error_t *err)
 
     if (rc > 0) {
         r->protected ++;
-        rc = settings_protect (r->op, source, pair->have.id, err);
+        rc = dir_settings_make_private (r->op, source, pair->have.id, err);
     }
     if (rc == 0)
-        rc = settings_owner (r->op->view, &source, err);
+        rc = dir_settings_resolve (r->op->view, &source, err);
     if (rc == 0)
         rc = can_revive (r, source, &latest, &end, err);
     if (rc > 0 && source != pair->want.id)
         rc = restore_is_newer (r, source, err);
-    return rc <= 0 ? rc : settings_succeed (r->op, source, pair->have.id, err);
+    return rc <= 0 ? rc : dir_settings_set_successor (r->op, source, pair->have.id, err);
 }
 
 static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     const bool directory = side_is_directory (&pair->want);
     uint64_t id = pair->have.id;
-    int rc = pair->want.id ? restore_judge (r, pair, err) : 0;
+    int rc = pair->want.id ? restore_decide (r, pair, err) : 0;
 
     if (rc < 0 || !pair->want.id)
         return rc;
-    if (pair->verdict == VERDICT_FAIL)
+    if (pair->verdict == DECISION_FAIL)
         return keep_current (r, pair, err);
-    const bool keep = pair->verdict == VERDICT_KEEP;
+    const bool keep = pair->verdict == DECISION_KEEP;
     if (!keep && id)
         return 0; /* it is exempt, or contains a mirror */
     if (!directory)
@@ -314,7 +314,7 @@ static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc == 0)
         rc = keep ? update (r, pair, err) : add_directory (r, pair, &id, err);
     return rc < 0 ? rc
-                  : restore_descend (r, pair, pair->want.id, id, keep ? 0 : LEVEL_FRESH,
+                  : restore_descend (r, pair, pair->want.id, id, keep ? 0 : DIR_CREATED,
                                      err);
 }
 

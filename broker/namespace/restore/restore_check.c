@@ -27,9 +27,9 @@ static size_t visible_length (const restore_t *r)
     if (r->reads_all || job->n_made == 0)
         return job->after.len;
     for (size_t i = 0; i < job->after.len; i++) {
-        if (r->state->flags[0] & LEVEL_HIDDEN)
+        if (r->state->flags[0] & DIR_PRIVATE)
             return 0;
-        if (job->after.data[i] == '/' && r->state->flags[++level] & LEVEL_HIDDEN)
+        if (job->after.data[i] == '/' && r->state->flags[++level] & DIR_PRIVATE)
             return i;
     }
     return job->after.len;
@@ -100,12 +100,12 @@ static int is_first_name (restore_t *r, const side_t *want, dfs_error_t *err)
 {
     uint64_t copy;
 
-    if (!copied_may_meet (want->rec))
+    if (!restore_links_possible (want->rec))
         return 1;
-    int rc = copied_find (r->op, r->state->key, want->id, &copy, err);
+    int rc = restore_links_find (r->op, r->state->key, want->id, &copy, err);
     if (rc != 0)
         return rc < 0 ? rc : 0;
-    rc = copied_note (r->op, r->state->key, want->id, 0, err);
+    rc = restore_links_add (r->op, r->state->key, want->id, 0, err);
     return rc < 0 ? rc : 1;
 }
 
@@ -118,7 +118,7 @@ static uint64_t bytes_of (const side_t *side)
 static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     const side_t *want = &pair->want, *have = &pair->have;
-    const bool keep = pair->verdict == VERDICT_KEEP;
+    const bool keep = pair->verdict == DECISION_KEEP;
     int rc = 0;
 
     if (!r->op->ns->counters[C_QUOTAS] || (keep && bytes_of (want) == bytes_of (have)))
@@ -146,7 +146,7 @@ static int leave (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err)
 
     sums[0] += sums[2];
     sums[1] += sums[3];
-    if (!dir || flags & LEVEL_DOOMED || quota_check_own (r->op, dir, &by, &why) == 0)
+    if (!dir || flags & DIR_TO_REMOVE || quota_check_dir_only (r->op, dir, &by, &why) == 0)
         return 0;
     return refuse_name (r, &why, err);
 }
@@ -161,7 +161,7 @@ int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err)
     int rc = quota_check (r->op, to->parent, 0, &by, err);
     for (size_t i = 0; rc == 0 && i < state->n_owners; i += 3) {
         by = growth (state->owners[i + 1], state->owners[i + 2]);
-        rc = usage_check (r->op, (uint32_t)state->owners[i], &by, err);
+        rc = quota_check_user (r->op, (uint32_t)state->owners[i], &by, err);
     }
     return rc;
 }
@@ -172,7 +172,7 @@ static void count_pair (restore_t *r, const pair_t *pair)
 {
     const bool wanted = pair->want.id && !side_is_directory (&pair->want);
     const bool present = pair->have.id && !side_is_directory (&pair->have);
-    const bool keep = pair->verdict == VERDICT_KEEP;
+    const bool keep = pair->verdict == DECISION_KEEP;
     const bool same =
         keep && restore_same_content (r, pair) && restore_same_attributes (pair);
 
@@ -188,11 +188,11 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     if (!pair->want.id && !pair->have.id)
         return 0;
-    int rc = restore_judge (r, pair, err);
+    int rc = restore_decide (r, pair, err);
     if (rc < 0)
         return rc;
-    const bool failed = pair->verdict == VERDICT_FAIL;
-    if (failed || pair->verdict == VERDICT_EXEMPT) {
+    const bool failed = pair->verdict == DECISION_FAIL;
+    if (failed || pair->verdict == DECISION_EXEMPT) {
         if (failed && pair->top)
             return refuse_name (r, &pair->why, err);
         count (r->report, failed, failed);
@@ -205,7 +205,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         }
         return 0;
     }
-    const bool keep = pair->verdict == VERDICT_KEEP;
+    const bool keep = pair->verdict == DECISION_KEEP;
     if (keep && (rc = restore_must_protect (r, pair, err)) > 0)
         note (r, 0, "it becomes private, because its restored content was private",
               false);
@@ -216,7 +216,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
     const uint64_t target = side_is_directory (&pair->have) ? pair->have.id : 0;
     if (rc < 0 || (!source && !target))
         return rc;
-    return restore_descend (r, pair, source, target, keep ? 0 : LEVEL_DOOMED, err);
+    return restore_descend (r, pair, source, target, keep ? 0 : DIR_TO_REMOVE, err);
 }
 
 const pass_t restore_check_pass = {visit, leave};

@@ -46,7 +46,7 @@ int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     if (!pair->private || pair->have.id == ROOT_INODE)
         return 0;
-    int rc = settings_private (r->op->view, r->arena, pair->have.id, err);
+    int rc = dir_settings_is_private (r->op->view, r->arena, pair->have.id, err);
     return rc < 0 ? rc : rc == 0;
 }
 
@@ -96,14 +96,14 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
     uint64_t end, dir = pair->want.id;
     int right;
 
-    if (r->reads_all || pair->private || pair->flags & LEVEL_HIDDEN)
+    if (r->reads_all || pair->private || pair->flags & DIR_PRIVATE)
         return 0;
-    int rc = settings_owner (r->op->view, &dir, err);
+    int rc = dir_settings_resolve (r->op->view, &dir, err);
     if (rc == 0)
         rc = inode_latest (r->op->view, r->arena, dir, &latest, &end, err);
     if (rc <= 0 || latest->parent == 0 || latest->parent == pair->source_dir)
         return rc < 0 ? rc : 0;
-    rc = rights_at (&r->then, r->arena, r->state->user, dir, &right, err);
+    rc = permissions_at (&r->then, r->arena, r->state->user, dir, &right, err);
     return rc < 0 || right >= DFS__RIGHT__RIGHT_READ ? rc : refuse (err, DFS_EPERM);
 }
 
@@ -117,9 +117,9 @@ static int read_source (restore_t *r, pair_t *pair, dfs_error_t *err)
         rc = read_record (r, &r->then, &pair->want, err);
     if (rc < 0 || !side_is_directory (&pair->want))
         return rc;
-    rc = past_absent (&r->then, r->arena, pair->want.id, err);
+    rc = history_names_check_complete (&r->then, r->arena, pair->want.id, err);
     if (rc == 0)
-        rc = settings_private (r->op->view, r->arena, pair->want.id, err);
+        rc = dir_settings_is_private (r->op->view, r->arena, pair->want.id, err);
     pair->private = rc > 0;
     return rc < 0 ? rc : check_moved (r, pair, err);
 }
@@ -133,18 +133,18 @@ static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
     const bool directory = side_is_directory (want);
 
     if (!want->id || !have->id || want->type != have->type ||
-        pair->flags & LEVEL_DOOMED)
+        pair->flags & DIR_TO_REMOVE)
         return 0;
     if (want->id == have->id)
         return directory || pair->top || have->rec->nlink == 1 ||
                        (restore_same_content (r, pair) &&
                         restore_same_attributes (pair))
                    ? 1
-                   : links_within (r->op->view, r->arena, have->id, have->rec,
-                                   r->job->made[0], LINKS_ALL, err);
+                   : hardlinks_within (r->op->view, r->arena, have->id, have->rec,
+                                   r->job->made[0], HARDLINKS_ALL, err);
     if (!directory &&
         (want->type != DFS__FILE_TYPE__FILE_REGULAR || have->rec->nlink > 1 ||
-         (!pair->top && copied_may_meet (want->rec))))
+         (!pair->top && restore_links_possible (want->rec))))
         return 0;
     return pair->top || !r->state->in_place ? 1 : restore_is_newer (r, have->id, err);
 }
@@ -158,7 +158,7 @@ static int keep_settings (restore_t *r, pair_t *pair, dfs_error_t *err)
 
     if (!pair->want.id)
         return 0;
-    if (pair->verdict != VERDICT_KEEP)
+    if (pair->verdict != DECISION_KEEP)
         rc = inode_latest (r->op->view, r->arena, pair->want.id, &current, &end, err);
     return rc <= 0 || current == pair->want.rec
                ? (rc < 0 ? rc : 0)
@@ -173,7 +173,7 @@ static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
 
     if (!pair->want.id || pair->want.rec->extents <= REMAKE_EXTENTS)
         return 0;
-    if (pair->verdict != VERDICT_KEEP) {
+    if (pair->verdict != DECISION_KEEP) {
         latest.have.id = pair->want.id;
         int rc = r->state->in_place
                      ? inode_latest (r->op->view, r->arena, pair->want.id,
@@ -196,7 +196,7 @@ static int judge (restore_t *r, pair_t *pair, dfs_error_t *err)
     int rc = pair->have.id ? read_record (r, r->op->view, &pair->have, err) : 0;
 
     if (rc == 0 && (rc = is_exempt (r, pair, err)) > 0) {
-        pair->verdict = pair->flags & LEVEL_DOOMED ? VERDICT_FAIL : VERDICT_EXEMPT;
+        pair->verdict = pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
         return 0;
     }
     if (rc == 0 && pair->want.id)
@@ -205,17 +205,17 @@ static int judge (restore_t *r, pair_t *pair, dfs_error_t *err)
         rc = is_kept (r, pair, err);
     if (rc < 0)
         return rc;
-    pair->verdict = rc ? VERDICT_KEEP : VERDICT_REPLACE;
+    pair->verdict = rc ? DECISION_KEEP : DECISION_REPLACE;
     rc = keep_settings (r, pair, err);
     return rc < 0 ? rc : check_policy (r, pair, err);
 }
 
-int restore_judge (restore_t *r, pair_t *pair, dfs_error_t *err)
+int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     int rc = judge (r, pair, &pair->why);
 
     if (rc == DFS_EPRUNED || rc == DFS_EPERM || rc == DFS_ETOOBIG) {
-        pair->verdict = VERDICT_FAIL;
+        pair->verdict = DECISION_FAIL;
         return 0;
     }
     return rc < 0 ? fail (err, rc, "%s", pair->why.text) : 0;

@@ -30,7 +30,7 @@ static void join (deletion_run_t *run, const deletion_run_t *other)
 
 static void note_deletion (restore_t *r, uint64_t index)
 {
-    const uint64_t time = moment_time (r->op->view, index);
+    const uint64_t time = time_index_time (r->op->view, index);
     deletion_run_t new = {index, time, time}, *runs = (deletion_run_t *)r->state->runs;
     size_t n = r->state->n_runs / 3, to = n;
 
@@ -53,7 +53,7 @@ static void note_write (restore_t *r, uint64_t index)
         set_field (r->state, written, index);
 }
 
-uint64_t restore_found (const restore_t *r)
+uint64_t restore_find_result (const restore_t *r)
 {
     const Dfs__RecRestore *state = r->state;
 
@@ -83,14 +83,14 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     const uint64_t deleted = r->state->deleted;
     Dfs__RecInode *rec;
-    last_t last;
+    last_name_t last;
 
     if (pair->top) {
         if (deleted)
             note_deletion (r, deleted);
         return restore_descend (r, pair, pair->want.id, 0, 0, err);
     }
-    int rc = history_name (r->op->view, r->arena, 0, pair->source_dir, pair->name,
+    int rc = last_name_in_dir (r->op->view, r->arena, 0, pair->source_dir, pair->name,
                            pair->len, &last, err);
     if (rc <= 0)
         return rc;

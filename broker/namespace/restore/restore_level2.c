@@ -51,7 +51,7 @@ static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
     copy.ctime_ns = op->time;
     copy.has_orphan = copy.has_orphan_owner = 0;
     copy.orphan = false;
-    links_begin (op, &copy, parent);
+    hardlinks_set_parent (op, &copy, parent);
     copy.subdirs = 0;
     copy.has_linked = 0;
     copy.linked = false;
@@ -60,7 +60,7 @@ static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
     rc = inode_add (op, *id, &copy, err);
     return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
                ? rc
-               : settings_copy (op, source, *id, err);
+               : dir_settings_copy (op, source, *id, err);
 }
 
 /* One more name, in DIR, for file ID, which this restore has made. */
@@ -70,7 +70,7 @@ static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
     int rc = inode_must (op->view, op->scratch, id, &rec, err);
 
     if (rc == 0)
-        rc = links_add (op, id, rec, dir, err);
+        rc = hardlinks_add (op, id, rec, dir, err);
     if (rc < 0)
         return rc;
     rec->nlink++;
@@ -82,13 +82,13 @@ static int bring_back (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
                        uint64_t dir, uint64_t *id, dfs_error_t *err)
 {
     uint64_t root = r->job->root;
-    bool meets = copied_may_meet (rec);
-    int rc = meets ? copied_find (r->op, root, source, id, err) : 0;
+    bool meets = restore_links_possible (rec);
+    int rc = meets ? restore_links_find (r->op, root, source, id, err) : 0;
 
     if (rc != 0)
         return rc < 0 ? rc : link_again (r->op, *id, dir, err);
     rc = copy_inode (r, source, rec, dir, id, err);
-    return rc < 0 || !meets ? rc : copied_note (r->op, root, source, *id, err);
+    return rc < 0 || !meets ? rc : restore_links_add (r->op, root, source, *id, err);
 }
 
 /* TO, a place whose missing directories are made, is inode ID from here on. */
@@ -102,9 +102,9 @@ static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
     if (rc == 0)
         rc = type == DFS__FILE_TYPE__FILE_DIRECTORY
                  ? dirstat_move (op, id, 0, to->parent, err)
-                 : links_move (op, id, rec, 0, to->parent, err);
+                 : hardlinks_move (op, id, rec, 0, to->parent, err);
     if (rc == 0) {
-        links_begin (op, rec, to->parent);
+        hardlinks_set_parent (op, rec, to->parent);
         rc = inode_amend (op, id, rec, err);
     }
     if (rc < 0 || !to->inode || to->type != DFS__FILE_TYPE__FILE_DIRECTORY)
@@ -160,15 +160,15 @@ static int next_name (restore_t *r, dfs_error_t *err)
     op_t *op = r->op;
     size_t depth = job->n_made, part = last_part (job), len;
     uint64_t dir = job->made[depth - 1], id = 0;
-    past_names_t names;
+    history_names_t names;
     Dfs__RecDentry *dentry;
     Dfs__RecInode *rec;
     const void *value;
     size_t room = op->limit - op->records, max = room;
-    past_names (&names, job->sources[depth - 1], job->after.data + part,
+    history_names_init (&names, job->sources[depth - 1], job->after.data + part,
                 job->after.len - part);
     int rc =
-        past_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry, err);
+        history_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry, err);
     op->records += (unsigned)(room - max); /* no past makes it endless */
     if (rc < 0)
         return rc;
@@ -187,7 +187,7 @@ static int next_name (restore_t *r, dfs_error_t *err)
         return refuse (err, DFS_ENAMETOOLONG);
     rc = inode_must (&r->then, op->scratch, source, &rec, err);
     if (rc == 0 && down)
-        rc = past_absent (&r->then, r->leaf, source, err);
+        rc = history_names_check_complete (&r->then, r->leaf, source, err);
     if (rc == 0)
         rc = bring_back (r, source, rec, dir, &id, err);
     if (rc == 0)
@@ -226,7 +226,7 @@ int restore_level2_abandon (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     set_field (job, current, job->root);
     job->n_made = job->n_sources = 0;
     job->has_after = job->has_to = 0;
-    return copied_end (op, job->root, err);
+    return restore_links_release (op, job->root, err);
 }
 
 /* What was built goes again, bit by bit; who asks is told WHY. */
@@ -274,7 +274,7 @@ static int go_on (restore_t *r, uint64_t id, dfs_error_t *err)
         } else
             rc = 0;
         if (rc == 0)
-            rc = copied_end (op, root, err);
+            rc = restore_links_release (op, root, err);
         return rc < 0 ? rc
                       : put_in_place (op, &r->to, root, DFS__FILE_TYPE__FILE_DIRECTORY,
                                       err);
@@ -295,7 +295,7 @@ static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *f
 {
     op_t *op = r->op;
     Dfs__RecJob *job = r->job = arena_alloc (op->scratch, sizeof *job);
-    int rc = past_absent (&r->then, r->leaf, from->inode, err);
+    int rc = history_names_check_complete (&r->then, r->leaf, from->inode, err);
     if (rc < 0)
         return rc;
     dfs__rec_job__init (job);
@@ -325,10 +325,10 @@ static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
     op_t *op = r->op;
     uint64_t at = ask->at;
     if (!at) {
-        last_t last;
+        last_name_t last;
         bool deep =
-            rights_whole (op->view, op->scratch, op->user, DFS__RIGHT__RIGHT_READ);
-        int rc = history_last (op->view, op->scratch, WHERE (ask), 0, deep, &last, err);
+            permissions_everywhere (op->view, op->scratch, op->user, DFS__RIGHT__RIGHT_READ);
+        int rc = last_name_of_path (op->view, op->scratch, WHERE (ask), 0, deep, &last, err);
         if (rc == 0 && last.at == 0)
             rc = fail (err, DFS_EEXIST, "is there; name a moment to go back to");
         if (rc < 0)
@@ -336,7 +336,7 @@ static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
         at = last.at;
         *from = (place_t){.inode = last.dentry->inode, .type = last.dentry->type};
     }
-    int rc = past_view (op->view, at, op->index - 1, &r->then, err);
+    int rc = history_view (op->view, at, op->index - 1, &r->then, err);
     if (rc == 0 && ask->at)
         rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, from, err);
     return rc < 0 ? rc : inode_must (&r->then, op->scratch, from->inode, rec, err);
@@ -383,7 +383,7 @@ static int check_kept (restore_t *r, dfs_error_t *err)
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < r->job->n_sources; i++) {
         arena_reset (r->leaf);
-        rc = past_absent (&r->then, r->leaf, r->job->sources[i], err);
+        rc = history_names_check_complete (&r->then, r->leaf, r->job->sources[i], err);
     }
     return rc;
 }
@@ -408,7 +408,7 @@ static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
         return fail (err, DFS_EINVAL, "that restore goes elsewhere");
     rc = job_widen (op, job, err);
     if (rc == 0)
-        rc = past_view (op->view, job->at, op->index - 1, &r->then, err);
+        rc = history_view (op->view, job->at, op->index - 1, &r->then, err);
     if (rc < 0)
         return rc;
     dfs_error_t why = {0};

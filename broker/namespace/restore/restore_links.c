@@ -6,13 +6,13 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/job.h"
 
-bool copied_may_meet (const Dfs__RecInode *rec)
+bool restore_links_possible (const Dfs__RecInode *rec)
 {
     return rec->type != DFS__FILE_TYPE__FILE_DIRECTORY &&
            (rec->nlink > 1 || rec->linked);
 }
 
-int copied_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
+int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
                  dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -28,7 +28,7 @@ int copied_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
     return rc;
 }
 
-int copied_note (op_t *op, uint64_t root, uint64_t source, uint64_t id,
+int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
                  dfs_error_t *err)
 {
     uint8_t key[KEY_MAX], value[8];
@@ -52,7 +52,7 @@ static int first (op_t *op, uint64_t root, uint8_t key[KEY_MAX], size_t *len,
     return 1;
 }
 
-int copied_end (op_t *op, uint64_t root, dfs_error_t *err)
+int restore_links_release (op_t *op, uint64_t root, dfs_error_t *err)
 {
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     uint8_t key[KEY_MAX];
@@ -71,7 +71,7 @@ int copied_end (op_t *op, uint64_t root, dfs_error_t *err)
     return rc;
 }
 
-int copied_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err)
+int restore_links_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err)
 {
     while (op->records < op->limit) {
         uint8_t key[KEY_MAX];

@@ -7,15 +7,15 @@
 #include "broker/namespace/db/state.h"
 
 /* REC has several names, or had them: `nlink` of the past is that of its end. */
-bool copied_may_meet (const Dfs__RecInode *rec);
+bool restore_links_possible (const Dfs__RecInode *rec);
 /* The restore of tree ROOT has made *ID of inode SOURCE: 1, 0, negative. */
-int copied_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
+int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
                  dfs_error_t *err);
-int copied_note (op_t *op, uint64_t root, uint64_t source, uint64_t id,
+int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
                  dfs_error_t *err);
 /* Nobody goes on with tree ROOT: its rows go, by a job. */
-int copied_end (op_t *op, uint64_t root, dfs_error_t *err);
+int restore_links_release (op_t *op, uint64_t root, dfs_error_t *err);
 /* 1: that is all. */
-int copied_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err);
+int restore_links_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err);
 
 #endif

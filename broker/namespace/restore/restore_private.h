@@ -22,10 +22,10 @@ typedef struct restore {
 } restore_t;
 
 /* The flags of a level of the stack. */
-enum level_flags {
-    LEVEL_DOOMED = 1, /* the target directory is to be removed */
-    LEVEL_FRESH = 2,  /* this restore has created the target directory */
-    LEVEL_HIDDEN = 4, /* the source directory is private, or in a private one */
+enum dir_flags {
+    DIR_TO_REMOVE = 1, /* the target directory is to be removed */
+    DIR_CREATED = 2,  /* this restore has created the target directory */
+    DIR_PRIVATE = 4, /* the source directory is private, or in a private one */
 };
 
 /* One side of a pair. ID is 0 if that tree lacks the name. */
@@ -36,10 +36,10 @@ typedef struct side {
 } side_t;
 
 enum verdict {
-    VERDICT_KEEP,    /* the current inode stays, and gets the content of the source */
-    VERDICT_REPLACE, /* the current inode, if any, goes; the source, if any, comes */
-    VERDICT_EXEMPT,  /* another cluster owns the content, so it stays as it is */
-    VERDICT_FAIL,    /* the name cannot be restored */
+    DECISION_KEEP,    /* the current inode stays, and gets the content of the source */
+    DECISION_REPLACE, /* the current inode, if any, goes; the source, if any, comes */
+    DECISION_EXEMPT,  /* another cluster owns the content, so it stays as it is */
+    DECISION_FAIL,    /* the name cannot be restored */
 };
 
 /* A name in both trees. */
@@ -52,7 +52,7 @@ typedef struct pair {
     side_t want, have;
     enum verdict verdict;
     bool private;    /* the source is a private directory */
-    dfs_error_t why; /* of VERDICT_EXEMPT and VERDICT_FAIL */
+    dfs_error_t why; /* of DECISION_EXEMPT and DECISION_FAIL */
 } pair_t;
 
 static inline bool side_is_directory (const side_t *side)
@@ -74,7 +74,7 @@ extern const pass_t restore_find_pass, restore_check_pass, restore_remove_pass,
 /* --- restore_walk.c --- */
 
 /* Makes room in the arrays of the job, which may be new or unpacked. */
-int restore_widen (restore_t *r, dfs_error_t *err);
+int restore_reserve (restore_t *r, dfs_error_t *err);
 /* Starts PASS with the top name. */
 int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err);
 /* Continues PASS until the entry is full. Returns 1 at its end, 0 or a negative code.
@@ -89,11 +89,11 @@ void restore_position (const restore_t *r, pair_t *out);
 /* --- restore_decide.c --- */
 
 /* Reads the records of PAIR and decides its verdict. */
-int restore_judge (restore_t *r, pair_t *pair, dfs_error_t *err);
-/* For VERDICT_KEEP: return true if nothing of that kind has to change. */
+int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* For DECISION_KEEP: return true if nothing of that kind has to change. */
 bool restore_same_content (const restore_t *r, const pair_t *pair);
 bool restore_same_attributes (const pair_t *pair);
-/* For VERDICT_KEEP: returns 1 if the target directory has to become private. */
+/* For DECISION_KEEP: returns 1 if the target directory has to become private. */
 int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err);
 /* Returns 1 if inode ID did not exist at the restore point. */
 int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err);
@@ -101,7 +101,7 @@ int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err);
 /* --- the passes --- */
 
 /* Returns the restore point that the find pass has determined, or 0. */
-uint64_t restore_found (const restore_t *r);
+uint64_t restore_find_result (const restore_t *r);
 /* After the check pass: checks the quotas above TO, and those of the owners. */
 int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err);
 /* Creates the missing parents of TO. If PATH, the source, is also the target, they come

@@ -25,7 +25,7 @@ static bool widen (arena_t *arena, uint64_t **array, size_t n, size_t room)
     return wide != NULL;
 }
 
-int restore_widen (restore_t *r, dfs_error_t *err)
+int restore_reserve (restore_t *r, dfs_error_t *err)
 {
     arena_t *arena = r->op->scratch;
     Dfs__RecJob *job = r->job;
@@ -93,7 +93,7 @@ int restore_descend (restore_t *r, const pair_t *pair, uint64_t source, uint64_t
     job->sources[depth] = source;
     job->made[depth] = target;
     r->state->flags[depth] =
-        flags | (pair->private || pair->flags & LEVEL_HIDDEN ? LEVEL_HIDDEN : 0);
+        flags | (pair->private || pair->flags & DIR_PRIVATE ? DIR_PRIVATE : 0);
     r->state->sums[2 * depth + 2] = r->state->sums[2 * depth + 3] = 0;
     set_depth (r, depth + 1);
     return 0;
@@ -139,14 +139,14 @@ int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err)
 }
 
 /* Advances NAMES to the next current or past name of DIR. Returns 1, 0 or negative. */
-static int next_in (restore_t *r, uint64_t dir, const pair_t *last, past_names_t *names,
+static int next_in (restore_t *r, uint64_t dir, const pair_t *last, history_names_t *names,
                     dfs_error_t *err)
 {
-    past_names (names, dir, last->name, last->len);
-    return dir ? past_names_step (r->op->view, names, err) : 0;
+    history_names_init (names, dir, last->name, last->len);
+    return dir ? history_names_step (r->op->view, names, err) : 0;
 }
 
-static bool is_before (const past_names_t *a, const past_names_t *b)
+static bool is_before (const history_names_t *a, const history_names_t *b)
 {
     int order =
         memcmp (a->key + 8, b->key + 8, (a->len < b->len ? a->len : b->len) - 8);
@@ -157,7 +157,7 @@ static bool is_before (const past_names_t *a, const past_names_t *b)
 /* Moves job->after to the next name of either directory. Returns 1, 0 or negative. */
 static int next_name (restore_t *r, dfs_error_t *err)
 {
-    past_names_t source, target;
+    history_names_t source, target;
     pair_t last;
 
     restore_position (r, &last);
@@ -167,7 +167,7 @@ static int next_name (restore_t *r, dfs_error_t *err)
                 : next_in (r, last.dir, &last, &target, err);
     if (a < 0 || b < 0 || (a == 0 && b == 0))
         return a < 0 ? a : b;
-    const past_names_t *first =
+    const history_names_t *first =
         b == 0 || (a > 0 && is_before (&source, &target)) ? &source : &target;
     const size_t part = last_part (r->job), len = first->len - 8;
     if (part + len > PATH_MAX_LEN)

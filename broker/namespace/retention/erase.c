@@ -60,13 +60,13 @@ static int leave_queue (op_t *op, const past_row_t *row, dfs_error_t *err)
         const Dfs__RecPast rec = *found;
         if (is_locked (op, policy, &rec) || is_locked (op, rec.other, &rec))
             return 0;
-        rc = snapshot_locks (op, row, policy, &rec, err);
+        rc = snapshot_locks_record (op, row, policy, &rec, err);
         if (rc != 0)
             return rc < 0 ? rc : 0;
         rc = past_leave (op, T_DUE, key, 4 + row->len, &rec, err);
         return rc < 0 ? rc : 1;
     }
-    return snapshot_forget (op, row, err);
+    return snapshot_release_record (op, row, err);
 }
 
 /* The record of KEY that ended with entry END goes, unless it is locked. */
@@ -141,7 +141,7 @@ static int gone_until (const erase_t *e, uint32_t policy, uint64_t *at,
         return 0;
     int rc = lock >= e->op->time
                  ? 0
-                 : moment_find (e->op->view, e->op->time - lock + MINUTE, e->op->index,
+                 : time_index_find (e->op->view, e->op->time - lock + MINUTE, e->op->index,
                                 &index, err);
     *at = index < *at ? index : *at;
     return rc < 0 ? rc : 0;
@@ -168,13 +168,13 @@ static int next_name (const erase_t *e, dfs_error_t *err)
 {
     Dfs__RecJob *job = e->job;
     size_t top = job->n_sources - 1, part = name_at (job);
-    past_names_t names;
+    history_names_t names;
 
     if (top == 0 && job->one_name)
         return 1;
-    past_names (&names, job->sources[top], job->after.data + part,
+    history_names_init (&names, job->sources[top], job->after.data + part,
                 job->after.len - part);
-    int rc = past_names_step (e->op->view, &names, err);
+    int rc = history_names_step (e->op->view, &names, err);
     if (rc > 0 && part + names.len - 8 < PATH_MAX_LEN) {
         memcpy (job->after.data + part, names.key + 8, names.len - 8);
         job->after.len = part + names.len - 8;
@@ -274,7 +274,7 @@ int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     const erase_t e = {op, job};
     int rc = job_widen (op, job, err);
     if (rc == 0)
-        rc = snapshot_spare (op, job->index, err);
+        rc = snapshot_exempt_from_erase (op, job->index, err);
 
     while (rc == 0 && op->records + 2 * RECORDS <= op->limit)
         rc = go_on (&e, err);
@@ -342,7 +342,7 @@ int op_erase (op_t *op, const Dfs__OpErase *ask, dfs_error_t *err)
     job.n_sources = job.n_made = 1;
     set_field (op->result, version, op->index);
     const erase_t e = {op, &job};
-    rc = snapshot_spare (op, 0, err);
+    rc = snapshot_exempt_from_erase (op, 0, err);
     if (rc == 0 && !place.name_len)
         rc = mark_pruned (&e, source, err);
     return rc < 0 ? rc : job_add (op, &job, err);

@@ -72,7 +72,7 @@ bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
     if (table_size (&self->view, T_REAP) > 0)
         return true;
     if (namespace_level (self) < 2)
-        return prune_log_due (self, now, at);
+        return prune_level1_due (self, now, at);
     uint64_t time = self->counters[C_TIME], passed = now > time ? now - time : 0;
     uint64_t running =
         self->counters[C_RUNNING] + (passed < PAUSE_NS ? passed : PAUSE_NS);
@@ -109,7 +109,7 @@ uint64_t namespace_oldest_past (namespace_t *self)
     if (table_size (&self->view, T_REAP) > 0)
         return 0;
     if (namespace_level (self) < 2 || table_size (&self->view, T_PAST_LOG) > 0)
-        return prune_log_oldest (self);
+        return prune_level1_oldest (self);
     while (find_head (&self->view, self->leaf, head.policy, &head, NULL) > 0) {
         oldest = head.rec->time_ns < oldest ? head.rec->time_ns : oldest;
         if (head.policy++ == UINT32_MAX)
@@ -135,12 +135,12 @@ static int prune_one (op_t *op, const Dfs__OpPrune *prune, const head_t *head,
         rec.other = head->policy; /* histories have changed since */
         return past_keep (op, &head->row, other, &rec, err);
     }
-    rc = snapshot_keep (op, &head->row, head->policy, &rec, err);
+    rc = snapshot_retain (op, &head->row, head->policy, &rec, err);
     if (rc != 0)
         return rc < 0 ? rc : 0;
     rc = past_drop (op, &head->row, err);
     if (rc == 0 && other != head->policy)
-        rc = past_raise_whole (op, other, get64 (head->row.key), err);
+        rc = history_set_complete_from (op, other, get64 (head->row.key), err);
     return rc < 0 ? rc : 1;
 }
 
@@ -167,7 +167,7 @@ static int prune_turn (op_t *op, const Dfs__OpPrune *prune, uint32_t policy,
         last = rc > 0 ? get64 (head.row.key) : last;
     }
     if (rc >= 0 && last)
-        rc = past_raise_whole (op, policy, last, err);
+        rc = history_set_complete_from (op, policy, last, err);
     return rc < 0 ? rc : i == PRUNE_TURN;
 }
 
@@ -206,8 +206,8 @@ int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
     if (rc == 0)
         rc = page_reap (op, err);
     if (rc < 0 || !gather)
-        return rc < 0 ? rc : prune_log (op, prune, err);
-    rc = prune_take_over (op, err);
+        return rc < 0 ? rc : prune_level1 (op, prune, err);
+    rc = prune_level1_migrate (op, err);
     if (rc == 0)
         rc = prune_queues (op, prune, err);
     return rc < 0 ? rc : contents_settle (op, err);

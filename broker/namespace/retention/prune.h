@@ -6,12 +6,12 @@
 #include "broker/namespace/db/state.h"
 
 /* Level 1: takes away what is due, from PRUNE->from on. */
-int prune_log (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err);
-bool prune_log_due (namespace_t *ns, uint64_t now, namespace_place_t *at);
+int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err);
+bool prune_level1_due (namespace_t *ns, uint64_t now, namespace_place_t *at);
 /* When the first was replaced; UINT64_MAX: there is none. */
-uint64_t prune_log_oldest (namespace_t *ns);
+uint64_t prune_level1_oldest (namespace_t *ns);
 /* From level 2 on: moves rows of that log to the policies that keep them, until the
  * entry is full. 1: there are more. */
-int prune_take_over (op_t *op, dfs_error_t *err);
+int prune_level1_migrate (op_t *op, dfs_error_t *err);
 
 #endif

@@ -91,7 +91,7 @@ static void go_behind (namespace_place_t *at, const past_row_t *row)
     at->len = row->len + 1;
 }
 
-uint64_t prune_log_oldest (namespace_t *ns)
+uint64_t prune_level1_oldest (namespace_t *ns)
 {
     namespace_place_t begin = {.len = 0};
     past_row_t row;
@@ -100,7 +100,7 @@ uint64_t prune_log_oldest (namespace_t *ns)
                                                                           : UINT64_MAX;
 }
 
-bool prune_log_due (namespace_t *ns, uint64_t now, namespace_place_t *at)
+bool prune_level1_due (namespace_t *ns, uint64_t now, namespace_place_t *at)
 {
     uint64_t shortest = shortest_history (&ns->catalog);
     for (int i = 0; i < PRUNE_LOOKED; i++) {
@@ -119,7 +119,7 @@ bool prune_log_due (namespace_t *ns, uint64_t now, namespace_place_t *at)
     return false;
 }
 
-int prune_log (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
+int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
 {
     namespace_place_t at = {.len = prune->has_from ? prune->from.len : 0};
     if (at.len > 0)
@@ -150,7 +150,7 @@ int prune_log (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
     return 0;
 }
 
-int prune_take_over (op_t *op, dfs_error_t *err)
+int prune_level1_migrate (op_t *op, dfs_error_t *err)
 {
     namespace_place_t begin = {.len = 0};
     while (op->records + MOVE_RECORDS <= op->limit) {

@@ -49,7 +49,7 @@ static uint64_t begin (uint64_t second, int class)
     return (uint64_t)timegm (&tm);
 }
 
-bool rules_keep (const catalog_t *catalog, uint32_t policy, uint64_t time, uint64_t now)
+bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time, uint64_t now)
 {
     const Dfs__Policy *p = catalog_policy (catalog, policy);
     const Dfs__PolicyKeep *keep = p && p->keep ? p->keep : &none;
@@ -78,7 +78,7 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
             strftime (date, sizeof date, "%Y-%m-%dT%H", &tm);
             snprintf (out->name, sizeof out->name, "policy%u-%s", policy->id, date);
             if (snapshot_find (&self->view, self->leaf, out->name, &index, NULL) != 0 ||
-                moment_find (&self->view, second * SEC - 1, self->applied, &index,
+                time_index_find (&self->view, second * SEC - 1, self->applied, &index,
                              NULL) <= 0)
                 continue; /* it is there, or the cluster was not there yet */
             out->policy = policy->id;
@@ -91,7 +91,7 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
 
 /* --- what is said of a policy's past --- */
 
-int rules_take_over (op_t *op, Dfs__Policy *fresh, dfs_error_t *err)
+int retention_inherit (op_t *op, Dfs__Policy *fresh, dfs_error_t *err)
 {
     const Dfs__Policy *old = catalog_policy (&op->ns->catalog, fresh->id);
     fresh->keep = old ? old->keep : NULL;
@@ -106,7 +106,7 @@ int rules_take_over (op_t *op, Dfs__Policy *fresh, dfs_error_t *err)
                : fail (err, DFS_EPERM, "its past is locked, and not kept for less");
 }
 
-int rules_leave (op_t *op, uint32_t from, uint32_t to, dfs_error_t *err)
+int retention_check_reassign (op_t *op, uint32_t from, uint32_t to, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__Policy *old = catalog_policy (catalog, catalog_base (catalog, from));

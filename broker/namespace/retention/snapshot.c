@@ -28,7 +28,7 @@ enum {
 
 /* --- rows --- */
 
-int snapshot_take (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
+int snapshot_unpack (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
                    snapshot_row_t *out, dfs_error_t *err)
 {
     size_t n = k->mv_size - 8;
@@ -57,10 +57,10 @@ int snapshot_next (view_t *view, arena_t *arena, uint64_t index, const char *nam
     size_t n = snapshot_key (key, index, name);
     key[n++] = 0;
     int rc = table_seek (view, T_SNAPSHOT, key, n, &k, &v, err);
-    return rc <= 0 ? rc : snapshot_take (view, arena, &k, &v, out, err);
+    return rc <= 0 ? rc : snapshot_unpack (view, arena, &k, &v, out, err);
 }
 
-bool snapshot_has (const Dfs__RecSnapshot *rec, uint32_t policy)
+bool snapshot_has_policy (const Dfs__RecSnapshot *rec, uint32_t policy)
 {
     for (size_t i = 0; i < rec->n_policies; i++)
         if (rec->policies[i] == policy)
@@ -94,14 +94,14 @@ bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy
 {
     snapshot_row_t row = {.index = at};
     while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)))
+        if (snapshot_has_policy (row.rec, catalog_base (view->catalog, policy)))
             return true;
     return false;
 }
 
 /* --- for who asks for a moment that is gone --- */
 
-void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256])
+void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256])
 {
     uint64_t best = UINT64_MAX;
     arena_t *arena = arena_new (LOOK_ARENA);
@@ -117,7 +117,7 @@ void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256])
             break; /* they come by index: the rest is farther */
         if (far >= best)
             continue; /* of the same moment */
-        if ((policy && !snapshot_has (row.rec, catalog_base (view->catalog, policy))) ||
+        if ((policy && !snapshot_has_policy (row.rec, catalog_base (view->catalog, policy))) ||
             row.rec->reader)
             continue;
         best = far;
@@ -165,14 +165,14 @@ static int check_whole (op_t *op, uint64_t at, const Dfs__OpSnapshot *ask,
 {
     const catalog_t *catalog = &op->ns->catalog;
     view_t then;
-    int rc = past_view (op->view, at, op->index, &then, err);
+    int rc = history_view (op->view, at, op->index, &then, err);
     for (size_t i = 0; rc == 0 && i < catalog->n_policies; i++) {
         uint32_t id = catalog->policies[i]->id;
         bool wanted = ask->n_policies == 0;
         for (size_t k = 0; k < ask->n_policies; k++)
             wanted = wanted || ask->policies[k] == id;
-        if (wanted && !past_is_whole (&then, op->scratch, id))
-            rc = past_gone (&then, id, err);
+        if (wanted && !history_is_complete (&then, op->scratch, id))
+            rc = history_refuse_pruned (&then, id, err);
     }
     return rc;
 }
@@ -191,7 +191,7 @@ static int hold (op_t *op, uint64_t at, dfs_error_t *err)
 
     snprintf (name, sizeof name, "%c%016" PRIx64 "-%" PRIu64, READER_MARK, op->session,
               at);
-    int rc = past_view (op->view, at, op->index, &then, err);
+    int rc = history_view (op->view, at, op->index, &then, err);
     if (rc == 0)
         rc = table_fetch (op->view, T_SNAPSHOT, key, snapshot_key (key, at, name),
                           &value, &len, err);
@@ -203,10 +203,10 @@ static int hold (op_t *op, uint64_t at, dfs_error_t *err)
     rec.policies =
         arena_alloc (op->scratch, (catalog->n_policies + 1) * sizeof *rec.policies);
     for (size_t i = 0; rec.policies && i < catalog->n_policies; i++)
-        if (past_is_whole (&then, op->scratch, catalog->policies[i]->id))
+        if (history_is_complete (&then, op->scratch, catalog->policies[i]->id))
             rec.policies[rec.n_policies++] = catalog->policies[i]->id;
     if (rec.n_policies == 0)
-        return past_gone (&then, 0, err);
+        return history_refuse_pruned (&then, 0, err);
     rec.time_ns = op->time;
     set_field (&rec, ends, op->ns->counters[C_RUNNING] + READER_NS);
     set_field (&rec, reader, true);
@@ -225,7 +225,7 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
     uint64_t at = ask->at ? ask->at : op->index;
     uint64_t running = op->ns->counters[C_RUNNING];
     size_t n = 0;
-    at = PLANTED_PAST (PAST_SHORT) ? (uint32_t)at : at;
+    at = PLANTED_HISTORY (HISTORY_BUG_SHORT_INDEX) ? (uint32_t)at : at;
     if (ask->reader)
         return hold (op, at, err);
     int rc = check_name (ask->name, err);
@@ -246,7 +246,7 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
     if (rc < 0)
         return rc;
     past_alter (op);
-    uint64_t time = moment_time (op->view, at);
+    uint64_t time = time_index_time (op->view, at);
     rec.time_ns = ask->boundary_ns  ? ask->boundary_ns
                   : ask->at && time ? time
                                     : op->time;
@@ -286,7 +286,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t 
                         err);
     if (rc == 0)
         rc = table_seek (op->view, T_KEPT, key, key_id (key, row.index), &k, &v, err);
-    if (rc <= 0 || get64 (k.mv_data) != row.index || PLANTED_PAST (PAST_TOO_MANY))
+    if (rc <= 0 || get64 (k.mv_data) != row.index || PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
         return rc < 0 ? rc : 0;
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     job.kind = DFS__JOB_KIND__JOB_SNAPSHOT;
@@ -353,7 +353,7 @@ bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])
         const Dfs__RecSnapshot *rec = row.rec;
         bool over = (rec->has_ends && rec->ends <= running) ||
                     (rec->rule && rec->n_policies == 1 &&
-                     !rules_keep (&self->catalog, rec->policies[0], rec->time_ns, now));
+                     !retention_schedule_keeps (&self->catalog, rec->policies[0], rec->time_ns, now));
         if (over && rec->locked <= running) {
             strcpy (name, row.name);
             return true;

@@ -14,26 +14,26 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 
 /* The past record ROW, which POLICY and REC->other have let go, is kept by a snapshot:
  * 1; 0 when none sees it. */
-int snapshot_keep (op_t *op, const past_row_t *row, uint32_t policy,
+int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
                    const Dfs__RecPast *rec, dfs_error_t *err);
 /* 1: a locked snapshot sees the past record ROW, which POLICY and REC->other keep. */
-int snapshot_locks (op_t *op, const past_row_t *row, uint32_t policy,
+int snapshot_locks_record (op_t *op, const past_row_t *row, uint32_t policy,
                     const Dfs__RecPast *rec, dfs_error_t *err);
 /* Takes the past record ROW from the snapshot that keeps it. 1: done; 0: a locked one
  * sees it, or none keeps it. */
-int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err);
+int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err);
 /* A job that began with entry SINCE (0: it begins now) erases the past: what locked
  * snapshots see stays, and they are told. */
-int snapshot_spare (op_t *op, uint64_t since, dfs_error_t *err);
+int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err);
 /* The snapshot of index AT that has what is under POLICY was spared by all that was
  * erased up to entry UNTIL. */
-bool snapshot_spared (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
+bool snapshot_was_exempt (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
                       uint64_t until);
 /* There is a snapshot of index AT that has what is under POLICY. */
 bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy);
 /* The snapshot nearest to index AT that has what is under POLICY (0: any): its NAME, ""
  * when there is none. */
-void snapshot_near (view_t *view, uint64_t at, uint32_t policy, char name[256]);
+void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256]);
 /* 1 with the index of the snapshot NAME, 0, negative. */
 int snapshot_find (view_t *view, arena_t *arena, const char *name, uint64_t *index,
                    dfs_error_t *err);

@@ -24,11 +24,11 @@ static int sees (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
         if (rc <= 0 || get64 (k.mv_data) < since)
             return rc < 0 ? rc : 0;
         arena_reset (op->ns->leaf);
-        rc = snapshot_take (op->view, op->ns->leaf, &k, &v, &row, err);
+        rc = snapshot_unpack (op->view, op->ns->leaf, &k, &v, &row, err);
         if (rc < 0)
             return rc;
         *index = row.index;
-        if ((snapshot_has (row.rec, policy) || snapshot_has (row.rec, other)) &&
+        if ((snapshot_has_policy (row.rec, policy) || snapshot_has_policy (row.rec, other)) &&
             (!locked || row.rec->locked > op->ns->counters[C_RUNNING]))
             return 1;
         op->records++; /* nothing is written, but no number makes it endless */
@@ -63,13 +63,13 @@ static int since_of (op_t *op, const past_row_t *row, uint64_t *since, dfs_error
                             get64 (row->key));
 }
 
-int snapshot_keep (op_t *op, const past_row_t *row, uint32_t policy,
+int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
                    const Dfs__RecPast *rec, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     uint64_t since = 0, index = 0;
     Dfs__RecPast kept = *rec;
-    if (table_size (op->view, T_SNAPSHOT) == 0 || PLANTED_PAST (PAST_TOO_FEW))
+    if (table_size (op->view, T_SNAPSHOT) == 0 || PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_FEW))
         return 0;
     int rc = since_of (op, row, &since, err);
     if (rc == 0)
@@ -106,13 +106,13 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         uint32_t policy = rec->policy, other = rec->has_other ? rec->other : policy;
         rc = past_leave (op, T_KEPT, key, n, rec, err);
         if (rc == 0)
-            rc = snapshot_keep (op, &row, policy, rec, err);
+            rc = snapshot_retain (op, &row, policy, rec, err);
         if (rc == 0) {
             rc = past_drop (op, &row, err);
             if (rc == 0)
-                rc = past_raise_whole (op, policy, get64 (row.key), err);
+                rc = history_set_complete_from (op, policy, get64 (row.key), err);
             if (rc == 0 && other != policy)
-                rc = past_raise_whole (op, other, get64 (row.key), err);
+                rc = history_set_complete_from (op, other, get64 (row.key), err);
         }
         if (rc < 0)
             return rc;
@@ -124,7 +124,7 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     return 0;
 }
 
-int snapshot_locks (op_t *op, const past_row_t *row, uint32_t policy,
+int snapshot_locks_record (op_t *op, const past_row_t *row, uint32_t policy,
                     const Dfs__RecPast *rec, dfs_error_t *err)
 {
     uint64_t since = 0, index;
@@ -136,7 +136,7 @@ int snapshot_locks (op_t *op, const past_row_t *row, uint32_t policy,
                           rec->has_other ? rec->other : policy, true, &index, err);
 }
 
-int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err)
+int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err)
 {
     snapshot_row_t at = {.index = 0};
     uint8_t key[KEY_MAX];
@@ -153,7 +153,7 @@ int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err)
             continue;
         Dfs__RecPast rec = rc > 0 ? *found : (Dfs__RecPast)DFS__REC_PAST__INIT;
         if (rc > 0)
-            rc = snapshot_locks (op, row, rec.policy, &rec, err);
+            rc = snapshot_locks_record (op, row, rec.policy, &rec, err);
         if (rc != 0)
             return rc < 0 ? rc : 0;
         rc = past_leave (op, T_KEPT, key, 8 + row->len, &rec, err);
@@ -161,7 +161,7 @@ int snapshot_forget (op_t *op, const past_row_t *row, dfs_error_t *err)
     }
 }
 
-int snapshot_spare (op_t *op, uint64_t since, dfs_error_t *err)
+int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err)
 {
     snapshot_row_t row = {.index = 0};
     uint8_t key[KEY_MAX];
@@ -185,12 +185,12 @@ int snapshot_spare (op_t *op, uint64_t since, dfs_error_t *err)
     return 0;
 }
 
-bool snapshot_spared (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
+bool snapshot_was_exempt (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
                       uint64_t until)
 {
     snapshot_row_t row = {.index = at};
     while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has (row.rec, catalog_base (view->catalog, policy)) &&
+        if (snapshot_has_policy (row.rec, catalog_base (view->catalog, policy)) &&
             row.rec->spared >= until)
             return true;
     return false;
