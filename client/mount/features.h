@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Turns on two kernel features that libfuse 3.14 does not negotiate, by editing its
  * reply to the kernel's first message. With FUSE_HANDLE_KILLPRIV_V2 the mount clears
- * the set-user-ID bit itself (privileges.h). Without FUSE_PARALLEL_DIROPS the lookups
+ * the set-user-ID bit itself (setid.h). Without FUSE_PARALLEL_DIROPS the lookups
  * in one directory wait for each other in the kernel, where no signal can end the wait.
  */
 #ifndef MOUNT_FEATURES_H

@@ -2,44 +2,44 @@
 if FUSE
 bin_PROGRAMS += client/dfs-mount
 client_dfs_mount_SOURCES = \
-	client/mount/attrs.c \
-	client/mount/behind.c client/mount/behind.h \
-	client/mount/caller.c client/mount/caller.h \
-	client/mount/dirs.c \
-	client/mount/entries.c \
+	client/mount/handlers/attr.c \
+	client/mount/background/close_behind.c client/mount/background/close_behind.h \
+	client/mount/request/caller.c client/mount/request/caller.h \
+	client/mount/handlers/readdir.c \
+	client/mount/request/entry.c \
 	client/mount/features.c client/mount/features.h \
-	client/mount/files.c client/mount/files.h \
-	client/mount/known.c client/mount/known.h \
-	client/mount/listed.c client/mount/listed.h \
-	client/mount/locks.c client/mount/locks.h \
-	client/mount/lookups.c \
+	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
+	client/mount/state/name_cache.c client/mount/state/name_cache.h \
+	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
+	client/mount/handlers/locks.c client/mount/handlers/locks.h \
+	client/mount/handlers/lookup.c \
 	client/mount/main.c \
-	client/mount/merge.c client/mount/merge.h \
+	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
 	client/mount/mount.h \
-	client/mount/names.c \
-	client/mount/nodes.c client/mount/nodes.h \
-	client/mount/open.c \
-	client/mount/opens.c client/mount/opens.h \
+	client/mount/handlers/namespace.c \
+	client/mount/state/node_table.c client/mount/state/node_table.h \
+	client/mount/handlers/open.c \
+	client/mount/state/open_files.c client/mount/state/open_files.h \
 	client/mount/options.c client/mount/options.h \
-	client/mount/owners.c client/mount/owners.h \
-	client/mount/invalidate.c client/mount/invalidate.h \
-	client/mount/parents.c client/mount/parents.h \
-	client/mount/past.c client/mount/past.h \
-	client/mount/past_private.h \
-	client/mount/past_refused.c \
-	client/mount/privileges.c client/mount/privileges.h \
+	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
+	client/mount/request/invalidate.c client/mount/request/invalidate.h \
+	client/mount/state/dir_attr_cache.c client/mount/state/dir_attr_cache.h \
+	client/mount/handlers/history.c client/mount/request/history_reader.h \
+	client/mount/handlers/history_private.h \
+	client/mount/handlers/history_readonly.c \
+	client/mount/request/setid.c client/mount/request/setid.h \
 	client/mount/readahead.c client/mount/readahead.h \
-	client/mount/retry.c client/mount/retry.h \
-	client/mount/space.c client/mount/space.h \
-	client/mount/stats.c client/mount/stats.h \
-	client/mount/tasks.c client/mount/tasks.h \
-	client/mount/thread.c client/mount/thread.h \
-	client/mount/waiters.c client/mount/waiters.h \
-	client/mount/watch.c client/mount/watch.h \
-	client/mount/watchdog.c client/mount/watchdog.h \
-	client/mount/work.c \
-	client/mount/writeback.c client/mount/writeback.h \
-	client/mount/xattrs.c
+	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
+	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
+	client/mount/handlers/stats.c client/mount/handlers/stats.h \
+	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
+	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
+	client/mount/handlers/lock_waiters.c client/mount/handlers/lock_waiters.h \
+	client/mount/change_feed.c client/mount/change_feed.h \
+	client/mount/request/watchdog.c client/mount/request/watchdog.h \
+	client/mount/request/request.c \
+	client/mount/background/writeback.c client/mount/background/writeback.h \
+	client/mount/handlers/xattr.c
 client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
 client_dfs_mount_LDADD = client/libdfs-internal.la $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8

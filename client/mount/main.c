@@ -12,14 +12,14 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "client/mount/change_feed.h"
 #include "client/mount/features.h"
+#include "client/mount/handlers/lock_waiters.h"
+#include "client/mount/handlers/stats.h"
 #include "client/mount/mount.h"
 #include "client/mount/options.h"
-#include "client/mount/past.h"
-#include "client/mount/stats.h"
-#include "client/mount/waiters.h"
-#include "client/mount/watch.h"
-#include "client/mount/watchdog.h"
+#include "client/mount/request/history_reader.h"
+#include "client/mount/request/watchdog.h"
 #include "common/daemon/daemon.h"
 
 #define THREADS 64

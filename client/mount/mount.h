@@ -10,20 +10,20 @@
 #include <sys/queue.h>
 
 #include "client/lib/dfs.h"
-#include "client/mount/behind.h"
-#include "client/mount/known.h"
-#include "client/mount/merge.h"
-#include "client/mount/nodes.h"
-#include "client/mount/opens.h"
-#include "client/mount/parents.h"
+#include "client/mount/background/async_tasks.h"
+#include "client/mount/background/close_behind.h"
+#include "client/mount/background/extent_merge.h"
+#include "client/mount/background/statfs_cache.h"
+#include "client/mount/background/writeback.h"
 #include "client/mount/readahead.h"
-#include "client/mount/retry.h"
-#include "client/mount/space.h"
-#include "client/mount/tasks.h"
-#include "client/mount/writeback.h"
+#include "client/mount/state/dir_attr_cache.h"
+#include "client/mount/state/name_cache.h"
+#include "client/mount/state/node_table.h"
+#include "client/mount/state/open_files.h"
+#include "client/mount/state/walk_retry.h"
 
-typedef struct past past_t;         /* past.h */
-typedef struct waiters waiters_t;   /* waiters.h */
+typedef struct past past_t;         /* history_reader.h */
+typedef struct waiters waiters_t;   /* lock_waiters.h */
 typedef struct watchdog watchdog_t; /* watchdog.h */
 
 /* Since it was mounted; stats.h shows them. */
@@ -54,7 +54,7 @@ typedef struct mount {
     readahead_t readahead;
 } mount_t;
 
-/* --- requests (work.c) --- */
+/* --- requests (request.c) --- */
 
 /* A request while a thread works on it. A signal that ends the calling program also
  * ends the library call (DFS_ECANCELED, EINTR). */
@@ -85,14 +85,14 @@ int work_lock (const work_t *work, pthread_mutex_t *mutex);
 bool work_is_canceled (const work_t *work);
 /* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
 void work_answer (work_t *work, int code);
-/* Replies ESTALE, which makes the kernel look up the path again: see retry.h. */
+/* Replies ESTALE, which makes the kernel look up the path again: see walk_retry.h. */
 void work_retry (work_t *work, const node_t *node, unsigned paths);
 /* Replies with ENTRY, whose node has a reference for the kernel. */
 void work_answer_entry (work_t *work, const struct fuse_entry_param *entry);
 /* Returns true if the error CODE can be the result of an outdated path. */
 bool is_path_error (int code);
 
-/* --- nodes and attributes in the kernel's terms (entries.c) --- */
+/* --- nodes and attributes in the kernel's terms (entry.c) --- */
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id);
 fuse_ino_t id_of (const mount_t *mount, const node_t *node);

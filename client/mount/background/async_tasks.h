@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Runs functions in the thread pool of libdfs, for work that must not occupy a thread
+ * that serves the kernel. Any thread. */
+#ifndef CLIENT_MOUNT_BACKGROUND_ASYNC_TASKS_H
+#define CLIENT_MOUNT_BACKGROUND_ASYNC_TASKS_H
+
+#include "client/lib/dfs.h"
+
+typedef struct tasks tasks_t;
+typedef void (task_f) (void *arg);
+
+tasks_t *tasks_new (dfs_t *dfs);
+/* No task may be left. */
+void tasks_destroy (tasks_t **self_p);
+/* Starts TASK. If no thread can be created, the calling thread runs it. */
+void tasks_start (tasks_t *self, task_f *task, void *arg);
+/* Returns the number of tasks that have not finished. */
+size_t tasks_left (tasks_t *self);
+
+#endif

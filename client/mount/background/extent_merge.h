@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Files that were written in small pieces through this mount: when nobody has done that
+ * for a while, or it goes on for long, the pieces are put together. Any thread. */
+#ifndef CLIENT_MOUNT_BACKGROUND_EXTENT_MERGE_H
+#define CLIENT_MOUNT_BACKGROUND_EXTENT_MERGE_H
+
+#include "client/mount/state/open_files.h"
+
+typedef struct merge merge_t;
+
+/* AFTER so many ns; 0: never. */
+merge_t *merge_new (dfs_t *dfs, nodes_t *nodes, opens_t *opens, uint64_t after);
+/* What is left stays in pieces. */
+void merge_destroy (merge_t **self_p);
+/* LENGTH bytes of INODE were written. */
+void merge_note (merge_t *self, uint64_t inode, size_t length);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/background/statfs_cache.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "client/mount/background/periodic_task.h"
+#include "common/clock.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define FRESH (1 * SEC)
+#define WAIT  (2 * SEC) /* for the cluster's reply */
+#define SLOTS 64        /* one for each serving thread */
+#define BLOCK 4096
+
+typedef struct slot {
+    uint64_t directory;
+    uint64_t asked_at; /* monotonic */
+    bool wanted;       /* the thread has yet to fill it */
+    struct statvfs figures;
+} slot_t;
+
+struct space {
+    dfs_t *dfs;
+    thread_t *thread;
+    pthread_mutex_t lock; /* of what follows */
+    pthread_cond_t filled;
+    uint64_t busy_since; /* the thread's current request began then; 0: it has none */
+    struct statvfs last;
+    slot_t slots[SLOTS];
+};
+
+static void convert (const dfs_space_t *space, struct statvfs *out)
+{
+    out->f_blocks = space->bytes / BLOCK;
+    out->f_bfree = out->f_bavail = space->bytes_free / BLOCK;
+    out->f_ffree = out->f_favail = /* without a quota nothing else limits them */
+        space->files_free < out->f_bfree ? space->files_free : out->f_bfree;
+    out->f_files = space->files + out->f_ffree;
+}
+
+static uint64_t fill_slots (void *arg)
+{
+    space_t *self = arg;
+    dfs_space_t space;
+
+    pthread_mutex_lock (&self->lock);
+    for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++) {
+        if (!slot->wanted)
+            continue;
+        self->busy_since = clock_mono ();
+        pthread_mutex_unlock (&self->lock);
+        int rc = dfs_statfs (self->dfs, (dfs_at_t){slot->directory, ""}, &space, NULL);
+        pthread_mutex_lock (&self->lock);
+        if (rc == 0) {
+            convert (&space, &slot->figures);
+            self->last = slot->figures;
+        }
+        slot->wanted = false;
+        self->busy_since = 0;
+        pthread_cond_broadcast (&self->filled);
+    }
+    pthread_mutex_unlock (&self->lock);
+    return THREAD_SLEEPS;
+}
+
+space_t *space_new (dfs_t *dfs)
+{
+    space_t *self = memory_zalloc (sizeof *self);
+    pthread_condattr_t clock;
+
+    self->dfs = dfs;
+    self->last =
+        (struct statvfs){.f_bsize = BLOCK, .f_frsize = BLOCK, .f_namemax = 255};
+    pthread_mutex_init (&self->lock, NULL);
+    pthread_condattr_init (&clock);
+    pthread_condattr_setclock (&clock, CLOCK_MONOTONIC);
+    pthread_cond_init (&self->filled, &clock);
+    pthread_condattr_destroy (&clock);
+    self->thread = thread_new (dfs, fill_slots, self);
+    return self;
+}
+
+void space_destroy (space_t **self_p)
+{
+    space_t *self = *self_p;
+
+    if (!self)
+        return;
+    thread_destroy (&self->thread);
+    pthread_cond_destroy (&self->filled);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+/* With the lock: returns the slot of DIRECTORY, or reuses the oldest one. NULL: all are
+ * waiting for the cluster. */
+static slot_t *find_slot (space_t *self, uint64_t directory)
+{
+    slot_t *oldest = NULL;
+
+    for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++) {
+        if (slot->directory == directory)
+            return slot;
+        if (!slot->wanted && (!oldest || slot->asked_at < oldest->asked_at))
+            oldest = slot;
+    }
+    if (oldest)
+        *oldest = (slot_t){.directory = directory, .figures = self->last};
+    return oldest;
+}
+
+void space_get (space_t *self, uint64_t directory, struct statvfs *out)
+{
+    uint64_t now = clock_mono ();
+
+    pthread_mutex_lock (&self->lock);
+    slot_t *slot = find_slot (self, directory);
+    if (slot && !slot->wanted && now >= slot->asked_at + FRESH) {
+        slot->wanted = true;
+        slot->asked_at = now;
+        thread_wake (self->thread);
+    }
+    uint64_t end = (self->busy_since ? self->busy_since : now) + WAIT;
+    const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
+    while (slot && slot->wanted &&
+           pthread_cond_timedwait (&self->filled, &self->lock, &until) == 0)
+        continue;
+    *out = slot && slot->directory == directory ? slot->figures : self->last;
+    pthread_mutex_unlock (&self->lock);
+}

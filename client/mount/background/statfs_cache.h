@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The free space that df shows for a directory. A thread of its own asks the cluster,
+ * so that df does not hang during an outage. Any thread. */
+#ifndef CLIENT_MOUNT_BACKGROUND_STATFS_CACHE_H
+#define CLIENT_MOUNT_BACKGROUND_STATFS_CACHE_H
+
+#include <sys/statvfs.h>
+
+#include "client/lib/dfs.h"
+
+typedef struct space space_t;
+
+space_t *space_new (dfs_t *dfs);
+void space_destroy (space_t **self_p);
+/* Returns the figures for DIRECTORY. If the cluster does not reply soon, they are the
+ * last known ones, of another directory if need be. */
+void space_get (space_t *self, uint64_t directory, struct statvfs *out);
+
+#endif

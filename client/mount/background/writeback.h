@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What programs write and neither close nor sync, such as a log, is committed all the
+ * same after half a minute, as a disk does it. */
+#ifndef CLIENT_MOUNT_BACKGROUND_WRITEBACK_H
+#define CLIENT_MOUNT_BACKGROUND_WRITEBACK_H
+
+#include "client/mount/background/periodic_task.h"
+#include "client/mount/state/open_files.h"
+
+/* Ends with the thread that it returns. */
+thread_t *writeback_new (dfs_t *dfs, opens_t *opens);
+
+#endif

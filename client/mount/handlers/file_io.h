@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The parts of file_io.c that other request handlers use. */
+#ifndef CLIENT_MOUNT_HANDLERS_FILE_IO_H
+#define CLIENT_MOUNT_HANDLERS_FILE_IO_H
+
+#include "client/mount/mount.h"
+
+/* Commits the file of HANDLE. */
+int files_commit (work_t *work, handle_t *handle);
+/* Replies to an lseek with SEEK_DATA or SEEK_HOLE in FILE. */
+void files_seek (work_t *work, dfs_file_t *file, off_t offset, int whence);
+
+#endif

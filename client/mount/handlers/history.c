@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/handlers/history_private.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/mount/handlers/file_io.h"
+
+#define MOMENTS 0xfffe /* then the oldest number is used again */
+
+struct past {
+    const dfs_options_t *how;
+    pthread_mutex_t lock;           /* held from past_enter to past_leave */
+    _Atomic (dfs_t *) dfs;          /* NULL: not connected yet */
+    uint64_t versions[MOMENTS + 1]; /* by moment, from 1 on */
+    unsigned last;
+};
+
+struct fuse_lowlevel_ops past_now;
+
+typedef struct old_file {
+    dfs_file_t *file;
+    uint64_t version;
+} old_file_t;
+
+past_t *past_new (const dfs_options_t *how)
+{
+    past_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->how = how;
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void past_destroy (past_t **self_p)
+{
+    past_t *self = *self_p;
+    if (!self)
+        return;
+    dfs_t *dfs = self->dfs;
+    dfs_close (&dfs);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+/* --- questions about a moment --- */
+
+int past_enter (work_t *work, origin_t origin, dfs_t **dfs)
+{
+    past_t *self = work->mount->past;
+
+    *dfs = work->mount->dfs;
+    if (origin.moment == 0)
+        return 0;
+    int rc = work_lock (work, &self->lock);
+    if (rc < 0)
+        return rc;
+    if (!self->dfs)
+        self->dfs = dfs_open (self->how, &work->err);
+    if (!(*dfs = self->dfs)) {
+        pthread_mutex_unlock (&self->lock);
+        return work->err.code;
+    }
+    dfs_confine (*dfs);
+    dfs_read_at (*dfs, origin.version);
+    return 0;
+}
+
+void past_leave (work_t *work, const dfs_t *dfs)
+{
+    if (dfs != work->mount->dfs)
+        pthread_mutex_unlock (&work->mount->past->lock);
+}
+
+void past_interrupt (past_t *self, pthread_t thread)
+{
+    dfs_interrupt (self->dfs, thread);
+}
+
+typedef struct search {
+    const char *name;
+    uint64_t version;
+} search_t;
+
+static int is_wanted (const dfs_snapshot_t *snapshot, void *arg)
+{
+    search_t *search = arg;
+    if (strcmp (snapshot->name, search->name) == 0)
+        search->version = snapshot->version;
+    return 0;
+}
+
+/* With the lock: sets the version and the moment of ORIGIN to those that NAME means. */
+static int find_moment (past_t *self, const char *name, origin_t *origin,
+                        dfs_error_t *err)
+{
+    search_t search = {.name = name};
+    dfs_moment_t then = {0};
+    int rc = dfs_snapshots (self->dfs, is_wanted, &search, err);
+
+    if (rc == 0 && search.version == 0) {
+        rc = dfs_moment (self->dfs, name, &then, err);
+        search.version = then.version;
+    }
+    if (rc < 0)
+        return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
+    origin->version = search.version;
+    for (unsigned i = 1; i <= MOMENTS && self->versions[i] != 0; i++)
+        if (self->versions[i] == search.version) {
+            origin->moment = i;
+            return 0;
+        }
+    self->last = self->last % MOMENTS + 1;
+    self->versions[self->last] = search.version;
+    origin->moment = self->last;
+    return 0;
+}
+
+/* --- names --- */
+
+void past_fill_stat (const mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+                     struct stat *st)
+{
+    fill_stat (mount, attr, st);
+    /* Nobody may take it for the same file as today's. */
+    st->st_ino = (ino_t)origin.moment << PAST_INODE | attr->inode;
+}
+
+node_t *past_fill_entry (mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+                         struct fuse_entry_param *entry)
+{
+    node_t *node = nodes_get_past (mount->nodes, attr->inode, origin);
+
+    *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
+                                       .attr_timeout = seconds (mount->keep),
+                                       .entry_timeout = seconds (mount->keep)};
+    past_fill_stat (mount, origin, attr, &entry->attr);
+    return node;
+}
+
+static dfs_attr_t door_attr (uint64_t inode)
+{
+    return (dfs_attr_t){.inode = inode, .mode = S_IFDIR | 0555, .nlink = 2};
+}
+
+/* Looks up NAME in the request's node, or that node itself if NAME is empty. *ORIGIN
+ * becomes that of the result. */
+static int stat_past (work_t *work, const char *name, origin_t *origin,
+                      dfs_attr_t *attr)
+{
+    dfs_at_t at = at_name (work->node, name);
+    dfs_t *dfs;
+    int rc = past_enter (work, *origin, &dfs);
+
+    if (rc < 0)
+        return rc;
+    if (origin->moment == PAST_DOORS) {
+        rc = find_moment (work->mount->past, name, origin, &work->err);
+        at.path = "";
+        dfs_read_at (dfs, origin->version);
+    }
+    if (rc == 0)
+        rc = dfs_at_stat (dfs, at, false, attr, &work->err);
+    past_leave (work, dfs);
+    return rc;
+}
+
+static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    work_t work;
+    struct fuse_entry_param entry;
+    int rc = 0;
+
+    if (!is_past (req, parent) && strcmp (name, PAST_DOOR) != 0) {
+        past_now.lookup (req, parent, name);
+        return;
+    }
+    work_begin (&work, req, parent);
+    origin_t origin = work.node->origin;
+    dfs_attr_t attr = door_attr (work.node->inode);
+    if (origin.moment == 0)
+        origin = (origin_t){.door = work.node->inode, .moment = PAST_DOORS};
+    else
+        rc = stat_past (&work, name, &origin, &attr);
+    if (rc < 0) {
+        /* A point in time before the history is a name that .at does not have. */
+        const bool absent =
+            rc == DFS_ESTALE ||
+            (rc == DFS_EPRUNED && work.node->origin.moment == PAST_DOORS);
+        work_answer (&work, absent ? DFS_ENOENT : rc);
+        return;
+    }
+    past_fill_entry (work.mount, origin, &attr, &entry);
+    work_answer_entry (&work, &entry);
+}
+
+static void old_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    work_t work;
+    struct stat st;
+
+    if (!is_past (req, node)) {
+        past_now.getattr (req, node, fi);
+        return;
+    }
+    work_begin (&work, req, node);
+    origin_t origin = work.node->origin;
+    dfs_attr_t attr = door_attr (work.node->inode);
+    int rc = origin.moment == PAST_DOORS ? 0 : stat_past (&work, "", &origin, &attr);
+    if (rc < 0) {
+        work_answer (&work, rc);
+        return;
+    }
+    past_fill_stat (work.mount, origin, &attr, &st);
+    work_end (&work);
+    fuse_reply_attr (req, &st, seconds (work.mount->keep));
+}
+
+ssize_t past_readlink (work_t *work, uint64_t version, char *target)
+{
+    dfs_t *dfs;
+    ssize_t n = past_enter (work, (origin_t){.version = version, .moment = 1}, &dfs);
+
+    if (n < 0)
+        return n;
+    n = dfs_at_readlink (dfs, at_name (work->node, ""), target, PATH_MAX, &work->err);
+    past_leave (work, dfs);
+    return n;
+}
+
+static void old_readlink (fuse_req_t req, fuse_ino_t node)
+{
+    work_t work;
+    char target[PATH_MAX + 1];
+
+    if (!is_past (req, node)) {
+        past_now.readlink (req, node);
+        return;
+    }
+    work_begin (&work, req, node);
+    ssize_t n = past_readlink (&work, work.node->origin.version, target);
+    if (n < 0) {
+        work_answer (&work, (int)n);
+        return;
+    }
+    target[n < PATH_MAX ? n : PATH_MAX] = 0;
+    work_end (&work);
+    fuse_reply_readlink (req, target);
+}
+
+/* --- files --- */
+
+static void old_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    work_t work;
+    dfs_attr_t attr = {0};
+    dfs_t *dfs = NULL;
+
+    if (!is_past (req, node)) {
+        past_now.open (req, node, fi);
+        return;
+    }
+    work_begin (&work, req, node);
+    old_file_t *self = calloc (1, sizeof *self);
+    assert (self);
+    int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
+                 ? DFS_EROFS
+                 : past_enter (&work, work.node->origin, &dfs);
+    if (rc == 0) {
+        self->file =
+            dfs_file_open_at (dfs, at_name (work.node, ""), O_RDONLY, NULL, &work.err);
+        past_leave (&work, dfs);
+        rc = self->file ? dfs_file_stat (self->file, &attr, &work.err) : work.err.code;
+    }
+    if (rc < 0) {
+        dfs_file_close (&self->file);
+        free (self);
+        work_answer (&work, rc);
+        return;
+    }
+    self->version = attr.version;
+    fi->fh = (uintptr_t)self;
+    fi->keep_cache = 1; /* it does not change any more */
+    work_end (&work);
+    fuse_reply_open (req, fi);
+}
+
+static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
+                      struct fuse_file_info *fi)
+{
+    work_t work;
+    dfs_attr_t attr;
+
+    if (!is_past (req, node)) {
+        past_now.read (req, node, size, offset, fi);
+        return;
+    }
+    const old_file_t *self = (const old_file_t *)(uintptr_t)fi->fh;
+    char *buf = malloc (size);
+    assert (buf);
+    work_begin (&work, req, node);
+    ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &work.err);
+    /* What cannot be read any more is not what is there now. */
+    if (n >= 0 && (dfs_file_stat (self->file, &attr, &work.err) < 0 ||
+                   attr.version != self->version))
+        n = DFS_ESTALE;
+    if (n < 0)
+        work_answer (&work, (int)n);
+    else {
+        work_end (&work);
+        fuse_reply_buf (req, buf, (size_t)n);
+    }
+    free (buf);
+}
+
+static void old_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
+                       struct fuse_file_info *fi)
+{
+    work_t work;
+
+    if (!is_past (req, node)) {
+        past_now.lseek (req, node, offset, whence, fi);
+        return;
+    }
+    work_begin (&work, req, node);
+    files_seek (&work, ((const old_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
+}
+
+static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    if (!is_past (req, node)) {
+        past_now.release (req, node, fi);
+        return;
+    }
+    old_file_t *self = (old_file_t *)(uintptr_t)fi->fh;
+    dfs_file_close (&self->file);
+    free (self);
+    fuse_reply_err (req, 0);
+}
+
+void past_fill (struct fuse_lowlevel_ops *ops)
+{
+    past_now = *ops;
+    ops->lookup = old_lookup;
+    ops->getattr = old_getattr;
+    ops->readlink = old_readlink;
+    ops->open = old_open;
+    ops->read = old_read;
+    ops->lseek = old_lseek;
+    ops->release = old_release;
+    past_fill_refused (ops);
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What cannot be done to the past. */
+#include <errno.h>
+#include <string.h>
+
+#include "client/mount/handlers/history_private.h"
+
+/* NAME is of ops; IS_OLD tells whether it is about the past, then the answer is CODE.
+ */
+#define REFUSE(name, is_old, code, parameters, arguments)                              \
+    static void old_##name parameters                                                  \
+    {                                                                                  \
+        if (is_old)                                                                    \
+            fuse_reply_err (req, code);                                                \
+        else                                                                           \
+            past_now.name arguments;                                                   \
+    }
+
+#define IS_NEW(parent, name) (is_past (req, parent) || strcmp (name, PAST_DOOR) == 0)
+
+REFUSE (setattr, is_past (req, node), EROFS,
+        (fuse_req_t req, fuse_ino_t node, struct stat *st, int to_set,
+         struct fuse_file_info *fi),
+        (req, node, st, to_set, fi))
+REFUSE (mknod, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev),
+        (req, parent, name, mode, rdev))
+REFUSE (mkdir, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode),
+        (req, parent, name, mode))
+REFUSE (unlink, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
+REFUSE (rmdir, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
+REFUSE (symlink, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, const char *target, fuse_ino_t parent, const char *name),
+        (req, target, parent, name))
+REFUSE (rename, IS_NEW (parent, name) || IS_NEW (new_parent, new_name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
+         const char *new_name, unsigned flags),
+        (req, parent, name, new_parent, new_name, flags))
+REFUSE (link, is_past (req, node) || IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t node, fuse_ino_t parent, const char *name),
+        (req, node, parent, name))
+REFUSE (create, IS_NEW (parent, name), EROFS,
+        (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+         struct fuse_file_info *fi),
+        (req, parent, name, mode, fi))
+REFUSE (setxattr, is_past (req, node), EROFS,
+        (fuse_req_t req, fuse_ino_t node, const char *name, const char *value,
+         size_t size, int flags),
+        (req, node, name, value, size, flags))
+REFUSE (removexattr, is_past (req, node), EROFS,
+        (fuse_req_t req, fuse_ino_t node, const char *name), (req, node, name))
+REFUSE (getlk, is_past (req, node), ENOLCK,
+        (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi,
+         struct flock *lock),
+        (req, node, fi, lock))
+REFUSE (setlk, is_past (req, node), ENOLCK,
+        (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, struct flock *lock,
+         int wait),
+        (req, node, fi, lock, wait))
+REFUSE (flock, is_past (req, node), ENOLCK,
+        (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, int op),
+        (req, node, fi, op))
+REFUSE (flush, is_past (req, node), 0,
+        (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi), (req, node, fi))
+REFUSE (fsync, is_past (req, node), 0,
+        (fuse_req_t req, fuse_ino_t node, int datasync, struct fuse_file_info *fi),
+        (req, node, datasync, fi))
+REFUSE (copy_file_range, is_past (req, from) || is_past (req, to), EXDEV,
+        (fuse_req_t req, fuse_ino_t from, off_t from_offset,
+         struct fuse_file_info *from_fi, fuse_ino_t to, off_t to_offset,
+         struct fuse_file_info *to_fi, size_t length, int flags),
+        (req, from, from_offset, from_fi, to, to_offset, to_fi, length, flags))
+
+void past_fill_refused (struct fuse_lowlevel_ops *ops)
+{
+    ops->setattr = old_setattr;
+    ops->mknod = old_mknod;
+    ops->mkdir = old_mkdir;
+    ops->unlink = old_unlink;
+    ops->rmdir = old_rmdir;
+    ops->symlink = old_symlink;
+    ops->rename = old_rename;
+    ops->link = old_link;
+    ops->create = old_create;
+    ops->setxattr = old_setxattr;
+    ops->removexattr = old_removexattr;
+    ops->getlk = old_getlk;
+    ops->setlk = old_setlk;
+    ops->flock = old_flock;
+    ops->flush = old_flush;
+    ops->fsync = old_fsync;
+    ops->copy_file_range = old_copy_file_range;
+}

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/handlers/lock_waiters.h"
+
+#include <stdlib.h>
+
+#include "common/clock.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define PASSES_MAX 8 /* at the same time */
+#define POLL_MIN   (4 * MS)
+#define POLL_MAX   (500 * MS)
+#define POLL_LIVE  (30 * SEC) /* only a safety net */
+#define POLL_FAST  (32 * MS) /* up to here polling is faster than the cluster's report \
+                              */
+
+typedef struct waiter {
+    lock_request_t request;
+    waiters_t *waiters;
+    struct lock_queue *queue; /* NULL: not yet queued */
+    bool busy;                /* a pass is trying it, and will reply */
+    TAILQ_ENTRY (waiter) link;
+} waiter_t;
+
+typedef struct lock_queue {
+    waiters_t *waiters;
+    uint64_t inode;
+    TAILQ_HEAD (waiter_list, waiter) list; /* the oldest first */
+    uint64_t due, interval;
+    bool running; /* a pass */
+} lock_queue_t;
+
+struct waiters {
+    mount_t *mount;
+    thread_t *thread;
+    pthread_mutex_t lock; /* of what follows, and of all queues */
+    map_t *queues;        /* by inode */
+    size_t running;
+    bool live, stopped;
+};
+
+/* With the lock. */
+static void free_if_unused (waiters_t *self, lock_queue_t *queue)
+{
+    if (!queue->running && TAILQ_EMPTY (&queue->list))
+        free (map_remove (self->queues, queue->inode));
+}
+
+/* --- one pass over a queue --- */
+
+static uint64_t end_of (const dfs_lock_t *lock)
+{
+    return lock->length ? lock->offset + lock->length : UINT64_MAX;
+}
+
+static bool conflicts (const dfs_lock_t *held, const dfs_lock_t *wanted)
+{
+    return held->type != DFS_LOCK_NONE && held->owner != wanted->owner &&
+           held->flock == wanted->flock && held->offset < end_of (wanted) &&
+           wanted->offset < end_of (held) &&
+           (held->type == DFS_LOCK_WRITE || wanted->type == DFS_LOCK_WRITE);
+}
+
+/* With the lock, which is released meanwhile. Sets *HELD to a lock that is held now.
+ * Returns true if WAITER has its reply. */
+static bool try_waiter (waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
+{
+    lock_request_t *request = &waiter->request;
+
+    waiter->busy = true;
+    pthread_mutex_unlock (&self->lock);
+    int rc = locks_try (request);
+    if (rc == 0 || rc == DFS_EINUSE)
+        *held = rc == 0 ? request->lock : request->blocker;
+    pthread_mutex_lock (&self->lock);
+    if (rc == DFS_EINUSE && !request->interrupted) {
+        waiter->busy = false;
+        return false;
+    }
+    pthread_mutex_unlock (&self->lock);
+    fuse_req_interrupt_func (request->req, NULL, NULL);
+    locks_reply (request, rc == DFS_EINUSE ? DFS_ECANCELED : rc);
+    pthread_mutex_lock (&self->lock);
+    return true;
+}
+
+static void run_pass (void *arg)
+{
+    lock_queue_t *queue = arg;
+    waiters_t *self = queue->waiters;
+    dfs_lock_t held = {.type = DFS_LOCK_NONE};
+    waiter_t *next;
+
+    pthread_mutex_lock (&self->lock);
+    for (waiter_t *waiter = TAILQ_FIRST (&queue->list); waiter; waiter = next) {
+        bool done = !self->stopped && !conflicts (&held, &waiter->request.lock) &&
+                    try_waiter (self, waiter, &held);
+        next = TAILQ_NEXT (waiter, link);
+        if (done) {
+            TAILQ_REMOVE (&queue->list, waiter, link);
+            free (waiter);
+        }
+    }
+    queue->running = false;
+    self->running--;
+    free_if_unused (self, queue);
+    pthread_mutex_unlock (&self->lock);
+    thread_wake (self->thread);
+}
+
+/* --- scheduling --- */
+
+/* With the lock: a pass over QUEUE begins. A wake-up during the pass causes another. */
+static void begin_pass (waiters_t *self, lock_queue_t *queue, uint64_t now)
+{
+    queue->running = true;
+    self->running++;
+    queue->interval *= 2;
+    if (self->live && queue->interval > POLL_FAST)
+        queue->interval = POLL_LIVE;
+    else if (queue->interval > POLL_MAX)
+        queue->interval = POLL_MAX;
+    queue->due = now + queue->interval;
+}
+
+/* Starts a pass over the queue that has been due the longest. */
+static uint64_t schedule (void *arg)
+{
+    waiters_t *self = arg;
+    lock_queue_t *first = NULL, *queue;
+    uint64_t now = clock_mono (), wait = THREAD_SLEEPS;
+    size_t cursor = 0;
+
+    pthread_mutex_lock (&self->lock);
+    while (!self->stopped && self->running < PASSES_MAX &&
+           (queue = map_next (self->queues, &cursor)))
+        if (!queue->running && (!first || queue->due < first->due))
+            first = queue;
+    if (first)
+        wait = first->due > now ? first->due - now : 0;
+    if (wait == 0)
+        begin_pass (self, first, now);
+    pthread_mutex_unlock (&self->lock);
+    if (wait == 0)
+        tasks_start (self->mount->tasks, run_pass, first);
+    return wait;
+}
+
+/* With the lock. */
+static void make_due (lock_queue_t *queue, uint64_t at)
+{
+    if (at < queue->due)
+        queue->due = at;
+    queue->interval = POLL_MIN;
+}
+
+void waiters_wake (waiters_t *self, const uint64_t *inodes, size_t n)
+{
+    uint64_t now = clock_mono ();
+    lock_queue_t *queue;
+    size_t cursor = 0;
+    bool any = false;
+
+    pthread_mutex_lock (&self->lock);
+    for (; n == 0 && (queue = map_next (self->queues, &cursor)); any = true)
+        make_due (queue, now);
+    for (size_t i = 0; i < n; i++)
+        if ((queue = map_get (self->queues, inodes[i]))) {
+            make_due (queue, now);
+            any = true;
+        }
+    pthread_mutex_unlock (&self->lock);
+    if (any)
+        thread_wake (self->thread);
+}
+
+void waiters_set_live (waiters_t *self, bool live)
+{
+    pthread_mutex_lock (&self->lock);
+    self->live = live;
+    pthread_mutex_unlock (&self->lock);
+}
+
+/* --- requests --- */
+
+static void interrupt (fuse_req_t req, void *arg)
+{
+    waiter_t *waiter = arg;
+    waiters_t *self = waiter->waiters;
+
+    (void)req;
+    pthread_mutex_lock (&self->lock);
+    waiter->request.interrupted = true;
+    bool idle = waiter->queue && !waiter->busy;
+    if (idle) {
+        TAILQ_REMOVE (&waiter->queue->list, waiter, link);
+        free_if_unused (self, waiter->queue);
+    }
+    pthread_mutex_unlock (&self->lock);
+    if (idle) {
+        locks_reply (&waiter->request, DFS_ECANCELED);
+        free (waiter);
+    }
+}
+
+/* With the lock. The lock may have been released since the first try, so a pass follows
+ * soon. */
+static void enqueue (waiters_t *self, waiter_t *waiter)
+{
+    uint64_t inode = waiter->request.handle->file->node->inode;
+    lock_queue_t *queue = map_get (self->queues, inode);
+
+    if (!queue) {
+        queue = memory_zalloc (sizeof *queue);
+        *queue = (lock_queue_t){.waiters = self, .inode = inode, .due = UINT64_MAX};
+        TAILQ_INIT (&queue->list);
+        map_put (self->queues, inode, queue);
+    }
+    waiter->queue = queue;
+    TAILQ_INSERT_TAIL (&queue->list, waiter, link);
+    make_due (queue, clock_mono () + POLL_MIN / 2);
+}
+
+void waiters_add (waiters_t *self, const lock_request_t *request)
+{
+    waiter_t *waiter = memory_zalloc (sizeof *waiter);
+
+    waiter->request = *request;
+    waiter->waiters = self;
+    fuse_req_interrupt_func (request->req, interrupt, waiter);
+    pthread_mutex_lock (&self->lock);
+    bool interrupted = waiter->request.interrupted;
+    if (!interrupted)
+        enqueue (self, waiter);
+    pthread_mutex_unlock (&self->lock);
+    if (!interrupted) {
+        thread_wake (self->thread);
+        return;
+    }
+    fuse_req_interrupt_func (request->req, NULL, NULL);
+    locks_reply (request, DFS_ECANCELED);
+    free (waiter);
+}
+
+/* --- life cycle --- */
+
+waiters_t *waiters_new (mount_t *mount)
+{
+    waiters_t *self = memory_zalloc (sizeof *self);
+
+    self->mount = mount;
+    pthread_mutex_init (&self->lock, NULL);
+    self->queues = map_new (0);
+    self->thread = thread_new (mount->dfs, schedule, self);
+    return self;
+}
+
+size_t waiters_stop (waiters_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->stopped = true;
+    size_t running = self->running;
+    pthread_mutex_unlock (&self->lock);
+    return running;
+}
+
+static void fail_queue (void *arg)
+{
+    lock_queue_t *queue = arg;
+
+    for (waiter_t *waiter; (waiter = TAILQ_FIRST (&queue->list));) {
+        TAILQ_REMOVE (&queue->list, waiter, link);
+        locks_reply (&waiter->request, DFS_EUNAVAIL);
+        free (waiter);
+    }
+    free (queue);
+}
+
+void waiters_destroy (waiters_t **self_p)
+{
+    waiters_t *self = *self_p;
+
+    if (!self)
+        return;
+    thread_destroy (&self->thread);
+    map_destroy (&self->queues, fail_queue);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}

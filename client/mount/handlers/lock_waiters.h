@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The requests that wait for a lock. A waiting request occupies no thread. The requests
+ * for one file form a queue, which is tried again when the file's locks may have
+ * changed. Each try is a log entry, so requests behind a known conflict are skipped.
+ * Any thread. */
+#ifndef CLIENT_MOUNT_HANDLERS_LOCK_WAITERS_H
+#define CLIENT_MOUNT_HANDLERS_LOCK_WAITERS_H
+
+#include "client/mount/handlers/locks.h"
+
+waiters_t *waiters_new (mount_t *mount);
+/* Starts no more tries. Returns the number of those that are still running. */
+size_t waiters_stop (waiters_t *self);
+/* Fails the requests that are left. No task may be running. */
+void waiters_destroy (waiters_t **self_p);
+
+/* Copies REQUEST, and replies to it when it is granted, fails or is interrupted. */
+void waiters_add (waiters_t *self, const lock_request_t *request);
+/* The locks of N INODES may have changed; with N 0, those of any inode. */
+void waiters_wake (waiters_t *self, const uint64_t *inodes, size_t n);
+/* LIVE: the cluster reports other clients' changes, so that polling can be rare. */
+void waiters_set_live (waiters_t *self, bool live);
+
+#endif

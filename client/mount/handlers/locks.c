@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/handlers/locks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include "client/mount/handlers/file_io.h"
+#include "client/mount/handlers/lock_waiters.h"
+#include "client/mount/request/invalidate.h"
+
+/* The next holder may open any file that this one has closed. */
+static void wait_for_closed_files (const mount_t *mount)
+{
+    if (mount->behind)
+        behind_drain (mount->behind);
+}
+
+int locks_release (work_t *work, handle_t *handle)
+{
+    open_file_t *file = handle->file;
+    bool commit = handle_commits (handle);
+
+    wait_for_closed_files (work->mount);
+    int rc = work_lock (work, &file->releasing);
+    if (rc < 0)
+        return rc;
+    rc = opens_release_locks (work->mount->opens, file, commit, &work->err);
+    pthread_mutex_unlock (&file->releasing);
+    if (rc == 0)
+        handle->wrote = false;
+    waiters_wake (work->mount->waiters, &file->node->inode, 1);
+    return rc;
+}
+
+/* Sends LOCK to the cluster. If it gives up bytes that OWNER may have written, the file
+ * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. */
+static int send_lock (work_t *work, handle_t *handle, const owner_t *owner,
+                      dfs_lock_t *lock)
+{
+    bool unlocks = lock->type == DFS_LOCK_NONE;
+    bool gives_up = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
+    int synced = 0;
+
+    if (gives_up && (owner->exclusive || handle_commits (handle))) {
+        wait_for_closed_files (work->mount);
+        synced = files_commit (work, handle);
+    }
+    /* After DFS_ESTALE the changes can never be committed. */
+    if (synced < 0 && !(synced == DFS_ESTALE && unlocks))
+        return synced;
+    int rc =
+        dfs_lock (work->mount->dfs, work->node->inode, lock, false, false, &work->err);
+    if (rc < 0)
+        return rc;
+    owners_note (&handle->file->owners, lock, handle);
+    if (gives_up)
+        waiters_wake (work->mount->waiters, &work->node->inode, 1);
+    return synced;
+}
+
+static int unlock_all (work_t *work, const lock_request_t *request,
+                       const owner_t *owner)
+{
+    dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
+
+    return send_lock (work, request->handle, owner, &all);
+}
+
+static int try_lock (work_t *work, lock_request_t *request)
+{
+    open_file_t *file = request->handle->file;
+    /* A program that has just closed the file expects its locks to be gone. */
+    int rc = work_lock (work, &file->releasing);
+
+    if (rc < 0)
+        return rc;
+    const owner_t owner = owners_claim (&file->owners, &request->lock, request->handle);
+    pthread_mutex_unlock (&file->releasing);
+    request->blocker = request->lock;
+    rc = send_lock (work, request->handle, &owner, &request->blocker);
+    /* As on Linux, so that two programs that both upgrade do not wait for each other.
+     */
+    if (rc == DFS_EINUSE && request->waits && owner.flock && owner.holds) {
+        int code = unlock_all (work, request, &owner);
+        return code < 0 ? code : rc;
+    }
+    if (rc < 0 || request->lock.type == DFS_LOCK_NONE)
+        return rc;
+    rc = opens_refresh (work->mount->opens, file, 0, &work->err);
+    if (rc < 0 && !owner.holds)
+        unlock_all (work, request, &owner);
+    return rc;
+}
+
+int locks_try (lock_request_t *request)
+{
+    work_t work;
+
+    work_begin_cancelable (&work, request->req, request->id, &request->interrupted);
+    int rc = try_lock (&work, request);
+    work_end (&work);
+    return rc;
+}
+
+static int errno_of (int code)
+{
+    return code == DFS_EINUSE    ? EAGAIN
+           : code == DFS_ETOOBIG ? ENOLCK
+                                 : dfs_error_errno (code);
+}
+
+void locks_reply (const lock_request_t *request, int code)
+{
+    mount_t *mount = fuse_req_userdata (request->req);
+    const open_file_t *file = request->handle->file;
+    dfs_attr_t attr;
+
+    if (code == 0 && request->lock.type != DFS_LOCK_NONE) {
+        dfs_file_stat (file->file, &attr, NULL);
+        if (!nodes_cache_is (mount->nodes, file->node, attr.version)) {
+            invalidate_pages (file->node, attr.version, request->req, NULL);
+            return;
+        }
+        invalidate_attr (mount, file->node);
+    }
+    fuse_reply_err (request->req, errno_of (code));
+}
+
+/* --- the requests --- */
+
+static void note_interrupt (fuse_req_t req, void *arg)
+{
+    (void)req;
+    ((lock_request_t *)arg)->interrupted = true;
+}
+
+static void serve (lock_request_t *request)
+{
+    const mount_t *mount = fuse_req_userdata (request->req);
+
+    /* Any signal ends a wait for a lock. */
+    if (request->waits && request->lock.type != DFS_LOCK_NONE)
+        fuse_req_interrupt_func (request->req, note_interrupt, request);
+    int rc = locks_try (request);
+    fuse_req_interrupt_func (request->req, NULL, NULL);
+    if (rc == DFS_EINUSE && request->waits)
+        waiters_add (mount->waiters, request);
+    else
+        locks_reply (request, rc);
+}
+
+static dfs_lock_t lock_of (const struct flock *from, uint64_t owner)
+{
+    return (dfs_lock_t){.type = from->l_type == F_RDLCK   ? DFS_LOCK_READ
+                                : from->l_type == F_WRLCK ? DFS_LOCK_WRITE
+                                                          : DFS_LOCK_NONE,
+                        .owner = owner,
+                        .offset = (uint64_t)from->l_start,
+                        .length = (uint64_t)from->l_len,
+                        .pid = (uint32_t)from->l_pid};
+}
+
+static void do_setlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
+                      struct flock *lock, int wait)
+{
+    serve (&(lock_request_t){.req = req,
+                             .id = id,
+                             .handle = handle_of (fi->fh),
+                             .lock = lock_of (lock, fi->lock_owner),
+                             .waits = wait});
+}
+
+static void do_flock (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi, int op)
+{
+    const dfs_lock_t lock = {.type = op & LOCK_SH   ? DFS_LOCK_READ
+                                     : op & LOCK_EX ? DFS_LOCK_WRITE
+                                                    : DFS_LOCK_NONE,
+                             .owner = fi->lock_owner,
+                             .flock = true};
+
+    serve (&(lock_request_t){.req = req,
+                             .id = id,
+                             .handle = handle_of (fi->fh),
+                             .lock = lock,
+                             .waits = !(op & LOCK_NB)});
+}
+
+static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
+                      struct flock *lock)
+{
+    work_t work;
+    dfs_lock_t wanted = lock_of (lock, fi->lock_owner);
+
+    work_begin (&work, req, id);
+    int rc =
+        dfs_lock (work.mount->dfs, work.node->inode, &wanted, false, true, &work.err);
+    work_end (&work);
+    if (rc < 0 && rc != DFS_EINUSE) {
+        fuse_reply_err (req, errno_of (rc));
+        return;
+    }
+    struct flock found = {.l_type = rc == 0                        ? F_UNLCK
+                                    : wanted.type == DFS_LOCK_READ ? F_RDLCK
+                                                                   : F_WRLCK,
+                          .l_whence = SEEK_SET,
+                          .l_start = (off_t)wanted.offset,
+                          .l_len = (off_t)wanted.length,
+                          .l_pid = (pid_t)wanted.pid};
+    fuse_reply_lock (req, &found);
+}
+
+void locks_fill (struct fuse_lowlevel_ops *ops)
+{
+    ops->getlk = do_getlk;
+    ops->setlk = do_setlk;
+    ops->flock = do_flock;
+}

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The requests of a path walk: lookup, readlink and forget. */
+#include <sys/stat.h>
+
+#include "client/mount/mount.h"
+#include "client/mount/request/history_reader.h"
+
+/* Asks the cluster for AT. A name must not count as missing because the kernel has
+ * reached its directory by an outdated path, so the same request checks that path:
+ * DFS_ESTALE if it now leads elsewhere. */
+static int ask (work_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
+{
+    mount_t *mount = work->mount;
+    const asked_t asked = known_ask (mount->known);
+    uint64_t parent = at.inode;
+    cached_path_t path;
+
+    bool outdated = !nodes_path (mount->nodes, work->node, &path);
+    bool cached = !second_walk && (outdated || *path.at.path);
+    int rc = cached
+                 ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &work->err)
+                 : dfs_at_stat (mount->dfs, at, false, attr, &work->err);
+    if (rc == 0 || rc == DFS_ENOENT)
+        known_add (mount->known, &asked, at, rc == 0 ? attr : NULL);
+    if (rc != DFS_ENOENT && rc != DFS_ESTALE)
+        return rc;
+    /* The kernel ignores the error of a revalidation, and looks the name up again. */
+    if (nodes_moved (mount->nodes, at, NULL))
+        return DFS_ENOENT;
+    /* A directory that was removed has no names. */
+    return cached && (outdated || parent != at.inode) ? DFS_ESTALE : DFS_ENOENT;
+}
+
+static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    work_t work;
+    struct fuse_entry_param entry;
+    dfs_attr_t attr = {0};
+    int rc = 0;
+
+    work_begin (&work, req, parent);
+    mount_t *mount = work.mount;
+    dfs_at_t at = at_name (work.node, name);
+    bool second_walk = retry_lookup (mount->retries, work.caller, at);
+    uint64_t age = second_walk ? UINT64_MAX : known_find (mount->known, at, &attr);
+    if (age == UINT64_MAX) {
+        rc = ask (&work, at, second_walk, &attr);
+        age = 0;
+    } else
+        mount->counts.known++;
+    bool renamed = rc == 0 && fill_entry (mount, at, attr, mount->keep - age, &entry);
+    node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
+    /* This may be the target of a rename whose source the kernel has taken from its
+     * cache. It would find one file under both names, and report success without a
+     * request. */
+    if (renamed && !second_walk) {
+        nodes_put (mount->nodes, node, 1);
+        node = NULL;
+        rc = DFS_ESTALE;
+    }
+    if (second_walk)
+        retry_found (mount->retries, work.caller, node,
+                     !node || !(S_ISDIR (attr.mode) || S_ISLNK (attr.mode)));
+    if (node)
+        work_answer_entry (&work, &entry);
+    else if (rc == DFS_ESTALE)
+        work_retry (&work, NULL, 2);
+    else
+        work_answer (&work, rc);
+}
+
+/* Returns DFS_ESTALE if the kernel may have reached the symlink by an outdated name. */
+static int check_symlink (work_t *work)
+{
+    cached_path_t path;
+    dfs_attr_t attr;
+
+    if (!nodes_path (work->mount->nodes, work->node, &path))
+        return DFS_ESTALE;
+    if (!*path.at.path)
+        return 0;
+    int rc = dfs_at_stat (work->mount->dfs, path.at, false, &attr, &work->err);
+    return is_path_error (rc) || (rc == 0 && attr.inode != work->node->inode)
+               ? DFS_ESTALE
+               : rc;
+}
+
+/* With HISTORY, it also finds the target of a symlink that has just been removed. */
+static int load_target (work_t *work, bool history)
+{
+    char target[PATH_MAX + 1];
+    dfs_attr_t attr;
+    ssize_t n = dfs_at_readlink (work->mount->dfs, at_name (work->node, ""), target,
+                                 PATH_MAX, &work->err);
+
+    if (n == DFS_ESTALE && history) {
+        nodes_recall (work->mount->nodes, work->node, &attr);
+        n = past_readlink (work, attr.version, target);
+    }
+    if (n < 0)
+        return (int)n;
+    target[n < PATH_MAX ? n : PATH_MAX] = 0;
+    nodes_target (work->mount->nodes, work->node, target);
+    return 0;
+}
+
+static void do_readlink (fuse_req_t req, fuse_ino_t id)
+{
+    work_t work;
+
+    work_begin (&work, req, id);
+    nodes_t *nodes = work.mount->nodes;
+    bool second_walk =
+        retry_reached (work.mount->retries, work.caller, work.node, false);
+    int rc = second_walk ? 0 : check_symlink (&work);
+    if (rc == 0 && !nodes_target (nodes, work.node, NULL))
+        rc = load_target (&work, second_walk);
+    if (rc == DFS_ESTALE && !second_walk)
+        work_retry (&work, work.node, 2);
+    else if (rc < 0)
+        work_answer (&work, rc);
+    else {
+        work_end (&work);
+        fuse_reply_readlink (req, nodes_target (nodes, work.node, NULL));
+    }
+}
+
+static void do_forget (fuse_req_t req, fuse_ino_t id, uint64_t count)
+{
+    const mount_t *mount = fuse_req_userdata (req);
+
+    nodes_put (mount->nodes, node_of (mount, id), count);
+    fuse_reply_none (req);
+}
+
+void lookups_fill (struct fuse_lowlevel_ops *ops)
+{
+    ops->lookup = do_lookup;
+    ops->readlink = do_readlink;
+    ops->forget = do_forget;
+}

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The requests open and create. They provide close-to-open consistency, also for names:
+ * an open checks with the cluster that the path in the kernel's cache still leads to
+ * the file, and makes the kernel walk the path again if it does not (walk_retry.h). */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "client/mount/request/caller.h"
+#include "client/mount/mount.h"
+#include "client/mount/request/invalidate.h"
+#include "client/mount/request/setid.h"
+#include "common/memory.h"
+
+#define CREATE_TRIES 64 /* while other machines create and remove the same name */
+
+/* Takes OPENED as the file of NODE, unless another thread has opened that meanwhile. */
+static int add_file (work_t *work, node_t *node, dfs_file_t *opened,
+                     open_file_t **file_p)
+{
+    dfs_attr_t attr;
+
+    dfs_file_stat (opened, &attr, NULL);
+    if (attr.inode != node->inode) {
+        dfs_file_close (&opened);
+        return DFS_ESTALE;
+    }
+    *file_p = opens_add (work->mount->opens, node, opened, work->since);
+    return opens_catch_up (*file_p, &attr, &work->err);
+}
+
+/* Opens NODE, even if it has just lost its name: a fresh lookup has led to it. */
+static int open_node (work_t *work, node_t *node, open_file_t **file_p)
+{
+    *file_p = opens_find (work->mount->opens, node);
+    if (*file_p)
+        return opens_refresh (work->mount->opens, *file_p, 0, &work->err);
+    dfs_file_t *opened = dfs_file_open_last (work->mount->dfs, node->inode, &work->err);
+    return opened ? add_file (work, node, opened, file_p) : work->err.code;
+}
+
+/* Checks that AT leads to FILE, which is open already, and brings FILE up to date. */
+static int check_open (work_t *work, dfs_at_t at, open_file_t *file)
+{
+    dfs_attr_t current, open;
+    int rc = dfs_at_stat (work->mount->dfs, at, false, &current, &work->err);
+
+    if (rc < 0 || current.inode != file->node->inode)
+        return rc < 0 ? rc : DFS_ESTALE;
+    dfs_file_stat (file->file, &open, NULL);
+    /* Its descriptors keep the old content, or their errors; this one gets a new node.
+     */
+    if (current.generation > open.generation || dfs_file_lost_locks (file->file)) {
+        nodes_retire (work->mount->nodes, file->node);
+        return DFS_ESTALE;
+    }
+    return opens_catch_up (file, &current, &work->err);
+}
+
+/* The kernel has checked the caller's permissions against the attributes that it has.
+ */
+static bool has_checked_permissions (const work_t *work, const open_file_t *file)
+{
+    dfs_attr_t checked, current;
+
+    nodes_recall (work->mount->nodes, work->node, &checked);
+    dfs_file_stat (file->file, &current, NULL);
+    return checked.mode == current.mode && checked.uid == current.uid &&
+           checked.gid == current.gid;
+}
+
+/* Opens the request's node by the path that the kernel has cached, in one round trip.
+ * DFS_ESTALE: the kernel has relied on something outdated. */
+static int open_path (work_t *work, open_file_t **file_p)
+{
+    mount_t *mount = work->mount;
+    cached_path_t path;
+    int rc;
+
+    if (!nodes_path (mount->nodes, work->node, &path))
+        return DFS_ESTALE;
+    *file_p = opens_find (mount->opens, work->node);
+    if (*file_p)
+        rc = check_open (work, path.at, *file_p);
+    else {
+        dfs_file_t *opened =
+            dfs_file_open_at (mount->dfs, path.at, O_RDWR, NULL, &work->err);
+        rc = opened ? add_file (work, work->node, opened, file_p) : work->err.code;
+    }
+    return is_path_error (rc) || (rc == 0 && !has_checked_permissions (work, *file_p))
+               ? DFS_ESTALE
+               : rc;
+}
+
+/* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
+ * they are of the current version. */
+static int make_handle (work_t *work, open_file_t *file, bool truncate,
+                        struct fuse_file_info *fi)
+{
+    dfs_attr_t attr, reported;
+
+    if (truncate) {
+        file->written = file->anew = true;
+        int rc = dfs_file_truncate (file->file, 0, &work->err);
+        if (rc < 0)
+            return rc;
+        privileges_drop (work->req, file);
+    }
+    dfs_file_stat (file->file, &attr, NULL);
+    handle_t *handle = memory_zalloc (sizeof *handle);
+    handle->file = file;
+    handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
+    handle->wrote = truncate;
+    handle->version = attr.version;
+    fi->fh = (uintptr_t)handle;
+    fi->keep_cache =
+        !file->written && nodes_cache_is (work->mount->nodes, file->node, attr.version);
+    nodes_recall (work->mount->nodes, file->node, &reported);
+    /* The size that the kernel knows limits its reads. */
+    if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
+        invalidate_attr (work->mount, file->node);
+    return 0;
+}
+
+/* The caller was interrupted, so the kernel will not release the handle. */
+static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
+{
+    opens_put (mount->opens, handle_of (fi->fh)->file);
+    free (handle_of (fi->fh));
+}
+
+static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
+{
+    work_t work;
+    open_file_t *file = NULL;
+
+    work_begin (&work, req, id);
+    mount_t *mount = work.mount;
+    readahead_widen (&mount->readahead);
+    bool second_walk = retry_reached (mount->retries, work.caller, work.node, true);
+    int rc =
+        second_walk ? open_node (&work, work.node, &file) : open_path (&work, &file);
+    if (rc == 0)
+        rc = make_handle (&work, file, fi->flags & O_TRUNC, fi);
+    if (rc < 0 && file)
+        opens_put (mount->opens, file);
+    if (rc == DFS_ESTALE && !second_walk)
+        work_retry (&work, work.node, 1);
+    else if (rc < 0)
+        work_answer (&work, rc);
+    else {
+        work_end (&work);
+        if (fuse_reply_open (req, fi) < 0)
+            drop_handle (mount, fi);
+    }
+}
+
+/* --- create --- */
+
+/* The outcome of a create. NODE and FILE have a reference each, or are NULL. */
+typedef struct created {
+    struct fuse_entry_param entry;
+    node_t *node;
+    open_file_t *file;
+    bool existed;
+} created_t;
+
+static int create_new (work_t *work, dfs_at_t at, mode_t mode, created_t *out)
+{
+    mount_t *mount = work->mount;
+    const struct fuse_ctx *caller = fuse_req_ctx (work->req);
+    dfs_attr_t attr = {
+        .mode = S_IFREG | (mode & 07777), .uid = caller->uid, .gid = caller->gid};
+    dfs_file_t *made =
+        dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL, &attr, &work->err);
+
+    known_forget (mount->known, at.inode);
+    known_forget_name (mount->known, at);
+    if (!made) {
+        parents_forget (mount->parents, at.inode);
+        return work->err.code;
+    }
+    dfs_file_stat (made, &attr, NULL);
+    parents_add (mount->parents, at.inode, &attr);
+    fill_entry (mount, at, attr, mount->keep, &out->entry);
+    out->node = node_of (mount, out->entry.ino);
+    out->file = opens_add (mount->opens, out->node, made, work->since);
+    out->file->written = true; /* or soon */
+    return 0;
+}
+
+/* Opens the file that another machine has created since the kernel's lookup. The kernel
+ * skips its permission check after a create, so this function does it. */
+static int open_existing (work_t *work, dfs_at_t at, int flags, created_t *out)
+{
+    mount_t *mount = work->mount;
+    struct stat dir, file;
+    dfs_attr_t attr;
+
+    nodes_recall (mount->nodes, work->node, &attr);
+    fill_stat (mount, &attr, &dir);
+    int rc = dfs_at_stat (mount->dfs, at, false, &attr, &work->err);
+    if (rc < 0)
+        return rc;
+    if (!S_ISREG (attr.mode))
+        return S_ISDIR (attr.mode) ? DFS_EISDIR : DFS_ESTALE;
+    fill_stat (mount, &attr, &file);
+    if (!caller_may_open (work->req, &dir, &file, flags))
+        return DFS_EPERM;
+    out->existed = true;
+    fill_entry (mount, at, attr, 0, &out->entry);
+    out->node = node_of (mount, out->entry.ino);
+    return open_node (work, out->node, &out->file);
+}
+
+/* If the name exists after all, the kernel is asked to walk the path again and to open
+ * the file with its own checks. It does that only once. */
+static int create (work_t *work, dfs_at_t at, mode_t mode, int flags, bool second_walk,
+                   created_t *out)
+{
+    int rc = DFS_ENOENT;
+
+    for (int i = 0; i < CREATE_TRIES && rc == DFS_ENOENT && !out->node; i++) {
+        rc = create_new (work, at, mode, out);
+        if (rc != DFS_EEXIST || flags & O_EXCL)
+            return rc;
+        rc = second_walk ? open_existing (work, at, flags, out) : DFS_ESTALE;
+    }
+    return rc;
+}
+
+static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+                       struct fuse_file_info *fi)
+{
+    work_t work;
+    created_t new = {0};
+
+    work_begin (&work, req, parent);
+    mount_t *mount = work.mount;
+    bool second_walk = retry_reached (mount->retries, work.caller, NULL, true);
+    int rc =
+        create (&work, at_name (work.node, name), mode, fi->flags, second_walk, &new);
+    if (rc == 0)
+        rc = make_handle (&work, new.file, new.existed && fi->flags &O_TRUNC, fi);
+    if (rc < 0 && new.file)
+        opens_put (mount->opens, new.file);
+    if (rc == DFS_ESTALE && !second_walk)
+        work_retry (&work, NULL, 1);
+    else if (rc < 0)
+        work_answer (&work, rc);
+    else {
+        work_end (&work);
+        if ((rc = fuse_reply_create (req, &new.entry, fi)) < 0)
+            drop_handle (mount, fi);
+    }
+    if (rc < 0 && new.node)
+        nodes_put (mount->nodes, new.node, 1);
+}
+
+void open_fill (struct fuse_lowlevel_ops *ops)
+{
+    ops->open = do_open;
+    ops->create = do_create;
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/handlers/stats.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/mount/request/history_reader.h"
+#include "common/metrics/metrics.h"
+#include "common/units.h"
+
+#define NAME ".dfs-stats"
+#define INODE ((ino_t)PAST_DOORS << PAST_INODE)
+
+static struct fuse_lowlevel_ops others; /* what serves all other nodes */
+
+/* As it was when it was opened. */
+typedef struct text {
+    char *data;
+    size_t len;
+} text_t;
+
+static void write_text (const mount_t *mount, text_t *text)
+{
+    const counts_t *counts = &mount->counts;
+    FILE *file = open_memstream (&text->data, &text->len);
+
+    assert (file);
+    metrics_one (file, "dfs_mount_requests_total", "counter",
+                 "Number of FUSE requests received from the kernel.",
+                 (double)counts->requests);
+    metrics_one (file, "dfs_mount_request_seconds_total", "counter",
+                 "Total time spent serving FUSE requests, in seconds.",
+                 (double)counts->ns / (double)SEC);
+    metrics_one (
+        file, "dfs_mount_failures_total", "counter",
+        "Number of FUSE requests that failed with an input/output error (EIO).",
+        (double)counts->failures);
+    metrics_one (file, "dfs_mount_read_bytes_total", "counter",
+                 "Bytes read by applications.", (double)counts->read);
+    metrics_one (file, "dfs_mount_written_bytes_total", "counter",
+                 "Bytes written by applications.", (double)counts->written);
+    metrics_one (file, "dfs_mount_names_known_total", "counter",
+                 "Number of lookups served from the mount's cache without a request to "
+                 "a broker.",
+                 (double)counts->known);
+    metrics_process (file);
+    fclose (file);
+}
+
+/* Its node is the .at of inode 0, which no directory has; so it cannot be changed. */
+static const origin_t origin = {.moment = PAST_DOORS};
+
+static bool is_stats (fuse_req_t req, fuse_ino_t id)
+{
+    return node_of (fuse_req_userdata (req), id)->inode == 0;
+}
+
+static struct stat attributes (void)
+{
+    return (struct stat){.st_ino = INODE, .st_mode = S_IFREG | 0444, .st_nlink = 1};
+}
+
+static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
+{
+    if (parent != FUSE_ROOT_ID || strcmp (name, NAME) != 0) {
+        others.lookup (req, parent, name);
+        return;
+    }
+    mount_t *mount = fuse_req_userdata (req);
+    node_t *node = nodes_get_past (mount->nodes, 0, origin);
+    struct fuse_entry_param entry = {.ino = id_of (mount, node), .attr = attributes ()};
+    if (fuse_reply_entry (req, &entry) < 0)
+        nodes_put (mount->nodes, node, 1);
+}
+
+static void stats_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    struct stat st = attributes ();
+
+    if (is_stats (req, node))
+        fuse_reply_attr (req, &st, 0);
+    else
+        others.getattr (req, node, fi);
+}
+
+static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    if (!is_stats (req, node)) {
+        others.open (req, node, fi);
+        return;
+    }
+    if ((fi->flags & O_ACCMODE) != O_RDONLY) {
+        fuse_reply_err (req, EROFS);
+        return;
+    }
+    text_t *text = calloc (1, sizeof *text);
+    assert (text);
+    write_text (fuse_req_userdata (req), text);
+    fi->fh = (uintptr_t)text;
+    fi->direct_io = 1; /* its length is not known before */
+    fuse_reply_open (req, fi);
+}
+
+static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
+                        struct fuse_file_info *fi)
+{
+    if (!is_stats (req, node)) {
+        others.read (req, node, size, offset, fi);
+        return;
+    }
+    const text_t *text = (const text_t *)(uintptr_t)fi->fh;
+    size_t from = (size_t)offset < text->len ? (size_t)offset : text->len;
+    size_t left = text->len - from;
+    fuse_reply_buf (req, text->data + from, left < size ? left : size);
+}
+
+static void stats_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
+                         struct fuse_file_info *fi)
+{
+    if (is_stats (req, node))
+        fuse_reply_err (req, EINVAL);
+    else
+        others.lseek (req, node, offset, whence, fi);
+}
+
+static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+{
+    if (!is_stats (req, node)) {
+        others.release (req, node, fi);
+        return;
+    }
+    text_t *text = (text_t *)(uintptr_t)fi->fh;
+    free (text->data);
+    free (text);
+    fuse_reply_err (req, 0);
+}
+
+void stats_fill (struct fuse_lowlevel_ops *ops)
+{
+    others = *ops;
+    ops->lookup = stats_lookup;
+    ops->getattr = stats_getattr;
+    ops->open = stats_open;
+    ops->read = stats_read;
+    ops->lseek = stats_lseek;
+    ops->release = stats_release;
+}

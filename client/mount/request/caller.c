@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/request/caller.h"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/memory.h"
+
+#define SIGNAL_BIT(number) (UINT64_C (1) << ((number)-1))
+
+enum mask { PENDING, SHARED, BLOCKED, IGNORED, CAUGHT, CAPABILITIES, MASKS };
+
+/* Returns false if THREAD is not visible from here. */
+static bool read_masks (pid_t thread, uint64_t masks[MASKS])
+{
+    static const char *const names[MASKS] = {
+        "SigPnd:", "ShdPnd:", "SigBlk:", "SigIgn:", "SigCgt:", "CapEff:"};
+    char path[64], line[256];
+
+    snprintf (path, sizeof path, "/proc/%d/status", (int)thread);
+    FILE *file = fopen (path, "re");
+    if (!file)
+        return false;
+    memset (masks, 0, MASKS * sizeof *masks);
+    while (fgets (line, sizeof line, file))
+        for (int i = 0; i < MASKS; i++)
+            if (strncmp (line, names[i], strlen (names[i])) == 0)
+                masks[i] = strtoull (line + strlen (names[i]), NULL, 16);
+    fclose (file);
+    return true;
+}
+
+bool caller_is_dying (pid_t thread)
+{
+    const uint64_t harmless = SIGNAL_BIT (SIGCHLD) | SIGNAL_BIT (SIGCONT) |
+                              SIGNAL_BIT (SIGSTOP) | SIGNAL_BIT (SIGTSTP) |
+                              SIGNAL_BIT (SIGTTIN) | SIGNAL_BIT (SIGTTOU) |
+                              SIGNAL_BIT (SIGURG) | SIGNAL_BIT (SIGWINCH);
+    uint64_t masks[MASKS];
+
+    return read_masks (thread, masks) &&
+           ((masks[PENDING] | masks[SHARED]) &
+            ~(masks[BLOCKED] | masks[IGNORED] | masks[CAUGHT] | harmless)) != 0;
+}
+
+bool caller_has (fuse_req_t req, int capability)
+{
+    const struct fuse_ctx *caller = fuse_req_ctx (req);
+    uint64_t masks[MASKS];
+
+    /* The kernel's own requests, such as the writeback of a mapping, have no thread. */
+    return caller->uid == 0 && (!read_masks (caller->pid, masks) ||
+                                (masks[CAPABILITIES] >> capability & 1));
+}
+
+static bool is_in_group (fuse_req_t req, gid_t group)
+{
+    bool found = fuse_req_ctx (req)->gid == group;
+    gid_t *groups = memory_zalloc (NGROUPS_MAX * sizeof *groups);
+    int n = found ? 0 : fuse_req_getgroups (req, NGROUPS_MAX, groups);
+
+    for (int i = 0; i < n && i < NGROUPS_MAX; i++)
+        found = found || groups[i] == group;
+    free (groups);
+    return found;
+}
+
+bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,
+                      int flags)
+{
+    uid_t uid = fuse_req_ctx (req)->uid;
+    mode_t needed = ((flags & O_ACCMODE) != O_WRONLY ? S_IROTH : 0) |
+                    ((flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC ? S_IWOTH : 0);
+
+    /* As with fs.protected_regular=2. */
+    if (dir->st_mode & S_ISVTX && dir->st_mode & (S_IWGRP | S_IWOTH) &&
+        file->st_uid != uid && file->st_uid != dir->st_uid)
+        return false;
+    int shift = file->st_uid == uid ? 6 : is_in_group (req, file->st_gid) ? 3 : 0;
+    return (file->st_mode >> shift & needed) == needed ||
+           caller_has (req, CAP_DAC_OVERRIDE);
+}

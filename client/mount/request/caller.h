@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Facts about the thread behind a request, read from /proc. They cost a few system
+ * calls, so only rare cases ask for them. */
+#ifndef CLIENT_MOUNT_REQUEST_CALLER_H
+#define CLIENT_MOUNT_REQUEST_CALLER_H
+
+#include "client/mount/mount.h"
+
+/* Returns true if a pending signal will end THREAD as soon as its system call returns.
+ */
+bool caller_is_dying (pid_t thread);
+/* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
+bool caller_has (fuse_req_t req, int capability);
+/* Repeats the kernel's permission check for an open with O_CREAT and FLAGS that finds
+ * FILE in DIR. */
+bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,
+                      int flags);
+
+#endif

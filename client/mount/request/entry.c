@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Converts nodes and attributes to the kernel's types. */
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/mount/mount.h"
+#include "client/mount/request/invalidate.h"
+#include "common/units.h"
+
+node_t *node_of (const mount_t *mount, fuse_ino_t id)
+{
+    return id == FUSE_ROOT_ID ? nodes_root (mount->nodes) : (node_t *)(uintptr_t)id;
+}
+
+fuse_ino_t id_of (const mount_t *mount, const node_t *node)
+{
+    return node == nodes_root (mount->nodes) ? FUSE_ROOT_ID : (uintptr_t)node;
+}
+
+dfs_at_t at_name (const node_t *parent, const char *name)
+{
+    return (dfs_at_t){.inode = parent->inode, .path = name};
+}
+
+double seconds (uint64_t ns)
+{
+    return (double)ns / (double)SEC;
+}
+
+static struct timespec time_of (int64_t t)
+{
+    int64_t rest = t % (int64_t)SEC;
+
+    return (struct timespec){.tv_sec = t / (int64_t)SEC - (rest < 0),
+                             .tv_nsec = rest < 0 ? rest + (int64_t)SEC : rest};
+}
+
+void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st)
+{
+    bool root = attr->inode == nodes_root (mount->nodes)->inode;
+
+    memset (st, 0, sizeof *st);
+    st->st_ino = root ? FUSE_ROOT_ID : attr->inode;
+    st->st_mode = attr->mode;
+    st->st_nlink = attr->nlink;
+    /* Nobody has set it: who mounts may do what the brokers let them. */
+    st->st_uid = attr->uid == UINT32_MAX ? getuid () : attr->uid;
+    st->st_gid = attr->gid == UINT32_MAX ? getgid () : attr->gid;
+    st->st_rdev = attr->rdev;
+    st->st_size = (off_t)attr->size;
+    st->st_blocks = (blkcnt_t)((attr->size - attr->hole_bytes + 511) / 512);
+    st->st_blksize = 1024 * 1024; /* what programs read and write at once */
+    st->st_atim = time_of (attr->atime_ns);
+    st->st_mtim = time_of (attr->mtime_ns);
+    st->st_ctim = time_of (attr->ctime_ns);
+}
+
+bool report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
+{
+    enum report result;
+
+    do {
+        open_file_t *open =
+            S_ISREG (attr->mode) ? opens_find (mount->opens, node) : NULL;
+        if (open) {
+            opens_catch_up (open, attr, NULL);
+            dfs_file_stat (open->file, attr, NULL);
+        }
+        result = nodes_report (mount->nodes, node, attr, open != NULL);
+        if (open)
+            opens_put (mount->opens, open);
+    } while (result == REPORT_OPEN);
+    return result == REPORT_OK;
+}
+
+bool fill_entry (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t keep,
+                 struct fuse_entry_param *entry)
+{
+    renamed_t renamed;
+    node_t *node = nodes_get (mount->nodes, &attr, name, &renamed);
+
+    if (renamed.former.path)
+        invalidate_name (mount, renamed.former);
+    bool cacheable = report_attr (mount, node, &attr);
+    memset (entry, 0, sizeof *entry);
+    fill_stat (mount, &attr, &entry->attr);
+    entry->ino = id_of (mount, node);
+    entry->entry_timeout = seconds (keep);
+    entry->attr_timeout = cacheable ? seconds (keep) : 0;
+    return renamed.refuse;
+}

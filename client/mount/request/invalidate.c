@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/request/invalidate.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+
+typedef struct drop {
+    node_t *node; /* the kernel keeps it until the reply */
+    uint64_t version;
+    fuse_req_t req;
+    bool has_stat;
+    struct stat st;
+} drop_t;
+
+void invalidate_attr (mount_t *mount, const node_t *node)
+{
+    fuse_lowlevel_notify_inval_inode (mount->session, id_of (mount, node), -1, 0);
+}
+
+static void drop_pages (void *arg)
+{
+    drop_t *self = arg;
+    mount_t *mount = fuse_req_userdata (self->req);
+
+    fuse_lowlevel_notify_inval_inode (mount->session, id_of (mount, self->node), 0, 0);
+    nodes_set_cache (mount->nodes, self->node, self->version);
+    if (self->has_stat)
+        fuse_reply_attr (self->req, &self->st, 0);
+    else
+        fuse_reply_err (self->req, 0);
+    free (self);
+}
+
+void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
+                       const struct stat *st)
+{
+    const mount_t *mount = fuse_req_userdata (req);
+    drop_t *self = memory_zalloc (sizeof *self);
+
+    *self =
+        (drop_t){.node = node, .version = version, .req = req, .has_stat = st != NULL};
+    if (st)
+        self->st = *st;
+    tasks_start (mount->tasks, drop_pages, self);
+}
+
+typedef struct drop_name {
+    mount_t *mount;
+    dfs_at_t at;
+} drop_name_t;
+
+static void drop_name (void *arg)
+{
+    drop_name_t *self = arg;
+    mount_t *mount = self->mount;
+    node_t *parent = nodes_find (mount->nodes, self->at.inode);
+
+    if (parent) {
+        fuse_lowlevel_notify_inval_entry (mount->session, id_of (mount, parent),
+                                          self->at.path, strlen (self->at.path));
+        nodes_put (mount->nodes, parent, 1);
+    }
+    free ((char *)(uintptr_t)self->at.path);
+    free (self);
+}
+
+void invalidate_name (mount_t *mount, dfs_at_t former)
+{
+    drop_name_t *self = memory_zalloc (sizeof *self);
+
+    *self = (drop_name_t){mount, former};
+    known_forget_name (mount->known, former);
+    tasks_start (mount->tasks, drop_name, self);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/request/setid.h"
+
+#include <linux/capability.h>
+#include <sys/stat.h>
+
+#include "client/mount/request/caller.h"
+#include "client/mount/request/invalidate.h"
+
+uint32_t privileges_none (uint32_t mode)
+{
+    if (S_ISDIR (mode))
+        return mode;
+    /* Without a right to run it the group's bit says something else. */
+    return mode & ~(uint32_t)(S_ISUID | (mode & S_IXGRP ? S_ISGID : 0));
+}
+
+bool privileges_stay (fuse_req_t req)
+{
+    return caller_has (req, CAP_FSETID);
+}
+
+void privileges_drop (fuse_req_t req, const open_file_t *file)
+{
+    dfs_attr_t attr;
+
+    if (dfs_file_stat (file->file, &attr, NULL) < 0 ||
+        privileges_none (attr.mode) == attr.mode || privileges_stay (req))
+        return;
+    attr.mode = privileges_none (attr.mode);
+    dfs_file_setattr (file->file, &attr, DFS_ATTR_MODE, NULL);
+    invalidate_attr (fuse_req_userdata (req), file->node);
+}

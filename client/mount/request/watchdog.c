@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/request/watchdog.h"
+
+#include <stdlib.h>
+
+#include "client/mount/request/history_reader.h"
+#include "common/clock.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define TICK (200 * MS) /* also the age from which a request is checked */
+
+struct watchdog {
+    mount_t *mount;
+    thread_t *thread;
+    pthread_mutex_t lock;                /* of what follows */
+    TAILQ_HEAD (work_queue, work) works; /* the oldest first */
+    bool used;                           /* since the last tick */
+    bool asleep;                         /* an idle mount does not wake up */
+};
+
+static uint64_t tick (void *arg)
+{
+    watchdog_t *self = arg;
+    const work_t *work;
+
+    pthread_mutex_lock (&self->lock);
+    uint64_t now = clock_mono ();
+    TAILQ_FOREACH (work, &self->works, link)
+    {
+        if (now - work->since < TICK)
+            break;
+        if (work_is_canceled (work)) {
+            dfs_interrupt (self->mount->dfs, work->thread);
+            past_interrupt (self->mount->past, work->thread);
+        }
+    }
+    bool asleep = self->asleep = !self->used && TAILQ_EMPTY (&self->works);
+    self->used = false;
+    pthread_mutex_unlock (&self->lock);
+    return asleep ? THREAD_SLEEPS : TICK;
+}
+
+watchdog_t *watchdog_new (mount_t *mount)
+{
+    watchdog_t *self = memory_zalloc (sizeof *self);
+
+    self->mount = mount;
+    pthread_mutex_init (&self->lock, NULL);
+    TAILQ_INIT (&self->works);
+    self->thread = thread_new (mount->dfs, tick, self);
+    return self;
+}
+
+void watchdog_destroy (watchdog_t **self_p)
+{
+    watchdog_t *self = *self_p;
+
+    if (!self)
+        return;
+    thread_destroy (&self->thread);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+void watchdog_add (watchdog_t *self, work_t *work)
+{
+    pthread_mutex_lock (&self->lock);
+    TAILQ_INSERT_TAIL (&self->works, work, link);
+    bool wake = self->asleep;
+    self->asleep = false;
+    self->used = true;
+    pthread_mutex_unlock (&self->lock);
+    if (wake)
+        thread_wake (self->thread);
+}
+
+void watchdog_remove (watchdog_t *self, work_t *work)
+{
+    pthread_mutex_lock (&self->lock);
+    TAILQ_REMOVE (&self->works, work, link);
+    pthread_mutex_unlock (&self->lock);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Interrupts the requests of programs that have been killed. It polls, because the
+ * kernel's own interrupt is not enough: the kernel sends one only for the first signal,
+ * and no thread reads it while all of them wait for the cluster. Any thread. */
+#ifndef CLIENT_MOUNT_REQUEST_WATCHDOG_H
+#define CLIENT_MOUNT_REQUEST_WATCHDOG_H
+
+#include "client/mount/mount.h"
+
+watchdog_t *watchdog_new (mount_t *mount);
+void watchdog_destroy (watchdog_t **self_p);
+void watchdog_add (watchdog_t *self, work_t *work);
+/* The thread of WORK is not interrupted after this call. */
+void watchdog_remove (watchdog_t *self, work_t *work);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Attributes of directories in which names are made. The kernel forgets those of a
+ * directory with each change in it, and asks for them before the next one: here is what
+ * the cluster would say, for as long as the kernel may believe it. Any thread. */
+#ifndef CLIENT_MOUNT_STATE_DIR_ATTR_CACHE_H
+#define CLIENT_MOUNT_STATE_DIR_ATTR_CACHE_H
+
+#include "client/lib/dfs.h"
+
+typedef struct parents parents_t;
+
+parents_t *parents_new (void);
+void parents_destroy (parents_t **self_p);
+
+/* Returns how many ns ago the cluster told ATTR of directory INODE, or UINT64_MAX when
+ * it must be asked. *CHANGES is for parents_note. */
+uint64_t parents_find (parents_t *self, uint64_t inode, dfs_attr_t *attr,
+                       uint64_t *changes);
+/* The cluster, asked after that and at ASKED (monotonic), told ATTR of a directory. */
+void parents_note (parents_t *self, const dfs_attr_t *attr, uint64_t asked,
+                   uint64_t changes);
+/* MADE, no directory, got a name in directory INODE. */
+void parents_add (parents_t *self, uint64_t inode, const dfs_attr_t *made);
+/* Something else happened to INODE, or in it; 0: to any directory. */
+void parents_forget (parents_t *self, uint64_t inode);
+
+#endif

@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/state/node_table.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/clock.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/rng.h"
+#include "common/units.h"
+
+/* The longest expected time between the kernel's use of a name and its next request. */
+#define SLACK (2 * SEC)
+
+typedef struct entry {
+    node_t node; /* first: callers get a pointer to it */
+    uint64_t refs;
+    /* the last name that the kernel got; NULL: none */
+    uint64_t parent;
+    char *name;
+    uint64_t named_until;     /* monotonic */
+    uint64_t ambiguous_until; /* the kernel may have an earlier name until then */
+    /* the last attributes that the kernel got */
+    uint64_t size, version;
+    int64_t mtime_ns, ctime_ns;
+    uint32_t mode, uid, gid;
+    bool retired, open;
+    bool renamed;        /* renamed_t.refuse is still to be reported */
+    uint64_t generation; /* of the open file */
+    uint64_t cached;     /* see nodes_set_cache */
+    uint64_t hidden;     /* the last version that changed neither size nor mtime */
+    char *target;
+} entry_t;
+
+struct nodes {
+    uint64_t keep, seed;
+    entry_t *root;
+    pthread_mutex_t lock;
+    map_t *current; /* by node_t */
+    map_t *named;   /* by parent and name */
+    map_t *retired; /* by address */
+};
+
+static entry_t *entry_of (node_t *node)
+{
+    return (entry_t *)node;
+}
+
+/* --- the tables, with the lock --- */
+
+static bool has_key (const void *entry, const void *key)
+{
+    const node_t *a = entry, *b = key;
+
+    return a->inode == b->inode && a->origin.moment == b->origin.moment &&
+           a->origin.version == b->origin.version && a->origin.door == b->origin.door;
+}
+
+static uint64_t hash_key (const node_t *key)
+{
+    return map_hash (key->inode ^
+                     map_hash (key->origin.version ^ map_hash (key->origin.door)));
+}
+
+static bool has_name (const void *entry, const void *key)
+{
+    const entry_t *self = entry;
+    const dfs_at_t *at = key;
+
+    return self->parent == at->inode && strcmp (self->name, at->path) == 0;
+}
+
+static uint64_t hash_name (const nodes_t *self, dfs_at_t at)
+{
+    return map_hash (map_hash (at.inode ^ self->seed) ^
+                     map_hash_bytes (at.path, strlen (at.path)));
+}
+
+/* Takes the name AT from the node that has it, and returns that node or NULL. */
+static entry_t *take_name (nodes_t *self, dfs_at_t at)
+{
+    entry_t *entry = map_take (self->named, hash_name (self, at), &at);
+
+    if (entry) {
+        free (entry->name);
+        entry->name = NULL;
+    }
+    return entry;
+}
+
+static void clear_name (nodes_t *self, entry_t *entry)
+{
+    if (entry->name)
+        take_name (self, (dfs_at_t){entry->parent, entry->name});
+}
+
+/* AT no longer leads to its node. A path walk may have passed it just before. */
+static bool end_name (nodes_t *self, dfs_at_t at)
+{
+    entry_t *entry = take_name (self, at);
+
+    if (entry && entry->named_until > entry->ambiguous_until)
+        entry->ambiguous_until = entry->named_until;
+    return entry != NULL;
+}
+
+static void set_name (nodes_t *self, entry_t *entry, dfs_at_t at)
+{
+    clear_name (self, entry);
+    end_name (self, at);
+    entry->parent = at.inode;
+    entry->name = strdup (at.path);
+    assert (entry->name);
+    map_add (self->named, hash_name (self, at), entry);
+}
+
+static entry_t *find (const nodes_t *self, const node_t *key)
+{
+    return map_find (self->current, hash_key (key), key);
+}
+
+static entry_t *find_or_add (nodes_t *self, const node_t *key)
+{
+    entry_t *entry = find (self, key);
+
+    if (!entry) {
+        entry = memory_zalloc (sizeof *entry);
+        entry->node = *key;
+        map_add (self->current, hash_key (key), entry);
+    }
+    entry->refs++;
+    return entry;
+}
+
+static void retire (nodes_t *self, entry_t *entry)
+{
+    if (entry->retired)
+        return;
+    entry->retired = true;
+    map_take (self->current, hash_key (&entry->node), &entry->node);
+    map_put (self->retired, (uintptr_t)entry, entry);
+}
+
+static void free_entry (void *arg)
+{
+    entry_t *entry = arg;
+
+    free (entry->name);
+    free (entry->target);
+    free (entry);
+}
+
+/* --- life cycle --- */
+
+nodes_t *nodes_new (const dfs_attr_t *root, uint64_t keep)
+{
+    nodes_t *self = memory_zalloc (sizeof *self);
+
+    self->keep = keep;
+    self->seed = rng_secret_u64 ();
+    pthread_mutex_init (&self->lock, NULL);
+    self->current = map_new_keyed (has_key);
+    self->named = map_new_keyed (has_name);
+    self->retired = map_new (self->seed);
+    self->root = find_or_add (self, &(node_t){.inode = root->inode});
+    nodes_report (self, &self->root->node, root, false);
+    return self;
+}
+
+void nodes_destroy (nodes_t **self_p)
+{
+    nodes_t *self = *self_p;
+
+    if (!self)
+        return;
+    map_destroy (&self->named, NULL);
+    map_destroy (&self->current, free_entry);
+    map_destroy (&self->retired, free_entry);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+node_t *nodes_root (nodes_t *self)
+{
+    return &self->root->node;
+}
+
+node_t *nodes_get (nodes_t *self, const dfs_attr_t *attr, dfs_at_t name,
+                   renamed_t *renamed)
+{
+    const node_t key = {.inode = attr->inode};
+    uint64_t now = clock_mono ();
+
+    pthread_mutex_lock (&self->lock);
+    entry_t *entry = find (self, &key);
+    if (entry && entry->open && attr->generation > entry->generation)
+        retire (self, entry);
+    entry = find_or_add (self, &key);
+    *renamed = (renamed_t){.former.inode = entry->parent};
+    bool revalidates = map_find (self->named, hash_name (self, name), &name) != NULL;
+    bool new_name = !entry->name || !has_name (entry, &name);
+    /* The kernel has only one name for a directory, and moves it. */
+    if (new_name && entry->name && !S_ISDIR (attr->mode)) {
+        entry->ambiguous_until = entry->named_until;
+        entry->renamed = S_ISREG (attr->mode) && attr->nlink == 1;
+        renamed->former.path = entry->renamed ? strdup (entry->name) : NULL;
+    }
+    if (new_name)
+        set_name (self, entry, name);
+    if (!(new_name && revalidates)) {
+        renamed->refuse = entry->renamed && now < entry->ambiguous_until;
+        entry->renamed = false;
+    }
+    entry->named_until = self->keep ? now + self->keep + SLACK : 0;
+    pthread_mutex_unlock (&self->lock);
+    return &entry->node;
+}
+
+node_t *nodes_get_past (nodes_t *self, uint64_t inode, origin_t origin)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *entry = find_or_add (self, &(node_t){inode, origin});
+    pthread_mutex_unlock (&self->lock);
+    return &entry->node;
+}
+
+node_t *nodes_find (nodes_t *self, uint64_t inode)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *entry = find (self, &(node_t){.inode = inode});
+    if (entry)
+        entry->refs++;
+    pthread_mutex_unlock (&self->lock);
+    return entry ? &entry->node : NULL;
+}
+
+void nodes_ref (nodes_t *self, node_t *node)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_of (node)->refs++;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void nodes_put (nodes_t *self, node_t *node, uint64_t count)
+{
+    entry_t *entry = entry_of (node);
+
+    pthread_mutex_lock (&self->lock);
+    entry->refs -= count < entry->refs ? count : entry->refs;
+    if (entry->refs == 0 && entry != self->root) {
+        clear_name (self, entry);
+        if (entry->retired)
+            map_remove (self->retired, (uintptr_t)entry);
+        else
+            map_take (self->current, hash_key (node), node);
+        free_entry (entry);
+    }
+    pthread_mutex_unlock (&self->lock);
+}
+
+/* --- names --- */
+
+bool nodes_moved (nodes_t *self, dfs_at_t from, const dfs_at_t *to)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *entry = to ? take_name (self, from) : NULL;
+    if (entry)
+        set_name (self, entry, *to);
+    bool had = entry || end_name (self, from);
+    pthread_mutex_unlock (&self->lock);
+    return had;
+}
+
+bool nodes_path (nodes_t *self, node_t *node, cached_path_t *path)
+{
+    char *end = path->buffer + sizeof path->buffer - 1, *start = end;
+    uint64_t now = clock_mono ();
+
+    *end = 0;
+    path->at.inode = node->inode;
+    pthread_mutex_lock (&self->lock);
+    const entry_t *entry = entry_of (node);
+    bool usable = !entry->retired && now >= entry->ambiguous_until;
+    while (entry && entry != self->root && entry->name && now < entry->named_until) {
+        size_t len = strlen (entry->name);
+        if (len + 1 > (size_t)(start - path->buffer))
+            break;
+        if (start != end)
+            *--start = '/';
+        start = memcpy (start - len, entry->name, len);
+        path->at.inode = entry->parent;
+        entry = find (self, &(node_t){.inode = entry->parent});
+        usable = usable && !(entry && now < entry->ambiguous_until);
+    }
+    pthread_mutex_unlock (&self->lock);
+    path->at.path = start;
+    return usable;
+}
+
+uint64_t nodes_directory (nodes_t *self, node_t *node)
+{
+    const entry_t *entry = entry_of (node);
+
+    pthread_mutex_lock (&self->lock);
+    uint64_t inode = S_ISDIR (entry->mode) ? node->inode : entry->parent;
+    pthread_mutex_unlock (&self->lock);
+    return inode;
+}
+
+void nodes_retire (nodes_t *self, node_t *node)
+{
+    pthread_mutex_lock (&self->lock);
+    retire (self, entry_of (node));
+    pthread_mutex_unlock (&self->lock);
+}
+
+/* --- the kernel's caches --- */
+
+enum report nodes_report (nodes_t *self, node_t *node, const dfs_attr_t *attr,
+                          bool from_file)
+{
+    entry_t *entry = entry_of (node);
+    enum report result = REPORT_OPEN;
+
+    pthread_mutex_lock (&self->lock);
+    if (from_file || !entry->open) {
+        /* The kernel drops the pages itself when the size or the mtime changes. */
+        bool hidden = entry->version != attr->version && entry->size == attr->size &&
+                      entry->mtime_ns == attr->mtime_ns;
+        if (entry->open && hidden)
+            entry->hidden = attr->version;
+        result = entry->cached < entry->hidden ? REPORT_STALE_PAGES : REPORT_OK;
+        entry->size = attr->size;
+        entry->version = attr->version;
+        entry->mtime_ns = attr->mtime_ns;
+        entry->ctime_ns = attr->ctime_ns;
+        entry->mode = attr->mode;
+        entry->uid = attr->uid;
+        entry->gid = attr->gid;
+    }
+    pthread_mutex_unlock (&self->lock);
+    return result;
+}
+
+void nodes_recall (nodes_t *self, node_t *node, dfs_attr_t *attr)
+{
+    const entry_t *entry = entry_of (node);
+
+    pthread_mutex_lock (&self->lock);
+    *attr = (dfs_attr_t){.inode = node->inode,
+                         .size = entry->size,
+                         .version = entry->version,
+                         .mode = entry->mode,
+                         .uid = entry->uid,
+                         .gid = entry->gid,
+                         .mtime_ns = entry->mtime_ns,
+                         .atime_ns = entry->mtime_ns,
+                         .ctime_ns = entry->ctime_ns};
+    pthread_mutex_unlock (&self->lock);
+}
+
+void nodes_set_open (nodes_t *self, node_t *node, bool open, uint64_t generation)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_of (node)->open = open;
+    entry_of (node)->generation = generation;
+    entry_of (node)->hidden = 0;
+    pthread_mutex_unlock (&self->lock);
+}
+
+bool nodes_cache_is (nodes_t *self, node_t *node, uint64_t version)
+{
+    pthread_mutex_lock (&self->lock);
+    bool same =
+        entry_of (node)->cached == version && entry_of (node)->version == version;
+    pthread_mutex_unlock (&self->lock);
+    return same;
+}
+
+void nodes_set_cache (nodes_t *self, node_t *node, uint64_t version)
+{
+    pthread_mutex_lock (&self->lock);
+    if (version == 0 || version > entry_of (node)->cached)
+        entry_of (node)->cached = version;
+    pthread_mutex_unlock (&self->lock);
+}
+
+const char *nodes_target (nodes_t *self, node_t *node, const char *target)
+{
+    entry_t *entry = entry_of (node);
+
+    pthread_mutex_lock (&self->lock);
+    if (target && !entry->target) {
+        entry->target = strdup (target);
+        assert (entry->target);
+    }
+    target = entry->target;
+    pthread_mutex_unlock (&self->lock);
+    return target;
+}

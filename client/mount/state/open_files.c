@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/state/open_files.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "common/clock.h"
+#include "common/map.h"
+#include "common/memory.h"
+
+struct opens {
+    dfs_t *dfs;
+    nodes_t *nodes;
+    known_t *known;         /* does not hear of what is committed here */
+    atomic_ullong relinked; /* monotonic: a name has gone or come */
+    pthread_mutex_t lock;
+    map_t *files; /* by the address of their node */
+};
+
+opens_t *opens_new (dfs_t *dfs, nodes_t *nodes, known_t *known)
+{
+    opens_t *self = memory_zalloc (sizeof *self);
+
+    self->dfs = dfs;
+    self->nodes = nodes;
+    self->known = known;
+    pthread_mutex_init (&self->lock, NULL);
+    self->files = map_new (0);
+    return self;
+}
+
+static void free_file (void *arg)
+{
+    open_file_t *file = arg;
+
+    dfs_file_close (&file->file);
+    owners_clear (&file->owners);
+    pthread_mutex_destroy (&file->releasing);
+    free (file);
+}
+
+void opens_destroy (opens_t **self_p)
+{
+    opens_t *self = *self_p;
+
+    if (!self)
+        return;
+    map_destroy (&self->files, free_file);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+/* --- references --- */
+
+open_file_t *opens_find (opens_t *self, const node_t *node)
+{
+    pthread_mutex_lock (&self->lock);
+    open_file_t *file = map_get (self->files, (uintptr_t)node);
+    if (file)
+        file->refs++;
+    pthread_mutex_unlock (&self->lock);
+    return file;
+}
+
+open_file_t *opens_add (opens_t *self, node_t *node, dfs_file_t *opened, uint64_t asked)
+{
+    dfs_attr_t attr;
+
+    dfs_file_stat (opened, &attr, NULL);
+    pthread_mutex_lock (&self->lock);
+    open_file_t *file = map_get (self->files, (uintptr_t)node);
+    if (!file) {
+        file = memory_zalloc (sizeof *file);
+        file->node = node;
+        file->file = opened;
+        file->asked = asked;
+        owners_init (&file->owners);
+        pthread_mutex_init (&file->releasing, NULL);
+        map_put (self->files, (uintptr_t)node, file);
+        nodes_ref (self->nodes, node);
+        nodes_set_open (self->nodes, node, true, attr.generation);
+        opened = NULL;
+    }
+    file->refs++;
+    pthread_mutex_unlock (&self->lock);
+    dfs_file_close (&opened);
+    return file;
+}
+
+void opens_ref (opens_t *self, open_file_t *file)
+{
+    pthread_mutex_lock (&self->lock);
+    file->refs++;
+    pthread_mutex_unlock (&self->lock);
+}
+
+static int unlock (opens_t *self, const open_file_t *file, const owner_t *owner,
+                   dfs_error_t *err)
+{
+    dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
+
+    return dfs_lock (self->dfs, file->node->inode, &all, false, false, err);
+}
+
+void opens_put (opens_t *self, open_file_t *file)
+{
+    node_t *node = file->node;
+    size_t n;
+
+    /* As long as it is open, that is asked how it is. */
+    if (file->written)
+        known_forget (self->known, node->inode);
+    pthread_mutex_lock (&self->lock);
+    bool last = --file->refs == 0;
+    if (last) {
+        nodes_set_open (self->nodes, node, false, 0);
+        map_remove (self->files, (uintptr_t)node);
+    }
+    if (last && file->written) /* its pages may hold bytes that were never committed */
+        nodes_set_cache (self->nodes, node, 0);
+    pthread_mutex_unlock (&self->lock);
+    if (!last)
+        return;
+    dfs_file_close (&file->file);
+    if (file->written)
+        known_forget (self->known, node->inode);
+    owner_t *left = owners_take_abandoned (&file->owners, &n);
+    for (size_t i = 0; i < n; i++)
+        unlock (self, file, &left[i], NULL);
+    free (left);
+    free_file (file);
+    nodes_put (self->nodes, node, 1);
+}
+
+/* --- other clients' changes --- */
+
+void opens_relinked (opens_t *self)
+{
+    self->relinked = clock_mono ();
+}
+
+static int revalidate (open_file_t *file, dfs_error_t *err)
+{
+    uint64_t now = clock_mono ();
+    int rc = dfs_file_revalidate (file->file, err);
+
+    if (rc == 0)
+        file->asked = now;
+    return rc;
+}
+
+int opens_refresh (opens_t *self, open_file_t *file, uint64_t age, dfs_error_t *err)
+{
+    uint64_t asked = file->asked;
+
+    return clock_mono () - asked < age && asked > self->relinked
+               ? 0
+               : revalidate (file, err);
+}
+
+int opens_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t *err)
+{
+    dfs_attr_t known;
+
+    dfs_file_stat (file->file, &known, NULL);
+    return attr->layout > known.layout || attr->ctime_ns > known.ctime_ns
+               ? revalidate (file, err)
+               : 0;
+}
+
+/* --- commits --- */
+
+void opens_wrote (open_file_t *file, handle_t *handle)
+{
+    unsigned long long none = 0;
+
+    if (handle)
+        handle->wrote = true;
+    atomic_compare_exchange_strong (&file->unsynced, &none, clock_mono ());
+}
+
+int opens_sync (open_file_t *file, dfs_error_t *err)
+{
+    file->unsynced = 0; /* before: who writes meanwhile says so again */
+    bool anew = atomic_exchange (&file->anew, false);
+    int rc = dfs_file_sync (file->file, NULL, err);
+    if (rc < 0 && rc != DFS_ESTALE) {
+        if (anew)
+            file->anew = true;
+        opens_wrote (file, NULL);
+    } else if (owners_any_abandoned (&file->owners))
+        opens_wrote (file, NULL); /* the writeback thread is their last resort */
+    return rc;
+}
+
+int opens_release_locks (opens_t *self, open_file_t *file, bool commit,
+                         dfs_error_t *err)
+{
+    size_t n;
+    owner_t *owners = owners_take_abandoned (&file->owners, &n);
+
+    for (size_t i = 0; i < n; i++)
+        commit |= owners[i].exclusive;
+    int synced = commit ? opens_sync (file, err) : 0;
+    /* After DFS_ESTALE the changes can never be committed. */
+    int rc = synced == DFS_ESTALE ? 0 : synced;
+    for (size_t i = 0; i < n; i++) {
+        if (rc == 0)
+            rc = unlock (self, file, &owners[i], err);
+        if (rc < 0)
+            owners_put_back (&file->owners, &owners[i]);
+    }
+    free (owners);
+    if (rc < 0)
+        opens_wrote (file, NULL);
+    return synced < 0 ? synced : rc;
+}
+
+open_file_t *opens_unsynced (opens_t *self, uint64_t age)
+{
+    uint64_t now = clock_mono ();
+    open_file_t *file;
+    size_t cursor = 0;
+
+    pthread_mutex_lock (&self->lock);
+    while ((file = map_next (self->files, &cursor))) {
+        uint64_t then = file->unsynced;
+        if (then != 0 && then + age <= now &&
+            (!file->anew || owners_any_abandoned (&file->owners)))
+            break;
+    }
+    if (file)
+        file->refs++;
+    pthread_mutex_unlock (&self->lock);
+    return file;
+}

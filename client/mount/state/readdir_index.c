@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/state/readdir_index.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/memory.h"
+#include "common/units.h"
+
+#define BLOCK_NAMES 1024
+#define MEMORY_MAX  (256 * KIB) /* of full blocks; later ones go to the file */
+
+/* Up to BLOCK_NAMES names, each with its NUL. */
+typedef struct block {
+    char *names;  /* NULL: they are in the file … */
+    off_t offset; /* … at this offset */
+    size_t len, cap;
+} block_t;
+
+struct listed {
+    block_t *blocks;
+    size_t n_blocks, cap_blocks;
+    uint64_t count;
+    size_t memory;
+    FILE *file; /* NULL: none yet */
+    off_t file_size;
+    char *loaded; /* a block from the file … */
+    size_t loaded_block;
+    uint64_t cursor;  /* the number that was read last … */
+    size_t cursor_at; /* … and its position in its block */
+};
+
+listed_t *listed_new (void)
+{
+    return memory_zalloc (sizeof (listed_t));
+}
+
+void listed_destroy (listed_t **self_p)
+{
+    listed_t *self = *self_p;
+
+    if (!self)
+        return;
+    for (size_t i = 0; i < self->n_blocks; i++)
+        free (self->blocks[i].names);
+    if (self->file)
+        fclose (self->file);
+    free (self->blocks);
+    free (self->loaded);
+    free (self);
+    *self_p = NULL;
+}
+
+uint64_t listed_count (const listed_t *self)
+{
+    return self->count;
+}
+
+/* BLOCK stays in memory if the file cannot be written. */
+static void move_to_file (listed_t *self, block_t *block)
+{
+    if (!self->file)
+        self->file = tmpfile ();
+    if (!self->file || pwrite (fileno (self->file), block->names, block->len,
+                               self->file_size) != (ssize_t)block->len)
+        return;
+    block->offset = self->file_size;
+    self->file_size += (off_t)block->len;
+    free (block->names);
+    block->names = NULL;
+}
+
+void listed_add (listed_t *self, const char *name)
+{
+    size_t len = strlen (name) + 1;
+
+    if (self->count % BLOCK_NAMES == 0) {
+        ARRAY_ROOM (self->blocks, self->cap_blocks, self->n_blocks);
+        self->blocks[self->n_blocks++] = (block_t){0};
+    }
+    block_t *block = &self->blocks[self->n_blocks - 1];
+    while (block->cap < block->len + len)
+        ARRAY_ROOM (block->names, block->cap, block->cap);
+    memcpy (block->names + block->len, name, len);
+    block->len += len;
+    if (++self->count % BLOCK_NAMES == 0 && (self->memory += block->len) > MEMORY_MAX)
+        move_to_file (self, block);
+}
+
+static const char *load (listed_t *self, size_t index)
+{
+    const block_t *block = &self->blocks[index];
+
+    if (block->names || (self->loaded && self->loaded_block == index))
+        return block->names ? block->names : self->loaded;
+    free (self->loaded);
+    self->loaded = memory_zalloc (block->len);
+    self->loaded_block = index;
+    if (pread (fileno (self->file), self->loaded, block->len, block->offset) !=
+        (ssize_t)block->len) {
+        free (self->loaded);
+        self->loaded = NULL;
+    }
+    return self->loaded;
+}
+
+const char *listed_get (listed_t *self, uint64_t number)
+{
+    const char *names = load (self, number / BLOCK_NAMES);
+
+    if (!names)
+        return NULL;
+    if (self->cursor > number || self->cursor / BLOCK_NAMES != number / BLOCK_NAMES) {
+        self->cursor = number - number % BLOCK_NAMES;
+        self->cursor_at = 0;
+    }
+    for (; self->cursor < number; self->cursor++)
+        self->cursor_at += strlen (names + self->cursor_at) + 1;
+    return names + self->cursor_at;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The names that an open directory has returned so far, numbered from 0 in the order of
+ * the listing. The kernel continues a listing at any earlier number, and the cluster
+ * continues it after a name. The names of a large directory overflow into a temporary
+ * file, so that memory stays bounded. One thread at a time. */
+#ifndef CLIENT_MOUNT_STATE_READDIR_INDEX_H
+#define CLIENT_MOUNT_STATE_READDIR_INDEX_H
+
+#include <stdint.h>
+
+typedef struct listed listed_t;
+
+listed_t *listed_new (void);
+void listed_destroy (listed_t **self_p);
+
+uint64_t listed_count (const listed_t *self);
+void listed_add (listed_t *self, const char *name);
+/* Returns the name with NUMBER, valid until the next call, or NULL if the temporary
+ * file cannot be read. NUMBER is less than listed_count. */
+const char *listed_get (listed_t *self, uint64_t number);
+
+#endif

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/mount/state/walk_retry.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+/* A walk that does not end in an open leaves its record behind. */
+#define PURGE_EVERY (600 * SEC)
+
+typedef struct walk {
+    pid_t thread;
+    const node_t *node; /* only compared: it may have been freed */
+    uint64_t name;      /* hash of the last name */
+    unsigned paths;     /* that may follow, including the current one */
+    bool last;          /* that name was the last of its path */
+    bool repeated;      /* the kernel looks a name up twice if its node has changed */
+    bool idle;          /* since the last purge */
+} walk_t;
+
+struct retries {
+    atomic_size_t n; /* lets most requests skip the lock */
+    pthread_mutex_t lock;
+    map_t *walks; /* by thread */
+    uint64_t purge_at;
+};
+
+retries_t *retries_new (void)
+{
+    retries_t *self = memory_zalloc (sizeof *self);
+
+    pthread_mutex_init (&self->lock, NULL);
+    self->walks = map_new (0);
+    return self;
+}
+
+void retries_destroy (retries_t **self_p)
+{
+    retries_t *self = *self_p;
+
+    if (!self)
+        return;
+    map_destroy (&self->walks, free);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+static void forget (retries_t *self, pid_t thread)
+{
+    free (map_remove (self->walks, (uint64_t)thread));
+    self->n = map_count (self->walks);
+}
+
+static void purge (retries_t *self)
+{
+    size_t n;
+    void **all = map_all (self->walks, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        walk_t *walk = all[i];
+        if (walk->idle)
+            forget (self, walk->thread);
+        else
+            walk->idle = true;
+    }
+    free (all);
+    self->purge_at = clock_mono () + PURGE_EVERY;
+}
+
+void retry_begin (retries_t *self, pid_t thread, const node_t *node, unsigned paths)
+{
+    walk_t *walk = memory_zalloc (sizeof *walk);
+
+    *walk = (walk_t){.thread = thread, .node = node, .paths = paths};
+    pthread_mutex_lock (&self->lock);
+    if (clock_mono () >= self->purge_at)
+        purge (self);
+    forget (self, thread);
+    map_put (self->walks, (uint64_t)thread, walk);
+    self->n = map_count (self->walks);
+    pthread_mutex_unlock (&self->lock);
+}
+
+bool retry_lookup (retries_t *self, pid_t thread, dfs_at_t name)
+{
+    if (self->n == 0)
+        return false;
+    uint64_t hash =
+        map_hash (name.inode) ^ map_hash_bytes (name.path, strlen (name.path));
+    pthread_mutex_lock (&self->lock);
+    walk_t *walk = map_get (self->walks, (uint64_t)thread);
+    bool repeated = walk && walk->last && walk->name == hash && !walk->repeated;
+    if (walk && walk->last && !repeated && --walk->paths == 0) {
+        forget (self, thread); /* this lookup belongs to a later system call */
+        walk = NULL;
+    }
+    if (walk)
+        *walk = (walk_t){
+            .thread = thread, .name = hash, .paths = walk->paths, .repeated = repeated};
+    pthread_mutex_unlock (&self->lock);
+    return walk != NULL;
+}
+
+void retry_found (retries_t *self, pid_t thread, const node_t *node, bool last)
+{
+    pthread_mutex_lock (&self->lock);
+    walk_t *walk = map_get (self->walks, (uint64_t)thread);
+    if (walk) {
+        walk->node = node;
+        walk->last = last;
+    }
+    pthread_mutex_unlock (&self->lock);
+}
+
+bool retry_reached (retries_t *self, pid_t thread, const node_t *node, bool end)
+{
+    if (self->n == 0)
+        return false;
+    pthread_mutex_lock (&self->lock);
+    const walk_t *walk = map_get (self->walks, (uint64_t)thread);
+    bool reached = walk && walk->node == node;
+    if (end)
+        forget (self, thread);
+    pthread_mutex_unlock (&self->lock);
+    return reached;
+}
