@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/link/pull.h"
-#include "client/link/unchanged.h"
+#include "client/link/list_stream.h"
+#include "client/link/precondition.h"
 #include "common/error.h"
 #include "common/units.h"
 

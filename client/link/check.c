@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "client/link/check.h"
 
-#include "client/link/settle.h"
+#include "client/link/content_compare.h"
 
 int link_check (const link_tree_t *from, const link_tree_t *to,
                 void (*differs) (const char *path, void *arg), void *arg,

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/link/pull.h"
+#include "client/link/list_stream.h"
 #include "common/error.h"
 #include "msgs/path.h"
 

@@ -5,16 +5,16 @@ client_link_liblink_a_SOURCES = \
 	client/link/apply.c client/link/apply.h \
 	client/link/check.c client/link/check.h \
 	client/link/compare.c client/link/compare.h \
-	client/link/guests.c client/link/guests.h \
-	client/link/known.c client/link/known.h \
-	client/link/late.c client/link/late.h \
+	client/link/remote_users.c client/link/remote_users.h \
+	client/link/remote_clusters.c client/link/remote_clusters.h \
+	client/link/fence.c client/link/fence.h \
 	client/link/merge.c client/link/merge.h \
-	client/link/pace.c client/link/pace.h \
-	client/link/pull.c client/link/pull.h \
-	client/link/settle.c client/link/settle.h \
-	client/link/touched.c client/link/touched.h \
-	client/link/trees.c client/link/trees.h \
-	client/link/unchanged.c client/link/unchanged.h
+	client/link/throttle.c client/link/throttle.h \
+	client/link/list_stream.c client/link/list_stream.h \
+	client/link/content_compare.c client/link/content_compare.h \
+	client/link/change_tracker.c client/link/change_tracker.h \
+	client/link/mirror_record.c client/link/mirror_record.h \
+	client/link/precondition.c client/link/precondition.h
 UNIT_TESTS += t/unit/link_compare t/unit/link_rules t/unit/link_pace t/unit/link_touched
 t_unit_link_compare_SOURCES = t/unit/link_compare.c t/unit/link_model.c t/unit/link_model.h
 t_unit_link_rules_SOURCES = t/unit/link_rules.c t/unit/link_model.c t/unit/link_model.h
@@ -25,7 +25,7 @@ t_unit_link_pace_LDADD = $(t_unit_link_compare_LDADD)
 t_unit_link_rules_LDADD = $(t_unit_link_compare_LDADD)
 t_unit_link_compare_LDADD = client/link/liblink.a msgs/libmsgs.la $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
-client_dfs_link_SOURCES = client/link/main.c client/link/follower.c client/link/follower.h \
-	client/link/follower_private.h client/link/follower_round.c
+client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
+	client/link/mirror_sync_private.h client/link/mirror_sync_round.c
 client_dfs_link_LDADD = client/link/liblink.a client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS)

@@ -11,8 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/link/follower.h"
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
+#include "client/link/mirror_sync.h"
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/daemon_options.h"

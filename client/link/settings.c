@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/link/pull.h"
-#include "client/link/trees.h"
+#include "client/link/list_stream.h"
+#include "client/link/mirror_record.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"

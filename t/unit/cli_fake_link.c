@@ -6,9 +6,9 @@
 #include "client/lib/routes.h"
 #include "client/link/apply.h"
 #include "client/link/check.h"
-#include "client/link/guests.h"
+#include "client/link/content_compare.h"
 #include "client/link/merge.h"
-#include "client/link/settle.h"
+#include "client/link/remote_users.h"
 #include "common/error.h"
 
 int link_compare (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "client/link/pace.h"
+#include "client/link/throttle.h"
 #include "common/clock.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "client/link/merge.h"
-#include "client/link/unchanged.h"
+#include "client/link/precondition.h"
 #include "t/unit/link_model.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

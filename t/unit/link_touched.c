@@ -9,7 +9,7 @@
 
 #include "client/lib/dfs_past.h"
 #include "client/lib/parents.h"
-#include "client/link/touched.h"
+#include "client/link/change_tracker.h"
 #include "t/unit/link_model.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */

@@ -10,7 +10,7 @@
 #include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/mirror_admin.h"
 #include "client/lib/dfs_people.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/error.h"

@@ -11,7 +11,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "common/clock.h"

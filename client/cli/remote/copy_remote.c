@@ -11,7 +11,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/routes.h"
 #include "client/link/apply.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"

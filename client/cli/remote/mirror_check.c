@@ -8,7 +8,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/lib/dfs_past.h"
 #include "client/link/check.h"
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

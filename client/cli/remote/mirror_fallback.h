@@ -3,7 +3,7 @@
 #ifndef CLIENT_CLI_REMOTE_MIRROR_FALLBACK_H
 #define CLIENT_CLI_REMOTE_MIRROR_FALLBACK_H
 
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 
 /* Of those that clusters known here have of PATH in the cluster ID (hexadecimal digits), the
  * youngest, or in *CLUSTER alone when that is not NULL; NULL: none. Sets *CLUSTER. All is

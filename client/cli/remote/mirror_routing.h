@@ -4,7 +4,7 @@
 #define CLIENT_CLI_REMOTE_MIRROR_ROUTING_H
 
 #include "client/lib/dfs_past.h"
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 
 /* Of TREES the one whose copy has PATH of cluster NAME, the nearest one; NULL: none is whole.
  * With NAME NULL: the one here that PATH of this cluster is in. Returns borrowed. */

@@ -9,7 +9,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/link/apply.h"
-#include "client/link/pull.h"
+#include "client/link/list_stream.h"
 #include "client/link/settings.h"
 #include "client/tool/tool.h"
 

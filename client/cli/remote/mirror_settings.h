@@ -5,7 +5,7 @@
 #define CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 
 #include "client/link/compare.h"
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 
 /* After a takeover of TREE: sets the quotas and permissions of the old primary, and
  * lists those that it cannot set, and the directories that the mirror lacks. */

@@ -15,7 +15,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/cli/verbs.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"

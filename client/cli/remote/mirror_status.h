@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 
 /* "follower", "stuck", "home" … */
 const char *mirror_status_state (const tree_t *tree);

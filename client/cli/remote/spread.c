@@ -9,7 +9,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_routing.h"
 #include "client/lib/home.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/link/follower_private.h"
-#include "client/link/pull.h"
+#include "client/link/list_stream.h"
+#include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"
 

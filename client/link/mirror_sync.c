@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/follower.h"
+#include "client/link/mirror_sync.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -9,11 +9,11 @@
 #include <time.h>
 
 #include "client/lib/home.h"
-#include "client/link/follower_private.h"
-#include "client/link/guests.h"
-#include "client/link/known.h"
-#include "client/link/late.h"
-#include "client/link/pull.h"
+#include "client/link/fence.h"
+#include "client/link/list_stream.h"
+#include "client/link/mirror_sync_private.h"
+#include "client/link/remote_clusters.h"
+#include "client/link/remote_users.h"
 #include "common/clock.h"
 #include "common/log.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/pace.h"
+#include "client/link/throttle.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state that the thread of a mirror (follower.c) shares with its rounds of copying
- * (follower_round.c). */
-#ifndef CLIENT_LINK_FOLLOWER_PRIVATE_H
-#define CLIENT_LINK_FOLLOWER_PRIVATE_H
+/* The state that the thread of a mirror (mirror_sync.c) shares with its rounds of copying
+ * (mirror_sync_round.c). */
+#ifndef CLIENT_LINK_MIRROR_SYNC_PRIVATE_H
+#define CLIENT_LINK_MIRROR_SYNC_PRIVATE_H
 
 #include <pthread.h>
 #include <stdatomic.h>
 
 #include "client/link/apply.h"
-#include "client/link/follower.h"
-#include "client/link/pace.h"
+#include "client/link/change_tracker.h"
+#include "client/link/mirror_record.h"
+#include "client/link/mirror_sync.h"
 #include "client/link/settings.h"
-#include "client/link/touched.h"
-#include "client/link/trees.h"
+#include "client/link/throttle.h"
 #include "common/units.h"
 
 #define TELL (10 * SEC) /* the interval between reports of progress */

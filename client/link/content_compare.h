@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Files that may be the same, by their contents. Plain functions. */
-#ifndef CLIENT_LINK_SETTLE_H
-#define CLIENT_LINK_SETTLE_H
+#ifndef CLIENT_LINK_CONTENT_COMPARE_H
+#define CLIENT_LINK_CONTENT_COMPARE_H
 
 #include "client/link/compare.h"
 

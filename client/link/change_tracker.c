@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/touched.h"
+#include "client/link/change_tracker.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Keeps one tree like its home in another cluster, in a thread of its own: round after
  * round of comparing and copying. Of several dfs-link one does it. */
-#ifndef CLIENT_LINK_FOLLOWER_H
-#define CLIENT_LINK_FOLLOWER_H
+#ifndef CLIENT_LINK_MIRROR_SYNC_H
+#define CLIENT_LINK_MIRROR_SYNC_H
 
 #include "client/lib/dfs.h"
 

@@ -2,8 +2,8 @@
 /* Which directories of a home have changed: its brokers tell which inodes did, and this
  * remembers which directories of the tree those are. One thread, but for one of its own that
  * hears the brokers. */
-#ifndef CLIENT_LINK_TOUCHED_H
-#define CLIENT_LINK_TOUCHED_H
+#ifndef CLIENT_LINK_CHANGE_TRACKER_H
+#define CLIENT_LINK_CHANGE_TRACKER_H
 
 #include "client/link/compare.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Trees that are in two clusters: a file in /.dfs/trees for each, which dfs-link and
  * those who run the cluster read and write. Plain functions. */
-#ifndef CLIENT_LINK_TREES_H
-#define CLIENT_LINK_TREES_H
+#ifndef CLIENT_LINK_MIRROR_RECORD_H
+#define CLIENT_LINK_MIRROR_RECORD_H
 
 #include "client/lib/dfs.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/trees.h"
+#include "client/link/mirror_record.h"
 
 #include <assert.h>
 #include <jansson.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A listing that is read name by name: a thread has it made, a few thousand names ahead, so
  * that two can be gone down together and neither is in memory. One thread. */
-#ifndef CLIENT_LINK_PULL_H
-#define CLIENT_LINK_PULL_H
+#ifndef CLIENT_LINK_LIST_STREAM_H
+#define CLIENT_LINK_LIST_STREAM_H
 
 #include "client/lib/list.h"
 

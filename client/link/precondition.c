@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/unchanged.h"
+#include "client/link/precondition.h"
 
 #include "common/error.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/late.h"
+#include "client/link/fence.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/home.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/log.h"

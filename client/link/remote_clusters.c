@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 
 #include <assert.h>
 #include <dirent.h>

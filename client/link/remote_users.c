@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/guests.h"
+#include "client/link/remote_users.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "client/lib/dfs_people.h"
 #include "client/lib/guests.h"
-#include "client/link/known.h"
+#include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 

@@ -2,8 +2,8 @@
 /* Other clusters that this one knows: each has a directory clusters/NAME beside
  * cluster.cfg, with a cluster.cfg and keys of its own. Plain functions; what they return
  * is owned. */
-#ifndef CLIENT_LINK_KNOWN_H
-#define CLIENT_LINK_KNOWN_H
+#ifndef CLIENT_LINK_REMOTE_CLUSTERS_H
+#define CLIENT_LINK_REMOTE_CLUSTERS_H
 
 #include <stdbool.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Who is in another cluster comes in here, too, as NAME@CLUSTER, by the keys that they have
  * there. Plain functions. */
-#ifndef CLIENT_LINK_GUESTS_H
-#define CLIENT_LINK_GUESTS_H
+#ifndef CLIENT_LINK_REMOTE_USERS_H
+#define CLIENT_LINK_REMOTE_USERS_H
 
 #include "client/lib/dfs.h"
 

@@ -2,8 +2,8 @@
 /* A tree in which others work while it is changed by a plan: what is not any more as it
  * was when that was made stays. THEN is the cluster of the tree, read at that moment.
  * Any thread. */
-#ifndef CLIENT_LINK_UNCHANGED_H
-#define CLIENT_LINK_UNCHANGED_H
+#ifndef CLIENT_LINK_PRECONDITION_H
+#define CLIENT_LINK_PRECONDITION_H
 
 #include "client/lib/carry.h"
 #include "client/link/compare.h"

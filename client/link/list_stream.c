@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/pull.h"
+#include "client/link/list_stream.h"
 
 #include <assert.h>
 #include <pthread.h>

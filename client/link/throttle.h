@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Bounds what is asked of another cluster: so many bytes a second, in the hours for
  * which that holds. Any thread. */
-#ifndef CLIENT_LINK_PACE_H
-#define CLIENT_LINK_PACE_H
+#ifndef CLIENT_LINK_THROTTLE_H
+#define CLIENT_LINK_THROTTLE_H
 
 #include <pthread.h>
 #include <stdatomic.h>

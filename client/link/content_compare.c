@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/link/settle.h"
+#include "client/link/content_compare.h"
 
 #include <stdlib.h>
 
 #include "client/lib/carry.h"
-#include "client/link/pull.h"
+#include "client/link/list_stream.h"
 
 /* Of N changes, which are unsure, those that are the same are nothing to be done. */
 static int look (const link_tree_t *from, const link_tree_t *to, link_change_t **changes,
