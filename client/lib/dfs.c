@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/client.h"
-#include "client/lib/async.h"
+#include "client/lib/session/client.h"
+#include "client/lib/session/async.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/list.h"
-#include "client/lib/presence.h"
+#include "client/lib/namespace/list.h"
+#include "client/lib/session/presence.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"

@@ -4,7 +4,7 @@
 #ifndef CLIENT_LINK_APPLY_H
 #define CLIENT_LINK_APPLY_H
 
-#include "client/lib/carry.h"
+#include "client/lib/remote/remote_copy.h"
 #include "client/link/compare.h"
 
 typedef struct link_done {
@@ -25,7 +25,7 @@ typedef struct link_options {
     /* Not NULL: the tree that they come from, as both had it. Extended attributes come that
      * have changed since, and have not at the copy. */
     const link_tree_t *base;
-    /* Before so many bytes are fetched; as in carry.h. May be NULL. */
+    /* Before so many bytes are fetched; as in remote_copy.h. May be NULL. */
     void (*pace) (uint64_t bytes, const atomic_bool *cancel, void *arg);
     /* About ten times a second; non-zero ends it (DFS_ECANCELED). */
     int (*progress) (const link_done_t *done, void *arg);

@@ -4,7 +4,7 @@
 #ifndef CLIENT_LINK_LIST_STREAM_H
 #define CLIENT_LINK_LIST_STREAM_H
 
-#include "client/lib/list.h"
+#include "client/lib/namespace/list.h"
 
 typedef struct pull pull_t;
 
@@ -14,7 +14,7 @@ typedef struct pulled {
     enum dfs_type type;
     uint32_t mode, uid, gid;
     uint64_t mtime_ns, size, inode, version;
-    uint64_t xattrs; /* as client/lib/list.h has it */
+    uint64_t xattrs; /* as client/lib/namespace/list.h has it */
     uint8_t tree[32];
     bool has_tree, is_private;
 } pulled_t;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The fake libdfs is one cluster: nothing comes from another. */
-#include "client/lib/guests.h"
-#include "client/lib/home.h"
-#include "client/lib/invite.h"
-#include "client/lib/routes.h"
+#include "client/lib/access/invitation.h"
+#include "client/lib/remote/remote_paths.h"
+#include "client/lib/remote/remote_users.h"
+#include "client/lib/route/routes.h"
 #include "client/link/apply.h"
 #include "client/link/check.h"
 #include "client/link/content_compare.h"

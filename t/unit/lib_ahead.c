@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/client.h"
+#include "client/lib/session/client.h"
 #include "common/units.h"
 #include "t/unit/lib_world.h"
 

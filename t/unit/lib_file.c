@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/lib/client.h"
-#include "client/lib/file.h"
+#include "client/lib/file/file.h"
+#include "client/lib/session/client.h"
 #include "common/units.h"
 #include "t/unit/lib_model.h"
 #include "t/unit/lib_world.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "client/lib/job_batch.h"
+#include "client/lib/util/job_batch.h"
 #include "common/clock.h"
 #include "common/units.h"
 

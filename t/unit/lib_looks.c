@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/lib/gather.h"
+#include "client/lib/session/coalesce.h"
 #include "common/units.h"
 #include "t/unit/lib_world.h"
 

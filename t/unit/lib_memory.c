@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/client.h"
-#include "client/lib/feed.h"
-#include "client/lib/overlay.h"
-#include "client/lib/slice.h"
+#include "client/lib/file/overlay.h"
+#include "client/lib/session/client.h"
+#include "client/lib/util/slice.h"
+#include "client/lib/util/stream_pipe.h"
 #include "t/unit/lib_world.h"
 
 static dfs_put_item_t to (const char *dest)

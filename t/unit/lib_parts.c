@@ -17,12 +17,12 @@
 
 #include <cmocka.h>
 
-#include "client/lib/extents.h"
-#include "client/lib/pool.h"
-#include "client/lib/slice.h"
-#include "client/lib/split.h"
-#include "client/lib/streams.h"
-#include "client/lib/verify_write.h"
+#include "client/lib/get/verify_write.h"
+#include "client/lib/put/split.h"
+#include "client/lib/session/streams.h"
+#include "client/lib/util/extents.h"
+#include "client/lib/util/pool.h"
+#include "client/lib/util/slice.h"
 #include "t/unit/lib_lookups.h"
 
 static char dir[] = "/tmp/lib-parts-XXXXXX";

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/lib/presence.h"
+#include "client/lib/session/presence.h"
 #include "t/unit/lib_world.h"
 
 /* A broker remembers the results of so many numbers: none runs further ahead of one

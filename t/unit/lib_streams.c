@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "client/lib/streams.h"
+#include "client/lib/session/streams.h"
 #include "msgs/transport/zap.h"
 
 typedef struct sender {

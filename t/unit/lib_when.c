@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "client/lib/when.h"
+#include "client/lib/history/time_spec.h"
 #include "common/units.h"
 
 static uint64_t now_ns;

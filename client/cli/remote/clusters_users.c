@@ -8,8 +8,8 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
-#include "client/lib/guests.h"
-#include "client/lib/invite.h"
+#include "client/lib/access/invitation.h"
+#include "client/lib/remote/remote_users.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_users.h"
 #include "client/tool/tool.h"

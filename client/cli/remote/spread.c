@@ -8,7 +8,7 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_routing.h"
-#include "client/lib/home.h"
+#include "client/lib/remote/remote_paths.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Coming in by an invitation: a key of this machine, and the cluster.cfg that uses it. */
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zmq.h>
+
+#include "client/lib/access/invitation.h"
+#include "client/lib/dfs_people.h"
+#include "client/lib/session/client.h"
+#include "common/config/zpl.h"
+#include "common/hash/digest.h"
+#include "common/io.h"
+#include "msgs/auth/invitation.h"
+#include "msgs/auth/keys.h"
+
+static char *join_path (const char *dir, const char *name)
+{
+    char *path = NULL;
+
+    if (asprintf (&path, "%s/%s", dir, name) < 0)
+        abort ();
+    return path;
+}
+
+/* mkdir -p, for nobody else. */
+static int make_path (const char *path, dfs_error_t *err)
+{
+    char *dir = strdup (path);
+    int rc = 0;
+
+    assert (dir);
+    for (char *p = dir + 1;; p++) {
+        char c = *p;
+        if (c && c != '/')
+            continue;
+        *p = 0;
+        if (mkdir (dir, 0700) < 0 && errno != EEXIST)
+            rc = fail_errno (err, "make directory %s", dir);
+        *p = c;
+        if (rc < 0 || !c)
+            break;
+    }
+    free (dir);
+    return rc;
+}
+
+/* What a client must know of the cluster. Returns owned text. */
+static char *compose (const Dfs__Invitation *invitation)
+{
+    char *text = NULL, id[33];
+    size_t len;
+    FILE *file = open_memstream (&text, &len);
+
+    assert (file);
+    digest_hex (invitation->cluster_id.data, 16, id);
+    fprintf (file, "#   Client configuration for a dfs cluster, written by dfs-client "
+                   "join.\n\ncluster\n    name = ");
+    zpl_print (file, invitation->cluster);
+    fprintf (file, "\n    id = %s\n    keys = keys\n    user = %s\n\nbrokers\n", id,
+             invitation->user);
+    for (size_t i = 0; i < invitation->n_brokers; i++)
+        fprintf (file, "    %s\n        host = %s\n        port = %u\n",
+                 invitation->brokers[i]->name, invitation->brokers[i]->host,
+                 invitation->brokers[i]->port);
+    fclose (file);
+    return text;
+}
+
+static int save_brokers (const Dfs__Invitation *invitation, const char *keys_dir,
+                         dfs_error_t *err)
+{
+    int rc = make_path (keys_dir, err);
+
+    for (size_t i = 0; rc == 0 && i < invitation->n_brokers; i++)
+        rc = keys_save_public (keys_dir, "broker", invitation->brokers[i]->name,
+                               invitation->brokers[i]->key.data, err);
+    return rc;
+}
+
+/* --- trading the invitation --- */
+
+static int ask (dfs_t *dfs, const uint8_t invitation[32], const uint8_t key[32],
+                dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpJoin body = DFS__OP_JOIN__INIT;
+    char host[64] = "";
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    gethostname (host, sizeof host - 1);
+    op.op_case = DFS__OP__OP_JOIN;
+    op.join = &body;
+    body.invitation = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)invitation};
+    body.key = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)key};
+    body.label = host[0] ? host : NULL;
+    rc = call_change (&call, &op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}
+
+static void remove_door (const char *dir, const Dfs__Invitation *invitation)
+{
+    char *keys_dir = join_path (dir, "keys"), *config = join_path (dir, "cluster.cfg");
+
+    keys_forget (keys_dir, "user", invitation->user);
+    for (size_t i = 0; i < invitation->n_brokers; i++)
+        keys_forget (keys_dir, "broker", invitation->brokers[i]->name);
+    unlink (config);
+    rmdir (keys_dir);
+    rmdir (dir);
+    free (keys_dir);
+    free (config);
+}
+
+/* Makes DIR the place from which the user of INVITATION comes in with PAIR, and does. */
+static dfs_t *enter (const Dfs__Invitation *invitation, const char *dir,
+                     const keypair_t *pair, dfs_error_t *err)
+{
+    char *keys_dir = join_path (dir, "keys"), *config = join_path (dir, "cluster.cfg");
+    char *text = compose (invitation);
+    const dfs_options_t options = {.config = config, .user = invitation->user};
+    int rc = save_brokers (invitation, keys_dir, err);
+
+    if (rc == 0)
+        rc = keys_save (keys_dir, "user", invitation->user, pair, err);
+    if (rc == 0)
+        rc = io_replace (config, text, strlen (text), 0600, err);
+    dfs_t *dfs = rc == 0 ? dfs_open (&options, err) : NULL;
+    free (keys_dir);
+    free (config);
+    free (text);
+    return dfs;
+}
+
+/* Connects by the invitation, out of directory DIR, and enters KEY. */
+static int trade (const Dfs__Invitation *invitation, const char *dir,
+                  const uint8_t key[32], dfs_error_t *err)
+{
+    keypair_t pair = {0};
+    dfs_t *dfs = NULL;
+
+    memcpy (pair.secret_key, invitation->secret.data, 32);
+    keys_raw_to_text (pair.secret_key, pair.secret_text);
+    int rc =
+        zmq_curve_public (pair.public_text, pair.secret_text) == 0
+            ? keys_text_to_raw (pair.public_text, pair.public_key)
+            : fail (err, DFS_EINVAL, "the invitation token contains an invalid key");
+    if (rc == 0 && !(dfs = enter (invitation, dir, &pair, err)))
+        rc = err->code == DFS_EAUTH ? fail (err, DFS_EAUTH,
+                                            "the invitation token is no longer valid: "
+                                            "ask an administrator for a new one")
+                                    : err->code;
+    if (rc == 0)
+        rc = ask (dfs, pair.public_key, key, err);
+    dfs_close (&dfs);
+    explicit_bzero (&pair, sizeof pair);
+    remove_door (dir, invitation);
+    return rc;
+}
+
+int invite_enter (const Dfs__Invitation *card, const char *config, const char *user,
+                  const keypair_t *pair, char **name, dfs_error_t *err)
+{
+    char *dir = strndup (config, (size_t)(strrchr (config, '/') - config));
+    Dfs__Invitation own = *card;
+
+    assert (dir);
+    if (asprintf (&own.user, "%s@%s", user, card->guests) < 0)
+        abort ();
+    int rc = keys_validate_guest (own.user, err);
+    dfs_t *dfs = rc == 0 ? enter (&own, dir, pair, err) : NULL;
+    if (rc == 0 && !dfs) {
+        remove_door (dir, &own);
+        rc = err->code == DFS_EAUTH
+                 ? fail (err, DFS_EAUTH,
+                         "cluster %s rejected user %s: this invitation is only for "
+                         "users of cluster %s, and a new user is accepted only after a "
+                         "few seconds",
+                         card->cluster, own.user, card->guests)
+                 : err->code;
+    }
+    dfs_close (&dfs);
+    free (dir);
+    if (rc == 0)
+        *name = own.user;
+    else
+        free (own.user);
+    return rc;
+}
+
+/* --- this machine --- */
+
+/* The key of a try that did not hear how it ended is taken again: the cluster may know
+ * it. */
+static int own_key (const char *keys_dir, const char *user, keypair_t *pair, bool *made,
+                    dfs_error_t *err)
+{
+    int rc = keys_load_secret (keys_dir, "user", user, pair, err);
+
+    if (rc != DFS_ENOENT)
+        return rc;
+    *made = true;
+    if (keys_generate (pair) < 0)
+        return fail (err, DFS_ESYS, "cannot generate a key pair");
+    return keys_save (keys_dir, "user", user, pair, err);
+}
+
+/* There may be a cluster.cfg of the same cluster: it stays. */
+static int look (const char *path, const Dfs__Invitation *invitation, char **keys_dir,
+                 bool *there, dfs_error_t *err)
+{
+    char *dir = strdup (path);
+
+    assert (dir);
+    dir[strrchr (dir, '/') - dir] = 0;
+    *there = access (path, F_OK) == 0;
+    cluster_t *cluster = *there ? cluster_load_client (path, err) : NULL;
+    int rc = *there && !cluster ? err->code : 0;
+    if (cluster && memcmp (cluster->id, invitation->cluster_id.data, 16) != 0)
+        rc = fail (err, DFS_EEXIST,
+                   "%s already configures cluster '%s', but the invitation is for "
+                   "cluster '%s': use --config FILE to write a separate configuration",
+                   path, cluster->name, invitation->cluster);
+    *keys_dir = cluster ? strdup (cluster->keys_dir) : join_path (dir, "keys");
+    cluster_destroy (&cluster);
+    free (dir);
+    return rc;
+}
+
+static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_t *err)
+{
+    char *keys_dir = NULL, *door = NULL;
+    keypair_t pair = {0};
+    bool there, made = false;
+    int rc = look (path, invitation, &keys_dir, &there, err);
+
+    if (rc == 0)
+        rc = save_brokers (invitation, keys_dir, err);
+    if (rc == 0)
+        rc = own_key (keys_dir, invitation->user, &pair, &made, err);
+    if (rc == 0) {
+        door = join_path (keys_dir, "join-XXXXXX");
+        if (!mkdtemp (door))
+            rc = fail_errno (err, "make directory %s", door);
+    }
+    if (rc == 0)
+        rc = trade (invitation, door, pair.public_key, err);
+    if (made && (rc == DFS_EEXIST || rc == DFS_EPERM || rc == DFS_EAUTH))
+        /* it lets nobody in */
+        keys_forget (keys_dir, "user", invitation->user);
+    if (rc == 0 && !there) {
+        char *text = compose (invitation);
+        rc = io_replace (path, text, strlen (text), 0644, err);
+        free (text);
+    }
+    explicit_bzero (&pair, sizeof pair);
+    free (keys_dir);
+    free (door);
+    return rc;
+}
+
+/* Absolute, so that a directory stands before the name. Returns owned. */
+static char *place (const char *config, dfs_error_t *err)
+{
+    const char *home = getenv ("HOME");
+    char *path = NULL, *cwd;
+
+    if (config && *config == '/')
+        return strdup (config);
+    if (config) {
+        cwd = getcwd (NULL, 0);
+        path = cwd ? join_path (cwd, config) : NULL;
+        free (cwd);
+    } else if (home && *home)
+        path = join_path (home, ".config/dfs/cluster.cfg");
+    if (!path)
+        fail (err, DFS_ECONFIG,
+              "cannot choose a location for cluster.cfg: $HOME is not set");
+    return path;
+}
+
+int dfs_join (const char *text, const char *config, char **path, char **user,
+              dfs_error_t *err)
+{
+    dfs_error_t local;
+
+    err = err ? err : &local;
+    Dfs__Invitation *invitation = invitation_read (text, err);
+    char *at = invitation ? place (config, err) : NULL;
+    int rc =
+        !at ? err->code
+        : invitation->guests
+            ? fail (err, DFS_EINVAL,
+                    "this is a cluster invitation for the users of cluster %s, not an "
+                    "invitation token: use it with 'dfs-client admin cluster add CARD'",
+                    invitation->guests)
+            : join (invitation, at, err);
+    if (rc == 0 && user)
+        *user = strdup (invitation->user);
+    if (rc == 0 && path)
+        *path = strdup (at);
+    free (at);
+    invitation_free (invitation);
+    return rc;
+}

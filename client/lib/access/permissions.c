@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Who may do what, and who changed that. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "client/lib/history/point_in_time.h"
+#include "client/lib/session/client.h"
+
+static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_change (&call, op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}
+
+static Dfs__OpShare share_at (const char *path)
+{
+    Dfs__OpShare body = DFS__OP_SHARE__INIT;
+
+    body.path.data = (uint8_t *)(uintptr_t)path;
+    body.path.len = strlen (path);
+    return body;
+}
+
+int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right right,
+               dfs_error_t *err)
+{
+    Dfs__OpShare body = share_at (path);
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.who = (char *)(uintptr_t)who;
+    body.has_right = right != DFS_RIGHT_NONE;
+    body.right = (Dfs__Right)right;
+    op.op_case = DFS__OP__OP_SHARE;
+    op.share = &body;
+    return change (dfs, &op, err);
+}
+
+int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err)
+{
+    Dfs__OpShare body = share_at (path);
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.has_closed = true;
+    body.closed = is_private;
+    op.op_case = DFS__OP__OP_SHARE;
+    op.share = &body;
+    return change (dfs, &op, err);
+}
+
+int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
+                int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
+                dfs_error_t *err)
+{
+    Dfs__Rights body = DFS__RIGHTS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+
+    body.path.data = (uint8_t *)(uintptr_t)path;
+    body.path.len = strlen (path);
+    body.who = (char *)(uintptr_t)who;
+    env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
+    env.rights = &body;
+    int rc = past_question (dfs, &env, &reply, err);
+    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_RIGHTS_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    const Dfs__RightsReply *said = rc == 0 ? reply->rights_reply : NULL;
+    if (said)
+        *rights = (dfs_rights_t){
+            .right = said->has_right ? (enum dfs_right)said->right : DFS_RIGHT_NONE,
+            .admin = said->admin,
+            .is_private = said->closed};
+    for (size_t i = 0; said && each && rc == 0 && i < said->n_rows; i++) {
+        const Dfs__RightsRow *row = said->rows[i];
+        const dfs_grant_t grant = {.who = row->who,
+                                   .right = (enum dfs_right)row->right,
+                                   .by = row->by ? row->by : "",
+                                   .time_ns = row->time_ns,
+                                   .counts = row->counts};
+        rc = each (&grant, arg);
+    }
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
+                    bool remove, dfs_error_t *err)
+{
+    Dfs__OpGroupEdit body = DFS__OP_GROUP_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.name = (char *)(uintptr_t)group;
+    body.members = calloc (n + 1, sizeof *body.members);
+    assert (body.members);
+    for (size_t i = 0; i < n; i++)
+        body.members[i] = (char *)(uintptr_t)members[i];
+    body.n_members = n;
+    body.has_remove = body.remove = remove;
+    op.op_case = DFS__OP__OP_GROUP_EDIT;
+    op.group_edit = &body;
+    int rc = change (dfs, &op, err);
+    free (body.members);
+    return rc;
+}
+
+int dfs_audit (dfs_t *dfs, uint64_t since_ns,
+               int (*each) (const dfs_audited_t *audited, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    Dfs__Audit body = DFS__AUDIT__INIT;
+    bool more = true;
+    int rc = 0;
+
+    body.has_since_ns = since_ns != 0;
+    body.since_ns = since_ns;
+    while (rc == 0 && more) {
+        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+        env.body_case = DFS__ENVELOPE__BODY_AUDIT;
+        env.audit = &body;
+        rc = past_question (dfs, &env, &reply, err);
+        if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_AUDIT_REPLY)
+            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+        const Dfs__AuditReply *page = rc == 0 ? reply->audit_reply : NULL;
+        for (size_t i = 0; page && rc == 0 && i < page->n_rows; i++) {
+            const dfs_audited_t row = {
+                .version = page->rows[i]->index,
+                .time_ns = page->rows[i]->time_ns,
+                .user = page->rows[i]->user ? page->rows[i]->user : "",
+                .what = page->rows[i]->what};
+            rc = each (&row, arg);
+            body.has_from = true;
+            body.from = row.version;
+        }
+        more = page && page->more && page->n_rows > 0;
+        if (reply)
+            dfs__envelope__free_unpacked (reply, NULL);
+    }
+    return rc;
+}

@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Users, as administrators see them. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/access/invitation.h"
+#include "client/lib/dfs_people.h"
+#include "client/lib/history/point_in_time.h"
+#include "client/lib/remote/remote_users.h"
+#include "client/lib/session/client.h"
+#include "common/units.h"
+#include "msgs/auth/invitation.h"
+#include "msgs/auth/keys.h"
+
+#define INVITATION_LIFE (3ULL * 24 * 3600 * SEC)
+
+/* --- who there is --- */
+
+static dfs_key_t key_of (const Dfs__UserKey *from)
+{
+    return (dfs_key_t){.label = from->label ? from->label : "",
+                       .made_ns = from->made_ns,
+                       .invitation = from->kind == DFS__KEY_KIND__KEY_INVITATION,
+                       .ends_ns = from->ends_ns,
+                       .used_ns = from->used_ns};
+}
+
+/* The directory of a program in PAGE, whose number among them is *I. Returns owned. */
+static char *dir_of (const Dfs__UsersReply *page, const Dfs__User *from, size_t *i)
+{
+    if (!from->has_dir || *i >= page->n_paths)
+        return NULL;
+    const ProtobufCBinaryData *path = &page->paths[(*i)++];
+    return strndup (path->len ? (const char *)path->data : "", path->len);
+}
+
+static dfs_usage_t usage_of (const Dfs__UsersReply *page, uint32_t user)
+{
+    for (size_t i = 0; i < page->n_usages; i++) {
+        const Dfs__Below *b = page->usages[i]->below;
+        if (page->usages[i]->user == user)
+            return (dfs_usage_t){.bytes = b->bytes,
+                                 .files = b->files,
+                                 .quota_bytes = b->quota_bytes,
+                                 .quota_files = b->quota_files};
+    }
+    return (dfs_usage_t){0};
+}
+
+static int tell (const Dfs__User *from, const char *dir, const dfs_usage_t *usage,
+                 int (*each) (const dfs_user_t *user, void *arg), void *arg)
+{
+    dfs_key_t *keys = calloc (from->n_keys + 1, sizeof *keys);
+    size_t n = 0;
+
+    assert (keys);
+    if (from->has_key)
+        keys[n++] = (dfs_key_t){.label = ""};
+    for (size_t i = 0; i < from->n_keys; i++)
+        keys[n++] = key_of (from->keys[i]);
+    const dfs_user_t user = {.name = from->name,
+                             .id = from->id,
+                             .admin = from->admin,
+                             .disabled = from->disabled,
+                             .removed = from->removed,
+                             .group = from->group,
+                             .members = from->members,
+                             .n_members = from->n_members,
+                             .owner = from->owner,
+                             .dir = dir,
+                             .most = from->has_most ? (enum dfs_right)from->most
+                                                    : DFS_RIGHT_NONE,
+                             .access = from->access,
+                             .mount = from->mount,
+                             .usage = *usage,
+                             .gateway = from->gateway,
+                             .keys = keys,
+                             .n_keys = n};
+    int rc = each (&user, arg);
+    free (keys);
+    return rc;
+}
+
+int people_pages (dfs_t *dfs, bool keys, people_page_f *take, void *arg,
+                  dfs_error_t *err)
+{
+    Dfs__Users body = DFS__USERS__INIT;
+    bool more = true;
+    int rc = 0;
+
+    body.has_keys = body.keys = keys;
+    while (rc == 0 && more) {
+        Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+        env.body_case = DFS__ENVELOPE__BODY_USERS;
+        env.users = &body;
+        rc = past_question (dfs, &env, &reply, err);
+        if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY)
+            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+        const Dfs__UsersReply *page = rc == 0 ? reply->users_reply : NULL;
+        if (page)
+            rc = take (page, arg);
+        more = page && page->more && page->n_users > 0;
+        if (more) {
+            body.has_from = true;
+            body.from = page->users[page->n_users - 1]->id;
+        }
+        if (reply)
+            dfs__envelope__free_unpacked (reply, NULL);
+    }
+    return rc;
+}
+
+typedef struct listener {
+    int (*each) (const dfs_user_t *user, void *arg);
+    void *arg;
+} listener_t;
+
+static int tell_page (const Dfs__UsersReply *page, void *arg)
+{
+    const listener_t *to = arg;
+    size_t n_dirs = 0;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < page->n_users; i++) {
+        char *dir = dir_of (page, page->users[i], &n_dirs);
+        const dfs_usage_t usage = usage_of (page, page->users[i]->id);
+        rc = tell (page->users[i], dir, &usage, to->each, to->arg);
+        free (dir);
+    }
+    return rc;
+}
+
+int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    listener_t to = {each, arg};
+
+    return people_pages (dfs, false, tell_page, &to, err);
+}
+
+/* --- changing them --- */
+
+void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
+                        dfs_error_t *err)
+{
+    const char *dir = dfs->cluster->keys_dir;
+
+    if (!unsure)
+        keys_forget (dir, "user", name);
+    else if (err) {
+        dfs_error_t why = *err;
+        fail (err, why.code,
+              "%.400s; the key of %s is kept in %.300s in case the request succeeded",
+              why.text, name, dir);
+    }
+}
+
+/* *UNSURE (may be NULL): it failed, and may be done all the same. */
+static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = body;
+    rc = call_change (&call, &op, NULL, NULL, err);
+    if (unsure)
+        *unsure = call.unsure;
+    call_end (&call);
+    return rc;
+}
+
+/* Who joins finds the brokers where they are for this machine. */
+int invite_line (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
+                 dfs_error_t *err)
+{
+    size_t n = cluster->n_brokers;
+    Dfs__InvitedBroker *brokers = calloc (n + 1, sizeof *brokers);
+    Dfs__InvitedBroker **list = calloc (n + 1, sizeof *list);
+    keypair_t *keys = calloc (n + 1, sizeof *keys);
+    int rc = 0;
+
+    assert (brokers && list && keys);
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        const cluster_node_t *from = &cluster->brokers[i];
+        uint16_t port = 0;
+        rc = cluster_broker_port (cluster, from, 0, &port, err);
+        if (rc == 0)
+            rc = keys_load_public (cluster->keys_dir, "broker", from->name, &keys[i],
+                                   err);
+        dfs__invited_broker__init (&brokers[i]);
+        brokers[i].name = from->name;
+        brokers[i].host = from->host;
+        brokers[i].port = port;
+        brokers[i].key = (ProtobufCBinaryData){32, keys[i].public_key};
+        list[i] = &brokers[i];
+    }
+    invitation->cluster_id.data = (uint8_t *)(uintptr_t)cluster->id;
+    invitation->cluster_id.len = sizeof cluster->id;
+    invitation->cluster = cluster->name;
+    invitation->brokers = list;
+    invitation->n_brokers = n;
+    if (rc == 0)
+        *line = invitation_text (invitation);
+    free (brokers);
+    free (list);
+    free (keys);
+    return rc;
+}
+
+static int write_line (const cluster_t *cluster, const char *user,
+                       const keypair_t *pair, char **line, dfs_error_t *err)
+{
+    Dfs__Invitation invitation = DFS__INVITATION__INIT;
+
+    invitation.user = (char *)(uintptr_t)user;
+    invitation.secret.data = (uint8_t *)(uintptr_t)pair->secret_key;
+    invitation.secret.len = 32;
+    return invite_line (cluster, &invitation, line, err);
+}
+
+/* The key with which the user comes in, or is invited. */
+static int make_key (const dfs_t *dfs, const char *name,
+                     const dfs_user_options_t *options, keypair_t *pair, char **line,
+                     dfs_error_t *err)
+{
+    const cluster_t *cluster = dfs->cluster;
+
+    if (options->key)
+        return keys_text_to_raw (options->key, pair->public_key) == 0
+                   ? 0
+                   : fail (err, DFS_EINVAL, "'%.60s' is not a valid public key",
+                           options->key);
+    if (keys_generate (pair) < 0)
+        return fail (err, DFS_ESYS, "cannot generate a key pair");
+    return options->here ? keys_save (cluster->keys_dir, "user", name, pair, err)
+                         : write_line (cluster, name, pair, line, err);
+}
+
+static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
+                const dfs_user_options_t *options, char **line, dfs_error_t *err)
+{
+    static const dfs_user_options_t none = {0};
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    keypair_t pair, old;
+    bool unsure = false;
+    int rc = client_check (dfs, err);
+
+    *line = NULL;
+    if (!options)
+        options = &none;
+    if (rc == 0)
+        rc = keys_validate_user (name, err);
+    if (rc == 0 && !dfs->cluster->secure)
+        rc = fail (err, DFS_EINVAL,
+                   "the cluster has 'security = none', so it does not authenticate "
+                   "users or use keys");
+    if (rc == 0 && options->here &&
+        keys_load_public (dfs->cluster->keys_dir, "user", name, &old, NULL) == 0)
+        rc = fail (err, DFS_EEXIST, "%s already contains a key for user %s",
+                   dfs->cluster->keys_dir, name);
+    if (rc == 0)
+        rc = make_key (dfs, name, options, &pair, line, err);
+    if (rc < 0)
+        return rc;
+    body.name = (char *)(uintptr_t)name;
+    body.step = step;
+    body.has_key = true;
+    body.key = (ProtobufCBinaryData){32, pair.public_key};
+    body.has_admin = body.admin = options->admin;
+    body.has_gateway = body.gateway = options->gateway;
+    body.has_for_ns = *line != NULL;
+    body.for_ns = options->for_ns ? options->for_ns : INVITATION_LIFE;
+    rc = edit (dfs, &body, &unsure, err);
+    explicit_bzero (&pair, sizeof pair);
+    if (rc < 0) {
+        free (*line);
+        *line = NULL;
+        if (options->here)
+            client_forget_key (dfs, name, unsure, err);
+    }
+    return rc;
+}
+
+int dfs_user_add (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
+                  char **invitation, dfs_error_t *err)
+{
+    return add (dfs, name, DFS__USER_STEP__USER_ADD, options, invitation, err);
+}
+
+int dfs_user_invite (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
+                     char **invitation, dfs_error_t *err)
+{
+    return add (dfs, name, DFS__USER_STEP__USER_INVITE, options, invitation, err);
+}
+
+static int change (dfs_t *dfs, const char *name, Dfs__UserStep step, dfs_error_t *err)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+
+    body.name = (char *)(uintptr_t)name;
+    body.step = step;
+    return edit (dfs, &body, NULL, err);
+}
+
+int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *err)
+{
+    return change (dfs, name,
+                   disable ? DFS__USER_STEP__USER_DISABLE : DFS__USER_STEP__USER_ENABLE,
+                   err);
+}
+
+int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    return change (dfs, name, DFS__USER_STEP__USER_REMOVE, err);
+}
+
+int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
+                     dfs_error_t *err)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+
+    body.name = (char *)(uintptr_t)name;
+    body.step = DFS__USER_STEP__USER_FORGET;
+    body.label = *machine ? (char *)(uintptr_t)machine : NULL;
+    return edit (dfs, &body, NULL, err);
+}
+
+int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
+                    dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpQuotaSet body = DFS__OP_QUOTA_SET__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    body.who = (char *)(uintptr_t)name;
+    body.path = (ProtobufCBinaryData){1, (uint8_t *)(uintptr_t) "/"};
+    body.has_bytes = bytes != UINT64_MAX;
+    body.bytes = bytes;
+    body.has_files = files != UINT64_MAX;
+    body.files = files;
+    op.op_case = DFS__OP__OP_QUOTA_SET;
+    op.quota_set = &body;
+    rc = call_change (&call, &op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}

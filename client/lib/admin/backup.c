@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "msgs/backup/backup.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "client/lib/dfs_past.h"
+#include "client/lib/history/point_in_time.h"
+#include "client/lib/session/client.h"
+
+/* Asks for the next part: 1 there is more, 0 that was all. */
+static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    Dfs__Backup ask;
+
+    backup_ask (backup, &ask);
+    env.body_case = DFS__ENVELOPE__BODY_BACKUP;
+    env.backup = &ask;
+    int rc = past_question (dfs, &env, &reply, err);
+    if (rc == 0)
+        rc = reply->body_case == DFS__ENVELOPE__BODY_BACKUP_REPLY
+                 ? backup_take (backup, reply->backup_reply, err)
+                 : fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+/* What was written is safe; a pipe has nothing to sync. */
+static int sync_file (int fd, dfs_error_t *err)
+{
+    if (fdatasync (fd) == 0 || errno == EINVAL || errno == EROFS)
+        return 0;
+    return fail_errno (err, "sync");
+}
+
+int dfs_backup (dfs_t *dfs, int fd, const dfs_backup_options_t *options,
+                uint64_t *version, dfs_error_t *err)
+{
+    static const dfs_backup_options_t none = {0};
+    dfs_error_t unwanted;
+    int rc = client_check (dfs, err);
+
+    if (rc < 0)
+        return rc;
+    if (!err)
+        err = &unwanted;
+    if (!options)
+        options = &none;
+    backup_t *backup = options->add ? backup_resume (fd, err) : backup_new (fd);
+    if (!backup)
+        return err->code;
+    for (;;) {
+        while ((rc = step (dfs, backup, err)) > 0)
+            ;
+        if (rc == 0)
+            rc = sync_file (fd, err);
+        if (rc < 0)
+            break;
+        if (version)
+            *version = backup_index (backup);
+        if (!options->each || options->each (backup_index (backup),
+                                             backup_written (backup), options->arg))
+            break;
+    }
+    backup_destroy (&backup);
+    return rc;
+}

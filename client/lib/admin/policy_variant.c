@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* dfs_policy_variant: finds or creates a policy that differs from another only in its
+ * replica count. */
+#include <stdio.h>
+#include <string.h>
+
+#include "client/lib/history/point_in_time.h"
+#include "common/error.h"
+#include "msgs/transport/envelope.h"
+
+static int ask (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
+    env.admin = body;
+    int rc = past_question (dfs, &env, reply, err);
+    return rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY
+               ? fail (err, DFS_EPROTO, "unexpected reply type from broker")
+               : rc;
+}
+
+static bool is_taken (const Dfs__AdminReply *all, const char *name)
+{
+    for (size_t i = 0; i < all->n_policies; i++)
+        if (all->policies[i]->name && strcmp (all->policies[i]->name, name) == 0)
+            return true;
+    return false;
+}
+
+static int create (dfs_t *dfs, const Dfs__AdminReply *all, const Dfs__Policy *base,
+                   uint32_t replicas, dfs_error_t *err)
+{
+    Dfs__Admin body = DFS__ADMIN__INIT;
+    Dfs__Policy policy = DFS__POLICY__INIT;
+    Dfs__Envelope *reply = NULL;
+    char name[64];
+    const char *prefix = base->id == 1 || !base->name ? "" : base->name;
+    int len = snprintf (name, sizeof name, "%.32s%scopies-%u", prefix,
+                        *prefix ? "-" : "", replicas);
+
+    for (unsigned n = 2; is_taken (all, name); n++)
+        snprintf (name + len, sizeof name - (size_t)len, ".%u", n);
+    policy.name = name;
+    policy.replicas = replicas;
+    const uint32_t least = base->min_replicas > 2 ? base->min_replicas : 2;
+    policy.min_replicas = replicas < least ? replicas : least;
+    policy.chunk_size = base->chunk_size;
+    policy.history_ns = base->history_ns;
+    message_set (&policy, variant_of, base->id);
+    body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
+    body.policy = &policy;
+    int rc = ask (dfs, &body, &reply, err);
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+/* Returns 1 with *VARIANT, 0 after creating it if that is allowed, or a negative code.
+ */
+static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create,
+                 uint32_t *variant, dfs_error_t *err)
+{
+    Dfs__Admin body = DFS__ADMIN__INIT;
+    Dfs__Envelope *reply = NULL;
+
+    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    int rc = ask (dfs, &body, &reply, err);
+    const Dfs__AdminReply *all = rc == 0 ? reply->admin_reply : NULL;
+    const Dfs__Policy *base = all ? past_find_policy (all, policy) : NULL;
+    if (base && base->variant_of)
+        base = past_find_policy (all, base->variant_of);
+    for (size_t i = 0; base && rc == 0 && i < all->n_policies; i++) {
+        const Dfs__Policy *other = all->policies[i];
+        *variant = other->id;
+        rc = other->variant_of == base->id && other->replicas == replicas &&
+             !other->removing;
+    }
+    if (rc == 0 && !base)
+        rc = fail (err, DFS_ENOENT, "policy %u does not exist", policy);
+    else if (rc == 0)
+        rc = may_create ? create (dfs, all, base, replicas, err)
+                        : fail (err, DFS_EVERSION,
+                                "a policy variant with a different number of replicas "
+                                "needs format level 3");
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
+                        uint32_t *variant, dfs_error_t *err)
+{
+    int rc = find (dfs, policy, replicas, true, variant, err);
+
+    if (rc == 0)
+        rc = find (dfs, policy, replicas, false, variant, err);
+    return rc < 0 ? rc : 0;
+}

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Open files: the version that the cluster has, and their life here. */
+#include "client/lib/file/file.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/session/at.h"
+#include "client/lib/session/lookup_batch.h"
+#include "client/lib/util/attr.h"
+#include "common/thread/thread.h"
+
+static uint64_t least (uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* --- the version that the cluster has --- */
+
+static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err)
+{
+    dfs_file_t *self = arg;
+    extents_t extents = {0};
+
+    if (!result->attr || !result->has_handle ||
+        result->handle.len > sizeof self->handle)
+        return fail (err, DFS_EPROTO, "the broker's reply has no valid file handle");
+    if (result->attr->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return fail (err, DFS_EISDIR, "is a directory");
+    int rc = extents_add (&extents, result->extents, result->n_extents, result->inline_,
+                          result->n_inline_, result->has_more && result->more, err);
+    pthread_mutex_lock (&self->lock);
+    /* What was committed meanwhile is newer than this answer. */
+    if (rc == 0 && attr_layout (result->attr) >= self->attr.layout) {
+        if (self->sending.append && !overlay_is_empty (&self->sending))
+            self->before = file_below (self);
+        attr_take (result->attr, &self->attr);
+        memcpy (self->handle, result->handle.data, result->handle.len);
+        self->handle_len = result->handle.len;
+        extents_t before = self->extents;
+        self->extents = extents;
+        extents = before;
+    }
+    pthread_mutex_unlock (&self->lock);
+    extents_clear (&extents);
+    return rc;
+}
+
+int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = looks_open (&call, (dfs_at_t){self->inode, self->path}, generation, take_open,
+                     self, err);
+    call_end (&call);
+    return rc;
+}
+
+int file_renew (dfs_file_t *self, dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    uint64_t generation = self->attr.generation;
+    pthread_mutex_unlock (&self->lock);
+    return file_load (self, self->inode != 0 ? &generation : NULL, err);
+}
+
+uint64_t file_below (const dfs_file_t *self)
+{
+    return least (self->attr.size, self->before);
+}
+
+void file_version (const dfs_file_t *self, file_version_t *version)
+{
+    memcpy (version->handle, self->handle, self->handle_len);
+    version->handle_len = self->handle_len;
+    version->size = self->attr.size;
+    version->number = self->attr.layout;
+}
+
+/* --- its life --- */
+
+dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at)
+{
+    dfs_file_t *self = calloc (1, sizeof *self);
+
+    assert (self);
+    self->dfs = dfs;
+    self->inode = at.inode;
+    self->path = strdup (at.path ? at.path : "");
+    assert (self->path);
+    self->refs = 1;
+    self->before = UINT64_MAX;
+    ahead_init (&self->ahead);
+    pthread_mutex_init (&self->lock, NULL);
+    thread_cond_init (&self->calm);
+    return self;
+}
+
+void file_free (dfs_file_t **self_p)
+{
+    dfs_file_t *self = *self_p;
+
+    overlay_clear (&self->dirty);
+    file_count (self);
+    ahead_clear (self);
+    extents_clear (&self->extents);
+    pthread_mutex_destroy (&self->lock);
+    pthread_cond_destroy (&self->calm);
+    free (self->path);
+    free (self);
+    *self_p = NULL;
+}
+
+dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    dfs_file_t *self;
+    detour_t route;
+    int rc;
+
+    if (client_check (dfs, err) < 0)
+        return NULL;
+    route_begin (&route, dfs, path, true);
+    do {
+        self = file_new (route.dfs, (dfs_at_t){0, route.path});
+        rc = file_renew (self, err);
+        if (rc < 0)
+            file_free (&self);
+    } while (route_on (&route, &rc, err));
+    return self;
+}
+
+uint64_t dfs_file_size (const dfs_file_t *file)
+{
+    dfs_file_t *self = (dfs_file_t *)(uintptr_t)file;
+
+    pthread_mutex_lock (&self->lock);
+    uint64_t sent = overlay_size (&self->sending, file_below (self));
+    uint64_t size = overlay_size (&self->dirty, sent);
+    pthread_mutex_unlock (&self->lock);
+    return size;
+}
+
+/* --- all of it --- */
+
+/* The range of FILE that ITEM wants, into memory of its own. */
+static int read_whole (dfs_file_t *file, dfs_get_item_t *item, size_t max, void **data)
+{
+    uint64_t size = file->attr.size;
+    uint64_t offset = least (item->offset, size);
+    uint64_t len = least (item->length, size - offset);
+
+    if (len > max)
+        return fail (&item->error, DFS_ETOOBIG,
+                     "the data exceeds the limit of %zu bytes", max);
+    char *buf = malloc (len + 1);
+    if (!buf)
+        return fail (&item->error, DFS_ENOMEM,
+                     "cannot allocate %llu bytes for the file's content",
+                     (unsigned long long)len);
+    ssize_t n = dfs_file_read (file, buf, len, offset, &item->error);
+    if (n < 0) {
+        free (buf);
+        return (int)n;
+    }
+    buf[n] = 0;
+    *data = buf;
+    item->size = (uint64_t)n;
+    item->version = file->attr.version;
+    return 0;
+}
+
+int dfs_get_memory (dfs_t *dfs, dfs_get_item_t *item, size_t max, void **data,
+                    dfs_error_t *err)
+{
+    *data = NULL;
+    item->size = item->version = 0;
+    memset (&item->error, 0, sizeof item->error);
+    dfs_file_t *file = dfs_file_open (dfs, item->source, &item->error);
+    item->code = file ? read_whole (file, item, max, data) : item->error.code;
+    dfs_file_close (&file);
+    return item->code < 0 ? fail (err, item->code, "%s", item->error.text) : 0;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* An append whose answer got lost with its session: whether it was done is in the file,
+ * which names each content that it has. */
+#include <string.h>
+
+#include "client/lib/file/file.h"
+
+static bool is_same (const extent_t *has, const Dfs__Extent *wanted)
+{
+    return has->kind == (enum extent_kind)wanted->kind &&
+           has->length == wanted->length && has->chunk_offset == wanted->chunk_offset &&
+           memcmp (has->digest, wanted->digest.data, 32) == 0;
+}
+
+/* Are the N extents WANTED there, one behind the other? */
+static bool has_row (const extents_t *extents, Dfs__Extent *const *wanted, size_t n)
+{
+    for (size_t i = 0; i + n <= extents->n; i++) {
+        size_t k = 0;
+        while (k < n && is_same (&extents->list[i + k], wanted[k]))
+            k++;
+        if (k == n)
+            return true;
+    }
+    return false;
+}
+
+/* Searches the version that SELF has loaded. */
+static int search (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
+                   size_t n, dfs_error_t *err)
+{
+    extents_t extents = {0};
+    file_version_t version;
+    int rc = 0;
+
+    pthread_mutex_lock (&self->lock);
+    file_version (self, &version);
+    pthread_mutex_unlock (&self->lock);
+    for (uint64_t at = from; rc == 0 && at < version.size;) {
+        rc = file_extents (self->dfs, &version, at, &extents, err);
+        uint64_t end = extents_end (&extents);
+        if (end <= at)
+            break;
+        at = end;
+    }
+    bool there = rc == 0 && n > 0 && has_row (&extents, wanted, n);
+    extents_clear (&extents);
+    return rc < 0 ? rc : there;
+}
+
+int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
+                       size_t n, dfs_error_t *err)
+{
+    int rc = file_renew (self, err);
+
+    if (rc == 0)
+        rc = search (self, from, wanted, n, err);
+    pthread_mutex_lock (&self->lock);
+    bool replaced = self->attr.nlink == 0;
+    pthread_mutex_unlock (&self->lock);
+    if (rc != 0 || !replaced)
+        return rc;
+    /* The append may have reached the content that replaced this one. */
+    dfs_file_t *current = file_new (self->dfs, (dfs_at_t){self->inode, ""});
+    rc = file_load (current, NULL, err);
+    if (rc == 0)
+        rc = search (current, 0, wanted, n, err);
+    file_free (&current);
+    return rc;
+}

@@ -1,0 +1,459 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What was written becomes part of the file: bytes go to workers, or along with the
+ * commit when they are few, and one entry puts them in their places. They stay in
+ * memory, where reads find them, until that is done. */
+#include <assert.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/file/pending_change.h"
+#include "client/lib/put/put.h"
+#include "client/lib/session/at.h"
+#include "client/lib/util/attr.h"
+#include "common/thread/thread.h"
+#include "common/units.h"
+
+#define RANGES_MAX 512 /* in one entry; so many extents as well */
+#define INLINE_SUM (256 * KIB)
+#define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */
+#define AGAIN_MAX                                                                      \
+    8 /* times that chunks may be gone, or the policy another, in between */
+
+/* One entry, while it is asked for. */
+typedef struct entry {
+    late_t late;
+    bool open; /* it was asked for; whether it is done is not known */
+    Dfs__Op op;
+    Dfs__OpWrite body;
+    Dfs__OpSetattr set;
+    size_t n_extents, n_runs; /* of SENDING, from its start */
+    uint64_t inlined;
+    uint64_t below; /* the file had so many bytes at least */
+    bool rewrites;  /* it leaves nothing of the previous content */
+    /* as far as they are used */
+    Dfs__WriteRange ranges[RANGES_MAX], *range_list[RANGES_MAX];
+    Dfs__Extent extents[RANGES_MAX], *extent_list[RANGES_MAX];
+    Dfs__InlineData data[RANGES_MAX], *data_list[RANGES_MAX];
+} entry_t;
+
+struct writing {
+    dfs_file_t *file;
+    overlay_t *runs; /* those being committed */
+    file_place_t place;
+    uint64_t if_version; /* 0: whatever was there */
+    bool merge;          /* with if_version: the cluster is to hide the change */
+    int set_fields;
+    dfs_attr_t set;
+    entry_t entry;
+};
+
+/* --- the entry --- */
+
+/* Bytes must be brought once more: all, or those that go INLINE. */
+static void forget_stored (writing_t *self, bool only_inline)
+{
+    for (size_t i = 0; i < self->runs->n; i++) {
+        run_t *run = &self->runs->runs[i];
+        if (run->kind == RUN_DATA &&
+            (!only_inline || run->extent.kind == EXTENT_INLINE))
+            run->stored = false;
+    }
+}
+
+static void put_extent (entry_t *entry, const run_t *run)
+{
+    Dfs__Extent *to = &entry->extents[entry->n_extents];
+    const extent_t *from = &run->extent;
+
+    dfs__extent__init (to);
+    to->offset = run->offset;
+    to->length = run->length;
+    to->kind = (Dfs__ExtentKind)from->kind;
+    to->has_digest = to->has_chunk_length = to->has_chunk_offset = true;
+    to->digest.data = (uint8_t *)(uintptr_t)from->digest;
+    to->digest.len = 32;
+    to->has_domain = from->domain != 0;
+    to->domain = from->domain;
+    to->chunk_offset = from->chunk_offset;
+    to->chunk_length = from->chunk_length;
+    entry->extent_list[entry->n_extents++] = to;
+    if (run->kind != RUN_DATA || from->kind != EXTENT_INLINE)
+        return; /* the cluster has its bytes */
+    size_t at = entry->body.n_inline_++;
+    Dfs__InlineData *data = entry->data_list[at] = &entry->data[at];
+    dfs__inline_data__init (data);
+    data->digest = to->digest;
+    data->data.data = run->data;
+    data->data.len = from->chunk_length;
+    entry->inlined += from->chunk_length;
+}
+
+/* Adds RUN; false when the entry is full. */
+static bool put_run_in (entry_t *entry, const run_t *run, uint64_t size)
+{
+    size_t at = entry->body.n_ranges;
+    Dfs__WriteRange *last = at > 0 ? entry->range_list[at - 1] : NULL;
+    uint64_t length = run->length;
+
+    if (entry->n_extents == RANGES_MAX || at == RANGES_MAX ||
+        entry->inlined > INLINE_SUM)
+        return false;
+    if (run->offset >= size)
+        return true; /* a hole behind the end */
+    if (length > size - run->offset)
+        length = size - run->offset;
+    bool joins = last && last->n_extents > 0 && run->kind != RUN_HOLE &&
+                 last->offset + last->length == run->offset;
+    if (!joins) {
+        last = entry->range_list[entry->body.n_ranges++] = &entry->ranges[at];
+        dfs__write_range__init (last);
+        last->offset = run->offset;
+        last->extents = &entry->extent_list[entry->n_extents];
+    }
+    last->length += length;
+    if (run->kind != RUN_HOLE) {
+        put_extent (entry, run);
+        last->n_extents++;
+    }
+    return true;
+}
+
+/* Where the file ends as long as only the first N runs are there. When all that follows
+ * is written anew, it ends before that: nobody sees a new start with an old end. */
+static uint64_t end_so_far (const overlay_t *runs, size_t n)
+{
+    uint64_t start = n < runs->n ? runs->runs[n].offset : runs->size, end = start;
+
+    for (size_t i = n; i < runs->n && runs->runs[i].offset == end; i++)
+        end += runs->runs[i].length;
+    return end >= runs->size && start < runs->size ? start : runs->size;
+}
+
+static void fill (writing_t *self)
+{
+    entry_t *entry = &self->entry;
+    const overlay_t *runs = self->runs;
+    uint64_t index = UINT64_MAX;
+
+    memset (entry, 0, offsetof (entry_t, ranges));
+    pthread_mutex_lock (&self->file->lock);
+    entry->below = self->file->attr.size;
+    uint64_t generation = self->file->attr.generation;
+    pthread_mutex_unlock (&self->file->lock);
+    dfs__op__init (&entry->op);
+    entry->op.op_case = DFS__OP__OP_WRITE;
+    entry->op.write = &entry->body;
+    entry->late.what = &entry->op;
+    entry->late.lost = &self->file->lost;
+    dfs__op_write__init (&entry->body);
+    AT_PUT (entry->body, path, ((dfs_at_t){self->file->inode, ""}));
+    for (; entry->n_runs < runs->n; entry->n_runs++) {
+        const run_t *run = &runs->runs[entry->n_runs];
+        if (!put_run_in (entry, run, runs->cut ? runs->size : OVERLAY_END))
+            break;
+        if (run->kind != RUN_HOLE && run->index < index)
+            index = run->index;
+    }
+    entry->body.ranges = entry->range_list;
+    entry->body.inline_ = entry->data_list;
+    entry->body.has_append = entry->body.append = runs->append;
+    entry->body.has_size = runs->cut;
+    entry->body.size = end_so_far (runs, entry->n_runs);
+    entry->body.has_expected_version = self->if_version != 0;
+    entry->body.expected_version = self->if_version;
+    entry->body.has_merge = entry->body.merge = self->merge;
+    /* Bytes at an offset would corrupt content that has replaced the file meanwhile. */
+    entry->rewrites = overlay_rewrites (runs);
+    entry->body.has_expected_generation = !runs->append && !entry->rewrites;
+    entry->body.expected_generation = generation;
+    entry->body.has_placed_index = index != UINT64_MAX;
+    entry->body.placed_index = index;
+    entry->body.has_placed_policy = self->place.policy != 0;
+    entry->body.placed_policy = self->place.policy;
+    dfs__op_setattr__init (&entry->set);
+    attr_set (&self->set, self->set_fields, &entry->set);
+    if (self->set_fields && !self->merge)
+        entry->body.set = &entry->set;
+}
+
+/* The entry is done: its runs are of the file that the cluster has. */
+static void take_result (writing_t *self)
+{
+    dfs_file_t *file = self->file;
+    dfs_attr_t attr = self->entry.late.attr;
+
+    /* When the first answer got lost, the second has no attributes. */
+    bool known = attr.inode != 0 || dfs_at_stat (file->dfs, (dfs_at_t){file->inode, ""},
+                                                 false, &attr, NULL) == 0;
+    pthread_mutex_lock (&file->lock);
+    if (!known) {
+        attr = file->attr;
+        attr.size = overlay_size (self->runs, attr.size);
+    }
+    self->set_fields &= DFS_ATTR_MTIME; /* what else is written has it, too */
+    overlay_done (self->runs, self->entry.n_runs);
+    file->before = UINT64_MAX;
+    file_count (file);
+    if (attr.layout >= file->attr.layout &&
+        (attr.generation == file->attr.generation || self->entry.rewrites)) {
+        file->attr = attr;
+        file->handle_len = 0;
+        extents_clear (&file->extents);
+    }
+    pthread_mutex_unlock (&file->lock);
+}
+
+/* Commits the first runs, as many as one entry has room for. */
+static int commit_some (writing_t *self, dfs_error_t *err)
+{
+    entry_t *entry = &self->entry;
+    call_t call;
+    int rc = call_begin (&call, self->file->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    if (!entry->open)
+        fill (self);
+    rc = late_change (&call, &entry->late, &entry->open, err);
+    call_end (&call);
+    if (rc == 0)
+        take_result (self);
+    return rc;
+}
+
+/* What is in the way of an entry and goes by itself: then it is tried again. */
+static bool mend (writing_t *self, int code)
+{
+    dfs_attr_t attr;
+
+    if ((code == DFS_EQUOTA || code == DFS_ETOOBIG) && !self->place.no_inline) {
+        self->place.no_inline = true;
+        forget_stored (self, true);
+        return true;
+    }
+    if (code == DFS_EVERSION && self->merge) { /* below level 3: an ordinary write */
+        self->merge = false;
+        return true;
+    }
+    if (code != DFS_EMISSING && code != DFS_EPOLICY)
+        return false;
+    forget_stored (self, false);
+    if (code == DFS_EMISSING)
+        return true;
+    if (dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
+                     NULL) < 0)
+        return false;
+    self->place.policy = attr.policy;
+    self->place.replicas = attr.replicas;
+    return true;
+}
+
+/* The session of the last entry has expired: nobody remembers whether it was done. To
+ * write the same once more does no harm, to append it does. 1: it was done. */
+static int look_whether_done (writing_t *self, dfs_error_t *err)
+{
+    const entry_t *entry = &self->entry;
+    int rc = entry->body.append
+                 ? file_has_appended (self->file, entry->below, entry->extent_list,
+                                      entry->n_extents, err)
+                 : 0;
+
+    if (rc > 0)
+        take_result (self);
+    return rc;
+}
+
+static int commit_all (writing_t *self, dfs_error_t *err)
+{
+    unsigned again = 0;
+    int rc;
+
+    do {
+        rc = self->entry.open ? 0 : file_store (self->file, &self->place, err);
+        if (rc == 0)
+            rc = commit_some (self, err);
+        bool done = rc == 0; /* an entry may have attributes alone */
+        if (rc == DFS_EEXPIRED && !self->entry.open && again++ < AGAIN_MAX) {
+            rc = look_whether_done (self, err);
+            done = rc > 0;
+        }
+        if (rc < 0 && !self->entry.open && again++ < AGAIN_MAX && mend (self, rc))
+            rc = 0;
+        if (done && self->runs->n == 0)
+            return 0;
+    } while (rc >= 0);
+    return rc;
+}
+
+static void forget_entry (writing_t *self)
+{
+    late_drop (self->file->dfs, &self->entry.late);
+    self->entry.open = false;
+}
+
+/* --- from here on with the lock --- */
+
+/* Waits until nothing is being committed; unless FOREVER not for longer than the
+ * program wants. */
+static int wait_calm (dfs_file_t *self, bool forever, dfs_error_t *err)
+{
+    while (self->committing) {
+        if (!forever && client_interrupted (self->dfs))
+            return fail (err, DFS_ECANCELED, "canceled");
+        thread_cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
+    }
+    return 0;
+}
+
+/* What is left of SENDING goes back below what was written meanwhile. */
+static void take_back (dfs_file_t *self, const writing_t *writing, overlay_t *instead)
+{
+    if (instead) {
+        overlay_clear (&self->sending);
+        self->sending = *instead;
+        memset (instead, 0, sizeof *instead);
+    }
+    overlay_merge (&self->sending, &self->dirty);
+    self->dirty = self->sending;
+    memset (&self->sending, 0, sizeof self->sending);
+    if (writing->if_version == 0)
+        self->set_fields |= writing->set_fields;
+}
+
+/* Goes on with WRITING, which is taken, and stays with SELF as long as nobody knows
+ * whether its last entry is done. */
+static int send_on (dfs_file_t *self, writing_t *writing, overlay_t *instead,
+                    dfs_error_t *err)
+{
+    self->unsure = NULL;
+    self->committing = true;
+    pthread_mutex_unlock (&self->lock);
+    int rc = commit_all (writing, err);
+    if (writing->entry.open && instead) /* what is copied can be asked for anew */
+        forget_entry (writing);
+    pthread_mutex_lock (&self->lock);
+    if (writing->entry.open)
+        self->unsure = writing;
+    else {
+        self->sent_fields = 0;
+        self->before = UINT64_MAX;
+        if (rc < 0)
+            take_back (self, writing, instead);
+        overlay_clear (&self->sending);
+        free (writing);
+    }
+    file_count (self);
+    self->committing = false;
+    pthread_cond_broadcast (&self->calm);
+    return rc;
+}
+
+int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
+               dfs_error_t *err)
+{
+    writing_t *writing = malloc (sizeof *writing);
+
+    assert (writing);
+    memset (writing, 0, offsetof (writing_t, entry.ranges));
+    writing->file = self;
+    writing->runs = &self->sending;
+    writing->place.policy = self->attr.policy;
+    writing->place.replicas = self->attr.replicas;
+    writing->if_version = if_version;
+    if (if_version != 0) { /* nobody has written anything */
+        writing->merge = true;
+        writing->set.mtime_ns = self->attr.mtime_ns;
+        writing->set_fields = DFS_ATTR_MTIME;
+    } else {
+        writing->set = self->set;
+        writing->set_fields = self->sent_fields = self->set_fields;
+        self->set_fields = overlay_is_empty (&self->dirty) ? 0 : DFS_ATTR_MTIME;
+    }
+    return send_on (self, writing, instead, err);
+}
+
+int file_settle (dfs_file_t *self, dfs_error_t *err)
+{
+    int rc = wait_calm (self, false, err);
+
+    return rc == 0 && self->unsure ? send_on (self, self->unsure, NULL, err) : rc;
+}
+
+void file_forget (dfs_file_t *self)
+{
+    wait_calm (self, true, NULL);
+    writing_t *writing = self->unsure;
+    self->unsure = NULL;
+    if (writing) {
+        self->committing = true;
+        pthread_mutex_unlock (&self->lock);
+        forget_entry (writing);
+        pthread_mutex_lock (&self->lock);
+        self->committing = false;
+        pthread_cond_broadcast (&self->calm);
+        free (writing);
+    }
+    overlay_clear (&self->sending);
+    overlay_clear (&self->dirty);
+    self->before = UINT64_MAX;
+    self->set_fields = self->sent_fields = 0;
+    file_count (self);
+}
+
+/* Shells close what they have just opened, and programs what is committed. */
+static bool has_nothing (dfs_file_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    bool nothing = !self->committing && !self->unsure && !self->lost &&
+                   !self->set_fields && overlay_is_empty (&self->dirty) &&
+                   overlay_is_empty (&self->sending);
+    pthread_mutex_unlock (&self->lock);
+    return nothing;
+}
+
+int file_commit (dfs_file_t *self, bool later, dfs_error_t *err)
+{
+    call_t outer; /* so that an interruption ends all of it */
+
+    if (has_nothing (self))
+        return 0;
+    int rc = call_begin (&outer, self->dfs, err);
+    if (rc < 0)
+        return rc;
+    pthread_mutex_lock (&self->lock);
+    rc = self->lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
+                    : file_settle (self, err);
+    if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields)) {
+        self->sending = self->dirty;
+        memset (&self->dirty, 0, sizeof self->dirty);
+        self->dirty.append = self->sending.append;
+        if (later)
+            overlay_keep_rest (&self->sending, &self->dirty, FILE_EARLY,
+                               self->chunk_size);
+        overlay_join (&self->sending, self->chunk_size);
+        rc = file_send (self, NULL, 0, err);
+    }
+    pthread_mutex_unlock (&self->lock);
+    call_end (&outer);
+    return rc;
+}
+
+int dfs_file_sync (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
+{
+    int rc = client_check (self->dfs, err);
+
+    if (rc == 0 && self->inode != 0)
+        rc = file_commit (self, false, err);
+    return rc == 0 && attr ? dfs_file_stat (self, attr, err) : rc;
+}
+
+int dfs_file_finish (dfs_file_t **self_p, dfs_error_t *err)
+{
+    int rc = dfs_file_sync (*self_p, NULL, err);
+
+    if (rc == 0)
+        dfs_file_close (self_p);
+    return rc;
+}

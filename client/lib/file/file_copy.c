@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Copies of ranges: the new file refers to the contents that the old one has. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/session/at.h"
+#include "common/units.h"
+
+#define STEP     (1 * MIB) /* where bytes must be moved after all */
+#define RENEWALS 8         /* versions that may come before anything is copied of one */
+
+static int take_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+{
+    if (env->body_case != DFS__ENVELOPE__BODY_EXTENTS_REPLY)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    const Dfs__ExtentsReply *body = env->extents_reply;
+    return extents_add (arg, body->extents, body->n_extents, body->inline_,
+                        body->n_inline_, body->has_more && body->more, err);
+}
+
+int file_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
+                  extents_t *extents, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Extents body = DFS__EXTENTS__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    body.handle.data = (uint8_t *)(uintptr_t)version->handle;
+    body.handle.len = version->handle_len;
+    body.offset = offset;
+    env.body_case = DFS__ENVELOPE__BODY_EXTENTS;
+    env.extents = &body;
+    rc = call_ask (&call, &env, 0, take_extents, extents, err);
+    call_end (&call);
+    return rc;
+}
+
+/* The newest version, or the one that dfs_file_open found. */
+static int look (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
+{
+    int rc = from->inode != 0 ? file_renew (from, err) : 0;
+
+    pthread_mutex_lock (&from->lock);
+    file_version (from, version);
+    pthread_mutex_unlock (&from->lock);
+    return rc;
+}
+
+/* Puts what EXTENTS, of version NUMBER, have of LENGTH bytes at OFFSET into RUNS, at
+ * TO_OFFSET. Returns how many bytes that was. */
+static uint64_t share (extents_t *extents, uint64_t number, uint64_t offset,
+                       uint64_t length, overlay_t *runs, uint64_t to_offset)
+{
+    uint64_t end = offset + length, done = 0;
+
+    for (size_t i = 0; i < extents->n; i++) {
+        extent_t *extent = &extents->list[i];
+        uint64_t last = extent->offset + extent->length;
+        if (last <= offset || extent->offset >= end)
+            continue;
+        uint64_t skip = extent->offset < offset ? offset - extent->offset : 0;
+        extent->length = (last < end ? last : end) - extent->offset - skip;
+        extent->chunk_offset += skip;
+        extent->offset = extent->offset + skip - offset + to_offset;
+        done += extent->length;
+        overlay_extent (runs, extent, number);
+    }
+    return done;
+}
+
+/* Runs of holes have nothing of their own. */
+static overlay_t copy_holes (const overlay_t *from)
+{
+    overlay_t copy = *from;
+
+    copy.runs = calloc (from->cap + 1, sizeof *from->runs);
+    assert (copy.runs);
+    copy.cap = from->cap + 1;
+    for (size_t i = 0; i < from->n; i++)
+        copy.runs[i] = from->runs[i];
+    return copy;
+}
+
+/* Locks TO when it has no bytes to commit: only holes, and where it ends. */
+static int lock_without_bytes (dfs_file_t *to, dfs_error_t *err)
+{
+    for (;;) {
+        pthread_mutex_lock (&to->lock);
+        int rc = file_settle (to, err);
+        if (rc == 0 && !overlay_has_content (&to->dirty))
+            return 0;
+        pthread_mutex_unlock (&to->lock);
+        rc = rc < 0 ? rc : file_commit (to, false, err);
+        if (rc < 0)
+            return rc;
+    }
+}
+
+/* Commits what one page of extents of VERSION has of LENGTH bytes. Returns how many
+ * that were. */
+static int64_t copy_page (const file_version_t *version, uint64_t offset,
+                          dfs_file_t *to, uint64_t to_offset, uint64_t length,
+                          dfs_error_t *err)
+{
+    extents_t extents = {0};
+    uint64_t done = 0;
+    int rc = offset < version->size
+                 ? file_extents (to->dfs, version, offset, &extents, err)
+                 : 0;
+
+    if (rc == 0 && extents.n > 0)
+        rc = lock_without_bytes (to, err);
+    if (rc == 0 && extents.n > 0) {
+        overlay_t before = copy_holes (&to->dirty);
+        to->sending = to->dirty;
+        to->sending.append = false;
+        memset (&to->dirty, 0, sizeof to->dirty);
+        done =
+            share (&extents, version->number, offset, length, &to->sending, to_offset);
+        rc = file_send (to, &before, 0, err);
+        pthread_mutex_unlock (&to->lock);
+        overlay_clear (&before);
+    }
+    extents_clear (&extents);
+    return rc < 0 ? rc : (int64_t)done;
+}
+
+/* The contents cannot be referred to: bytes of VERSION are read and written. */
+static int64_t copy_bytes (dfs_file_t *from, const file_version_t *version,
+                           uint64_t offset, dfs_file_t *to, uint64_t to_offset,
+                           uint64_t length, dfs_error_t *err)
+{
+    uint64_t there = version->size - offset;
+    size_t len = length < there ? length : there;
+
+    len = len < STEP ? len : STEP;
+    void *buf = malloc (len);
+    assert (buf);
+    int rc = file_fetch (from, version, (file_sink_t){.buf = buf}, len, offset, err);
+    if (rc == 0)
+        rc = dfs_file_write (to, buf, len, to_offset, err);
+    if (rc == 0)
+        rc = dfs_file_sync (to, NULL, err);
+    free (buf);
+    return rc < 0 ? rc : (int64_t)len;
+}
+
+int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
+                       uint64_t to_offset, uint64_t length, dfs_error_t *err)
+{
+    int rc = client_check (from->dfs, err);
+    uint64_t farthest = from_offset > to_offset ? from_offset : to_offset;
+    file_version_t version;
+    int64_t done = 0;
+    int renewals = 0;
+
+    if (rc == 0 && !to->writes)
+        rc = fail (err, DFS_EINVAL, "the destination file is not open for writing");
+    if (rc == 0 && farthest > OVERLAY_END)
+        rc = fail (err, DFS_ETOOBIG,
+                   "the offset or length exceeds the maximum file size");
+    if (rc == 0 && length > OVERLAY_END - farthest)
+        length = OVERLAY_END - farthest;
+    if (rc == 0 && from->attr.inode == to->inode && from_offset < to_offset + length &&
+        to_offset < from_offset + length)
+        rc = fail (err, DFS_EINVAL,
+                   "the source and destination ranges overlap in the same file");
+    if (rc == 0 && from->inode != 0)
+        rc = file_commit (from, false, err);
+    if (rc == 0)
+        rc = look (from, &version, err);
+    while (rc == 0 && (uint64_t)done < length) {
+        uint64_t at = from_offset + (uint64_t)done, behind = to_offset + (uint64_t)done;
+        uint64_t left = length - (uint64_t)done;
+        int64_t n = copy_page (&version, at, to, behind, left, err);
+        if (n == DFS_EMISSING)
+            n = copy_bytes (from, &version, at, to, behind, left, err);
+        if (n == DFS_ESTALE && from->inode != 0 && renewals++ < RENEWALS) {
+            uint64_t number = version.number; /* too old to be read on */
+            rc = look (from, &version, err);
+            /* What is copied stays of one version; within a file each copy makes one.
+             */
+            if (done > 0 && version.number != number && from->inode != to->inode)
+                break;
+            continue;
+        }
+        if (n <= 0) {
+            rc = (int)n;
+            break;
+        }
+        done += n;
+    }
+    return rc < 0 && done == 0 ? rc : done;
+}

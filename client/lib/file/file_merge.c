@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Small pieces of a file that lie one behind the other become one chunk: who reads them
+ * then asks once. Nothing else changes, and who writes meanwhile is not in the way. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "client/lib/file/file.h"
+#include "common/units.h"
+
+#define SMALL (64 * KIB) /* pieces that are shorter on average are worth it */
+
+/* Extents without a hole between them, no more than one chunk can have. */
+typedef struct row {
+    uint64_t offset, length;
+    size_t n;
+} row_t;
+
+static bool is_worth_it (const row_t *row)
+{
+    return row->n > 1 && row->length / row->n < SMALL;
+}
+
+/* Adds EXTENT, of which what lies before the row is left out; false when the row ends
+ * before it. */
+static bool add (const dfs_file_t *self, row_t *row, const extent_t *extent)
+{
+    uint64_t end = extent->offset + extent->length;
+
+    if (row->n > 0 &&
+        (extent->kind == EXTENT_HOLE || end - row->offset > self->chunk_size))
+        return false;
+    row->length = end - row->offset;
+    row->n++;
+    if (extent->kind == EXTENT_HOLE)
+        *row = (row_t){.offset = end};
+    return true;
+}
+
+/* Writes the bytes of ROW, which VERSION has, over themselves. DFS_ECONFLICT: somebody
+ * else has written. */
+static int merge (dfs_file_t *self, const file_version_t *version, const row_t *row,
+                  dfs_error_t *err)
+{
+    uint8_t *buf = malloc (row->length);
+    overlay_t nothing = {0};
+
+    assert (buf);
+    int rc = file_fetch (self, version, (file_sink_t){.buf = buf}, row->length,
+                         row->offset, err);
+    if (rc == 0) {
+        pthread_mutex_lock (&self->lock);
+        rc = file_settle (self, err);
+        if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields ||
+                        self->attr.layout != version->number))
+            rc = fail (err, DFS_ECONFLICT,
+                       "cannot merge extents while the file is being written");
+        if (rc == 0) {
+            overlay_write (&self->sending, buf, row->length, row->offset, OVERLAY_END);
+            rc = file_send (self, &nothing, self->attr.version, err);
+        }
+        pthread_mutex_unlock (&self->lock);
+    }
+    free (buf);
+    return rc;
+}
+
+/* The next row of VERSION behind ROW, as far as it goes. */
+static int find (dfs_file_t *self, const file_version_t *version, row_t *row,
+                 dfs_error_t *err)
+{
+    int rc = 0;
+    bool whole = false;
+
+    *row = (row_t){.offset = row->offset + row->length};
+    while (rc == 0 && !whole && row->offset + row->length < version->size) {
+        extents_t page = {0};
+        rc = file_extents (self->dfs, version, row->offset + row->length, &page, err);
+        whole = page.n == 0;
+        for (size_t i = 0; i < page.n && !whole; i++)
+            whole = !add (self, row, &page.list[i]);
+        extents_clear (&page);
+    }
+    return rc;
+}
+
+int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
+{
+    file_version_t version = {.size = UINT64_MAX};
+    row_t row = {0};
+    int64_t merged = 0;
+    call_t outer; /* so that an interruption ends all of it */
+    int rc = call_begin (&outer, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    if (!self->writes)
+        rc = fail (err, DFS_EINVAL, "the file is not open for writing");
+    while (rc == 0 && row.offset + row.length < version.size) {
+        if (version.handle_len == 0) { /* the first, or of a version before */
+            rc = file_renew (self, err);
+            pthread_mutex_lock (&self->lock);
+            file_version (self, &version);
+            pthread_mutex_unlock (&self->lock);
+        }
+        if (rc == 0)
+            rc = find (self, &version, &row, err);
+        if (rc == 0 && is_worth_it (&row)) {
+            rc = merge (self, &version, &row, err);
+            merged += rc == 0;
+            version.handle_len = 0;
+        }
+    }
+    call_end (&outer);
+    return rc < 0 ? rc : merged;
+}

@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Files that are opened by inode, from the first look to the last close. */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/put/split.h"
+#include "client/lib/session/at.h"
+#include "common/clock.h"
+
+/* --- those that are open --- */
+
+static void enter (dfs_file_t *self)
+{
+    pthread_mutex_lock (&self->dfs->lock);
+    TAILQ_INSERT_TAIL (&self->dfs->files, self, link);
+    pthread_mutex_unlock (&self->dfs->lock);
+}
+
+/* With the lock: is INODE open? */
+static bool is_open (const dfs_t *dfs, uint64_t inode)
+{
+    const dfs_file_t *file;
+
+    TAILQ_FOREACH (file, &dfs->files, link)
+    if (file->inode == inode)
+        return true;
+    return false;
+}
+
+size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
+{
+    const dfs_file_t *file;
+    dfs_attr_t attr;
+    size_t n = 0;
+
+    if (client_check (dfs, NULL) < 0)
+        return 0;
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_FOREACH (file, &dfs->files, link)
+    if (n++ < CHECK_KEEP_MAX)
+        inodes[n - 1] = file->inode;
+    pthread_mutex_unlock (&dfs->lock);
+    if (n <= CHECK_KEEP_MAX)
+        return n;
+    /* Too many to name them all. */
+    if (dfs_at_stat (dfs, at, false, &attr, NULL) < 0)
+        return 0;
+    inodes[0] = attr.inode;
+    pthread_mutex_lock (&dfs->lock);
+    n = is_open (dfs, attr.inode);
+    pthread_mutex_unlock (&dfs->lock);
+    return n;
+}
+
+void file_release (dfs_t *dfs, uint64_t inode)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
+    dfs_error_t err;
+
+    body.inodes = &inode;
+    body.n_inodes = 1;
+    op.op_case = DFS__OP__OP_RELEASE;
+    op.release = &body;
+    if (at_change (dfs, &op, (dfs_at_t){inode, ""}, NULL, &err) < 0)
+        client_log (dfs, LOG_WARN, "release inode=%llu err=\"%s\"",
+                    (unsigned long long)inode, err.text);
+}
+
+void file_kept (dfs_t *dfs, uint64_t inode)
+{
+    dfs_file_t *file;
+    bool open = false;
+
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_FOREACH (file, &dfs->files, link)
+    if (file->inode == inode || inode == 0)
+        open = file->held = true;
+    pthread_mutex_unlock (&dfs->lock);
+    if (open)
+        client_hold (dfs);
+    else if (inode != 0) /* it was closed meanwhile */
+        file_release (dfs, inode);
+}
+
+void file_ref (dfs_file_t *self)
+{
+    pthread_mutex_lock (&self->dfs->lock);
+    self->refs++;
+    pthread_mutex_unlock (&self->dfs->lock);
+}
+
+void file_unref (dfs_file_t **self_p)
+{
+    dfs_file_t *self = *self_p, *other;
+    dfs_t *dfs = self->dfs;
+
+    *self_p = NULL;
+    pthread_mutex_lock (&dfs->lock);
+    bool last = --self->refs == 0, alone = true;
+    if (last)
+        TAILQ_REMOVE (&dfs->files, self, link);
+    if (last)
+        TAILQ_FOREACH (other, &dfs->files, link)
+    if (other->inode == self->inode) {
+        other->held |= self->held; /* it may have been opened since */
+        alone = false;
+    }
+    pthread_mutex_unlock (&dfs->lock);
+    if (!last)
+        return;
+    if (self->held && alone)
+        file_release (dfs, self->inode);
+    file_free (&self);
+}
+
+/* --- opening and closing --- */
+
+/* Makes the file, or finds one that somebody else has made meanwhile. */
+static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
+                   dfs_error_t *err)
+{
+    static const dfs_attr_t plain = {
+        .mode = 0644, .uid = UINT32_MAX, .gid = UINT32_MAX};
+    dfs_attr_t wanted = attr ? *attr : plain;
+
+    wanted.mode = S_IFREG | (wanted.mode & 07777);
+    return at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
+                    err);
+}
+
+static int open_it (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
+                    dfs_error_t *err)
+{
+    bool make = (flags & O_CREAT) != 0;
+    int rc = make && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
+
+    if (rc == DFS_ENOENT && make)
+        rc = create (self, at, flags, attr, err);
+    return rc;
+}
+
+/* Completes SELF, whose attributes are loaded. */
+static void set_up (dfs_file_t *self, bool writes)
+{
+    self->inode = self->attr.inode;
+    self->path[0] = 0;
+    /* Of a file with content the attributes tell how long its longest extent is. */
+    self->chunk_size = self->attr.size == 0 ? self->attr.chunk_size
+                                            : client_facts (self->dfs).chunk_size;
+    if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
+        self->chunk_size = CHUNK_SIZE_MIN;
+    self->writes = writes;
+    enter (self);
+}
+
+dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
+{
+    const uint64_t any = UINT64_MAX;
+    dfs_file_t *self = file_new (dfs, (dfs_at_t){inode, ""});
+
+    if (file_load (self, &any, err) < 0)
+        file_free (&self);
+    else
+        set_up (self, true);
+    return self;
+}
+
+dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
+                              const dfs_attr_t *attr, dfs_error_t *err)
+{
+    if (at_check (dfs, err) < 0)
+        return NULL;
+    dfs_file_t *self = file_new (dfs, at);
+    int rc = open_it (self, at, flags, attr, err);
+    if (rc < 0) {
+        file_free (&self);
+        return NULL;
+    }
+    set_up (self, (flags & O_ACCMODE) != O_RDONLY);
+    if ((flags & O_TRUNC) && self->writes && self->attr.size > 0)
+        dfs_file_truncate (self, 0, NULL);
+    return self;
+}
+
+void dfs_file_discard (dfs_file_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    file_forget (self);
+    pthread_mutex_unlock (&self->lock);
+}
+
+void dfs_file_close (dfs_file_t **self_p)
+{
+    dfs_file_t *self = self_p ? *self_p : NULL;
+    dfs_error_t err;
+
+    if (!self)
+        return;
+    /* One of dfs_file_open has nothing of the handle, which may be gone: old programs
+     * got away with that. After a fork what was written is the parent's to commit. */
+    if (self->inode == 0 || client_check (self->dfs, NULL) < 0) {
+        file_free (self_p);
+        return;
+    }
+    if (file_commit (self, false, &err) < 0) {
+        client_log (self->dfs, LOG_ERROR, "not_committed inode=%llu err=\"%s\"",
+                    (unsigned long long)self->inode, err.text);
+        dfs_file_discard (self);
+    }
+    file_unref (self_p);
+}
+
+/* --- its attributes --- */
+
+int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
+{
+    int rc = client_check (self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    pthread_mutex_lock (&self->lock);
+    *attr = self->attr;
+    attr->size = overlay_size (&self->sending, file_below (self));
+    attr->size = overlay_size (&self->dirty, attr->size);
+    attr->hole_bytes = file_hole_bytes (self, attr->size);
+    int fields = self->set_fields | self->sent_fields;
+    if (fields && self->changed_ns > attr->ctime_ns)
+        attr->ctime_ns = self->changed_ns;
+    if (fields & DFS_ATTR_MODE)
+        attr->mode = (attr->mode & S_IFMT) | (self->set.mode & 07777);
+    if (fields & DFS_ATTR_UID)
+        attr->uid = self->set.uid;
+    if (fields & DFS_ATTR_GID)
+        attr->gid = self->set.gid;
+    if (fields & DFS_ATTR_MTIME)
+        attr->mtime_ns = self->set.mtime_ns;
+    if (fields & DFS_ATTR_ATIME)
+        attr->atime_ns = self->set.atime_ns;
+    pthread_mutex_unlock (&self->lock);
+    return 0;
+}
+
+/* Attributes of a file that has something to commit go along with that. */
+static bool set_later (dfs_file_t *self, const dfs_attr_t *attr, int fields)
+{
+    pthread_mutex_lock (&self->lock);
+    bool later = self->committing || !overlay_is_empty (&self->dirty);
+    if (later && (fields & DFS_ATTR_MODE))
+        self->set.mode = attr->mode;
+    if (later && (fields & DFS_ATTR_UID))
+        self->set.uid = attr->uid;
+    if (later && (fields & DFS_ATTR_GID))
+        self->set.gid = attr->gid;
+    if (later && (fields & DFS_ATTR_MTIME))
+        self->set.mtime_ns = attr->mtime_ns;
+    if (later && (fields & DFS_ATTR_ATIME))
+        self->set.atime_ns = attr->atime_ns;
+    if (later) {
+        self->set_fields |= fields;
+        self->changed_ns = (int64_t)clock_wall ();
+    }
+    pthread_mutex_unlock (&self->lock);
+    return later;
+}
+
+int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
+                      dfs_error_t *err)
+{
+    dfs_attr_t after;
+    if (fields & DFS_ATTR_SIZE) {
+        int rc = dfs_file_truncate (self, attr->size, err);
+        if (rc < 0)
+            return rc;
+    }
+    fields &= ~DFS_ATTR_SIZE;
+    if (fields == 0 || set_later (self, attr, fields))
+        return 0;
+    int rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields,
+                             &after, err);
+    pthread_mutex_lock (&self->lock);
+    if (rc == 0 && after.layout == self->attr.layout)
+        self->attr = after;
+    pthread_mutex_unlock (&self->lock);
+    return rc;
+}
+
+int dfs_file_refresh (dfs_file_t *self, dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    uint64_t version = self->attr.version;
+    pthread_mutex_unlock (&self->lock);
+    int rc = file_load (self, NULL, err);
+    pthread_mutex_lock (&self->lock);
+    bool newer = self->attr.version != version;
+    pthread_mutex_unlock (&self->lock);
+    return rc < 0 ? rc : newer;
+}
+
+int dfs_file_revalidate (dfs_file_t *self, dfs_error_t *err)
+{
+    return file_renew (self, err);
+}
+
+bool dfs_file_lost_locks (const dfs_file_t *self)
+{
+    return self->lost;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A range of an open file for a function: the machinery of dfs_get, which has much on
+ * its way at once and checks whole chunks. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "client/lib/file/file.h"
+
+#define SHORT (256 * 1024) /* read in one go */
+
+static int know_version (dfs_file_t *self, file_version_t *version, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (;;) {
+        pthread_mutex_lock (&self->lock);
+        file_version (self, version);
+        pthread_mutex_unlock (&self->lock);
+        if (version->handle_len > 0 || rc < 0)
+            return rc;
+        rc = file_renew (self, err);
+    }
+}
+
+static int pass (dfs_file_t *self, call_t *call, const file_version_t *version,
+                 uint64_t len, uint64_t offset, dfs_take_f *take, void *arg,
+                 dfs_error_t *err)
+{
+    void *data = len <= SHORT ? malloc (len) : NULL;
+    const file_sink_t to = {
+        .buf = data, .take = len <= SHORT ? NULL : take, .arg = arg};
+    extents_t known = {0};
+
+    assert (data || len > SHORT);
+    pthread_mutex_lock (&self->lock);
+    if (version->number == self->attr.layout)
+        extents_copy (&self->extents, offset, offset + len, &known);
+    pthread_mutex_unlock (&self->lock);
+    int rc = file_range (call, self->path, self->inode, version, &known, to, len,
+                         offset, NULL, err);
+    if (data && rc == 0 && take (data, len, arg) != 0)
+        rc = fail (err, DFS_ECANCELED, "canceled");
+    free (data);
+    extents_clear (&known);
+    return rc;
+}
+
+int64_t dfs_file_pass (dfs_file_t *self, uint64_t len, uint64_t offset,
+                       dfs_take_f *take, void *arg, dfs_error_t *err)
+{
+    file_version_t version;
+    call_t call;
+    int rc = call_begin (&call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = self->writes ? dfs_file_sync (self, NULL, err) : 0;
+    if (rc == 0)
+        rc = know_version (self, &version, err);
+    if (rc == 0) {
+        uint64_t left = offset < version.size ? version.size - offset : 0;
+        len = len < left ? len : left;
+    }
+    if (rc == 0 && len > 0)
+        rc = pass (self, &call, &version, len, offset, take, arg, err);
+    call_end (&call);
+    return rc < 0 ? rc : (int64_t)len;
+}

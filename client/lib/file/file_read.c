@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reading an open file: the machinery of dfs_get with memory as its target, the extents
+ * kept from one read to the next, and over that what was written here. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/file/read_ahead.h"
+#include "client/lib/get/get.h"
+
+#define EXTENTS_KEPT 4096
+#define RENEWALS     8  /* versions that may come while one is read */
+#define PARTS_MAX    32 /* of one read without a copy */
+#define FRAMES_MAX   80 /* of bytes that stay where they came */
+
+static uint64_t least (uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Bytes of the buffer that the committed version has. */
+typedef struct part {
+    size_t at, len;
+    extents_t extents; /* those that are known */
+} part_t;
+
+/* The file at one moment: what was written here is in the buffer already. */
+typedef struct view {
+    file_version_t version;
+    size_t len; /* that the read will give */
+    part_t *parts;
+    size_t n;
+} view_t;
+
+static void add_part (view_t *view, const dfs_file_t *self, size_t at, size_t len,
+                      uint64_t offset)
+{
+    view->parts = realloc (view->parts, (view->n + 1) * sizeof *view->parts);
+    assert (view->parts);
+    part_t *part = &view->parts[view->n++];
+    *part = (part_t){.at = at, .len = len};
+    extents_copy (&self->extents, offset, offset + len, &part->extents);
+}
+
+static void view_clear (view_t *view)
+{
+    for (size_t i = 0; i < view->n; i++)
+        extents_clear (&view->parts[i].extents);
+    free (view->parts);
+    memset (view, 0, sizeof *view);
+}
+
+/* False when the committed version must be asked for first. */
+static bool take_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offset,
+                       view_t *view)
+{
+    uint64_t base = file_below (self);
+    uint64_t sent = overlay_size (&self->sending, base);
+    uint64_t size = overlay_size (&self->dirty, sent);
+
+    *view = (view_t){.len = offset < size ? least (len, size - offset) : 0};
+    file_version (self, &view->version);
+    for (size_t at = 0, n; at < view->len; at += n) {
+        uint64_t from = offset + at;
+        n = view->len - at;
+        if (overlay_read (&self->dirty, sent, buf + at, from, &n) ||
+            overlay_read (&self->sending, base, buf + at, from, &n))
+            continue;
+        uint64_t there = from < base ? least (n, base - from) : 0;
+        memset (buf + at + there, 0, n - there);
+        if (there > 0)
+            add_part (view, self, at, there, from);
+    }
+    return view->n == 0 || view->version.handle_len > 0;
+}
+
+int file_range (call_t *call, const char *path, uint64_t inode,
+                const file_version_t *version, extents_t *known, file_sink_t to,
+                size_t len, uint64_t offset, const dfs_get_options_t *options,
+                dfs_error_t *err)
+{
+    dfs_get_item_t item = {.source = path, .fd = -1, .offset = offset, .length = len};
+    get_t *get = get_new (call->dfs, &item, 1, options);
+    get_file_t *file = get_file_new (get, &item);
+
+    get->next_item = get->opened_items = 1;
+    file->inode = inode;
+    file->layout = version->number;
+    file->size = version->size;
+    file->begin = file->next = offset;
+    file->end = offset + len;
+    file->target.kind = to.take ? TARGET_STREAM : TARGET_MEMORY;
+    file->target.take = to.take;
+    file->target.take_arg = to.arg;
+    file->target.memory = to.buf;
+    file->frames = to.frames;
+    memcpy (file->handle, version->handle, version->handle_len);
+    file->handle_len = version->handle_len;
+    file->extents = *known;
+    memset (known, 0, sizeof *known);
+    file->lend = known;
+    get_file_stage (file, FILE_CUTTING);
+    int rc = get_run (get, call, err);
+    get_destroy (&get);
+    return rc;
+}
+
+/* As file_fetch, for CALL; KNOWN, which is taken, may have extents of that range. */
+static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
+                  extents_t *known, file_sink_t to, size_t len, uint64_t offset,
+                  dfs_error_t *err)
+{
+    bool missed = known->n == 0;
+    int rc = file_range (call, self->path, self->inode, version, known, to, len, offset,
+                         NULL, err);
+    extents_t extents = *known;
+
+    memset (known, 0, sizeof *known);
+    pthread_mutex_lock (&self->lock);
+    if (missed && extents.n <= EXTENTS_KEPT && version->number == self->attr.layout) {
+        extents_t before = self->extents;
+        self->extents = extents;
+        extents = before;
+    }
+    pthread_mutex_unlock (&self->lock);
+    extents_clear (&extents);
+    return rc;
+}
+
+/* For bytes of many extents, or nobody knows how many: who reads them would look for
+ * each, which may be a small part of the frame that it came in. */
+static get_frame_t *one_frame (size_t len)
+{
+    get_frame_t *frame = calloc (1, sizeof *frame);
+
+    assert (frame);
+    if (zmq_msg_init_size (&frame->bytes, len) != 0)
+        abort ();
+    frame->data = zmq_msg_data (&frame->bytes);
+    frame->len = len;
+    return frame;
+}
+
+int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
+                size_t len, uint64_t offset, dfs_error_t *err)
+{
+    extents_t known = {0};
+    call_t call;
+    int rc = call_begin (&call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    pthread_mutex_lock (&self->lock);
+    if (version->number == self->attr.layout)
+        extents_copy (&self->extents, offset, offset + len, &known);
+    pthread_mutex_unlock (&self->lock);
+    if (to.frames && (known.n == 0 || known.n > FRAMES_MAX || known.more)) {
+        *to.frames = one_frame (len);
+        to = (file_sink_t){.buf = zmq_msg_data (&(*to.frames)->bytes)};
+    }
+    rc = fetch (self, &call, version, &known, to, len, offset, err);
+    call_end (&call);
+    return rc;
+}
+
+/* What was fetched ahead need not be asked for. */
+static size_t take_ahead (dfs_file_t *self, const view_t *view, uint8_t *buf,
+                          size_t len, uint64_t offset)
+{
+    size_t got = 0;
+    lent_t lent;
+
+    pthread_mutex_lock (&self->lock);
+    while (got < len &&
+           ahead_lend (self, view->version.number, len - got, offset + got, &lent)) {
+        pthread_mutex_unlock (&self->lock);
+        memcpy (buf + got, lent.data, lent.len);
+        got += lent.len;
+        pthread_mutex_lock (&self->lock);
+        ahead_return (self, &lent);
+    }
+    pthread_mutex_unlock (&self->lock);
+    return got;
+}
+
+/* Nor need holes, and what came along with the extents: it was checked then. */
+static size_t take_known (const extents_t *known, uint8_t *buf, size_t len,
+                          uint64_t offset)
+{
+    const extent_t *extent;
+    size_t got = 0;
+
+    while (got < len && (extent = extents_find (known, offset + got)) &&
+           (extent->data || extent->kind == EXTENT_HOLE)) {
+        uint64_t skip = offset + got - extent->offset;
+        size_t n = least (len - got, extent->length - skip);
+        if (extent->data)
+            memcpy (buf + got, extent->data + extent->chunk_offset + skip, n);
+        else
+            memset (buf + got, 0, n);
+        got += n;
+    }
+    return got;
+}
+
+static int read_part (dfs_file_t *self, call_t *call, const view_t *view, part_t *part,
+                      uint8_t *buf, uint64_t offset, dfs_error_t *err)
+{
+    buf += part->at;
+    offset += part->at;
+    size_t got = take_ahead (self, view, buf, part->len, offset);
+    got += take_known (&part->extents, buf + got, part->len - got, offset + got);
+    if (got == part->len)
+        return 0;
+    extents_trim (&part->extents, offset + got);
+    return fetch (self, call, &view->version, &part->extents,
+                  (file_sink_t){.buf = buf + got}, part->len - got, offset + got, err);
+}
+
+ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
+                       dfs_error_t *err)
+{
+    view_t view;
+    call_t call;
+    size_t got;
+    int rc = call_begin (&call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    for (int renewed = 0;;) {
+        pthread_mutex_lock (&self->lock);
+        bool ready = take_view (self, buf, len, offset, &view);
+        pthread_mutex_unlock (&self->lock);
+        for (size_t k = 0; ready && rc == 0 && k < view.n; k++)
+            rc = read_part (self, &call, &view, &view.parts[k], buf, offset, err);
+        got = view.len;
+        view_clear (&view);
+        /* That version may be too old to be read on. While it is not even known, as one
+         * commit follows the other, nothing was read. */
+        if (ready && (rc != DFS_ESTALE || self->inode == 0 || renewed++ == RENEWALS))
+            break;
+        rc = file_renew (self, err);
+        if (rc < 0)
+            break;
+    }
+    if (rc == 0 && got > 0) {
+        pthread_mutex_lock (&self->lock);
+        ahead_note (self, offset, got);
+        pthread_mutex_unlock (&self->lock);
+    }
+    call_end (&call);
+    return rc < 0 ? rc : (ssize_t)got;
+}
+
+/* --- without a copy --- */
+
+/* With the lock, which is let go meanwhile: what was read ahead of LEN bytes at OFFSET,
+ * in up to PARTS_MAX parts. Returns how many; 0: not all of it is there. */
+static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, lent_t *parts)
+{
+    uint64_t number = self->attr.layout;
+    size_t got = 0;
+    int n = 0;
+
+    while (n < PARTS_MAX && got < len &&
+           ahead_lend (self, number, len - got, offset + got, &parts[n]))
+        got += parts[n++].len;
+    if (got == len)
+        return n;
+    while (n > 0)
+        ahead_return (self, &parts[--n]);
+    return 0;
+}
+
+/* Returns how much USE got; 0: it was not called. */
+static size_t lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *use,
+                    void *arg)
+{
+    struct iovec list[PARTS_MAX];
+    lent_t parts[PARTS_MAX];
+    uint64_t size = self->attr.size;
+    int n = 0;
+
+    len = offset < size ? least (len, size - offset) : 0;
+    if (overlay_is_empty (&self->dirty) && overlay_is_empty (&self->sending))
+        n = lend_all (self, len, offset, parts);
+    if (n == 0)
+        return 0;
+    pthread_mutex_unlock (&self->lock);
+    for (int i = 0; i < n; i++)
+        list[i] = (struct iovec){(void *)(uintptr_t)parts[i].data, parts[i].len};
+    use (list, n, arg);
+    pthread_mutex_lock (&self->lock);
+    for (int i = 0; i < n; i++)
+        ahead_return (self, &parts[i]);
+    ahead_note (self, offset, len);
+    return len;
+}
+
+ssize_t dfs_file_lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *use,
+                       void *arg, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    bool counts = self->inode != 0; /* it may be closed once USE was called */
+    if (counts)
+        file_ref (self);
+    pthread_mutex_lock (&self->lock);
+    ssize_t got = (ssize_t)lend (self, len, offset, use, arg);
+    pthread_mutex_unlock (&self->lock);
+    if (got == 0) {
+        struct iovec whole = {.iov_base = malloc (len + 1)};
+        assert (whole.iov_base);
+        got = dfs_file_read (self, whole.iov_base, len, offset, err);
+        whole.iov_len = got > 0 ? (size_t)got : 0;
+        if (got >= 0)
+            use (&whole, 1, arg);
+        free (whole.iov_base);
+    }
+    if (counts)
+        file_unref (&self);
+    call_end (&call);
+    return got;
+}

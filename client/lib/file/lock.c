@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Locks. Who waits for one asks again, at first soon: the broker keeps no queue. */
+#include "client/lib/file/lock.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/file/pending_change.h"
+#include "client/lib/session/async.h"
+#include "client/lib/session/at.h"
+#include "common/clock.h"
+#include "common/thread/thread.h"
+#include "common/units.h"
+#include "msgs/transport/envelope.h"
+
+#define AGAIN_MIN   (2 * MS)
+#define AGAIN_MAX   (500 * MS)
+#define SAY_EVERY   (5 * SEC)
+#define SILENCE     (20 * SEC) /* brokers count to 30 */
+#define RELEASE_MAX 1024       /* inodes in one entry */
+#define LAST_WAIT   (2 * SEC)  /* of a program that ends */
+
+/* Bytes that an owner has locked, one way or the other. */
+typedef struct lock_range {
+    TAILQ_ENTRY (lock_range) link;
+    uint64_t inode, owner, from, to;
+    bool flock;
+} range_t;
+
+/* --- what is locked, under the lock of the handle --- */
+
+static void add_range (dfs_t *dfs, range_t what)
+{
+    range_t *range = malloc (sizeof *range);
+
+    assert (range);
+    *range = what;
+    TAILQ_INSERT_TAIL (&dfs->locks, range, link);
+}
+
+/* LOCK was set on INODE: it takes the place of what its owner had there. */
+static void note (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+{
+    range_t *range, *next;
+    range_t now = {.inode = inode,
+                   .owner = lock->owner,
+                   .from = lock->offset,
+                   .to = lock->length ? lock->offset + lock->length : UINT64_MAX,
+                   .flock = lock->flock};
+
+    pthread_mutex_lock (&dfs->lock);
+    for (range = TAILQ_FIRST (&dfs->locks); range; range = next) {
+        range_t old = *range;
+        next = TAILQ_NEXT (range, link);
+        if (old.inode != inode || old.owner != now.owner || old.flock != now.flock ||
+            old.from >= now.to || old.to <= now.from)
+            continue;
+        TAILQ_REMOVE (&dfs->locks, range, link);
+        free (range);
+        uint64_t end = old.to;
+        old.to = now.from;
+        if (old.from < old.to)
+            add_range (dfs, old);
+        old.from = now.to;
+        old.to = end;
+        if (old.from < old.to)
+            add_range (dfs, old);
+    }
+    if (lock->type != DFS_LOCK_NONE)
+        add_range (dfs, now);
+    pthread_mutex_unlock (&dfs->lock);
+}
+
+/* Up to RELEASE_MAX inodes that have locks, which are forgotten. */
+static size_t take_inodes (dfs_t *dfs, uint64_t *inodes)
+{
+    range_t *range, *next;
+    size_t n = 0;
+
+    pthread_mutex_lock (&dfs->lock);
+    for (range = TAILQ_FIRST (&dfs->locks); range; range = next) {
+        next = TAILQ_NEXT (range, link);
+        size_t i = 0;
+        while (i < n && inodes[i] != range->inode)
+            i++;
+        if (i == RELEASE_MAX)
+            continue;
+        inodes[i] = range->inode;
+        n += i == n;
+        TAILQ_REMOVE (&dfs->locks, range, link);
+        free (range);
+    }
+    pthread_mutex_unlock (&dfs->lock);
+    return n;
+}
+
+/* --- when they are lost --- */
+
+void locks_lose (dfs_t *dfs)
+{
+    uint64_t inodes[RELEASE_MAX];
+    dfs_file_t *file;
+    size_t n, lost = 0;
+
+    while ((n = take_inodes (dfs, inodes)) > 0) {
+        lost += n;
+        pthread_mutex_lock (&dfs->lock);
+        TAILQ_FOREACH (file, &dfs->files, link)
+        for (size_t i = 0; i < n; i++)
+            if (file->inode == inodes[i])
+                file->lost = true;
+        pthread_mutex_unlock (&dfs->lock);
+    }
+    if (lost == 0)
+        return;
+    late_stop (dfs);
+    client_log (dfs, LOG_ERROR, "locks_lost files=%zu", lost);
+}
+
+void client_hold (dfs_t *dfs)
+{
+    if (client_check (dfs, NULL) == 0 && !atomic_exchange (&dfs->holds, true))
+        mailbox_push (dfs->mail, dfs);
+}
+
+static void say (dfs_t *dfs)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Ping body = DFS__PING__INIT;
+    zmq_msg_t msg;
+
+    env.version = ENVELOPE_VERSION;
+    env.body_case = DFS__ENVELOPE__BODY_PING;
+    env.ping = &body;
+    zmq_msg_init_size (&msg, dfs__envelope__get_packed_size (&env));
+    dfs__envelope__pack (&env, zmq_msg_data (&msg));
+    if (conn_send (dfs->conn, &msg) < 0)
+        zmq_msg_close (&msg);
+}
+
+void locks_watch (dfs_t *dfs)
+{
+    uint64_t now = clock_boot (), before = dfs->locks_seen;
+
+    dfs->locks_seen = now;
+    /* This program was stopped, or slept, or the brokers are out of reach. */
+    if ((before && now - before >= SILENCE) ||
+        clock_mono () - conn_heard (dfs->conn) >= SILENCE)
+        locks_lose (dfs);
+    if (conn_up (dfs->conn) && now - dfs->locks_said >= SAY_EVERY) {
+        say (dfs);
+        dfs->locks_said = now;
+    }
+}
+
+void locks_free (dfs_t *dfs)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
+    uint64_t inodes[RELEASE_MAX];
+
+    if (dfs->timeout_ns > LAST_WAIT)
+        dfs->timeout_ns = LAST_WAIT;
+    body.inodes = inodes;
+    op.op_case = DFS__OP__OP_RELEASE;
+    op.release = &body;
+    while ((body.n_inodes = take_inodes (dfs, inodes)) > 0)
+        if (at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, NULL) < 0)
+            return; /* brokers free them after a while */
+}
+
+/* --- the call --- */
+
+static void take_lock (void *arg, const Dfs__OpResult *result)
+{
+    dfs_lock_t *lock = arg;
+
+    if (!result->lock)
+        return;
+    lock->type = (enum dfs_lock_type)result->lock->type;
+    lock->owner = result->lock->owner;
+    lock->offset = result->lock->offset;
+    lock->length = result->lock->length;
+    lock->flock = result->lock->flock;
+    lock->pid = result->lock->pid;
+}
+
+/* False: the call was interrupted meanwhile. */
+static bool rest (call_t *call, uint64_t ns)
+{
+    pthread_mutex_lock (&call->dfs->lock);
+    while (!call->interrupted && thread_cond_wait (&call->wake, &call->dfs->lock, ns))
+        ;
+    bool go_on = !call->interrupted;
+    pthread_mutex_unlock (&call->dfs->lock);
+    return go_on;
+}
+
+/* Whether the owner of LOCK has any of its bytes. */
+static bool has_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+{
+    uint64_t to = lock->length ? lock->offset + lock->length : UINT64_MAX;
+    const range_t *range;
+    bool any = false;
+
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_FOREACH (range, &dfs->locks, link)
+    any = any ||
+          (range->inode == inode && range->owner == lock->owner &&
+           range->flock == lock->flock && range->from < to && range->to > lock->offset);
+    pthread_mutex_unlock (&dfs->lock);
+    return any;
+}
+
+typedef struct doubt {
+    uint64_t inode;
+    dfs_lock_t lock;
+} doubt_t;
+
+static int give_back (dfs_t *dfs, void *arg, dfs_error_t *err)
+{
+    doubt_t *doubt = arg;
+    int rc = dfs_lock (dfs, doubt->inode, &doubt->lock, false, false, err);
+
+    free (doubt);
+    dfs->doubtful--;
+    return rc;
+}
+
+/* Nobody waited for the answer: the lock may have been given, and would stay. What the
+ * owner had there before it will let go of itself. */
+static void settle (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+{
+    if (lock->type == DFS_LOCK_NONE || has_any (dfs, inode, lock))
+        return;
+    doubt_t *doubt = malloc (sizeof *doubt);
+    assert (doubt);
+    *doubt = (doubt_t){inode, *lock};
+    doubt->lock.type = DFS_LOCK_NONE;
+    dfs->doubtful++;
+    if (!async_run (dfs, give_back, doubt)) {
+        free (doubt);
+        dfs->doubtful--;
+    }
+}
+
+/* A program that repeats an interrupted request must not have its new lock undone. */
+static int wait_for_undo (call_t *call, dfs_error_t *err)
+{
+    while (call->dfs->doubtful > 0)
+        if (!rest (call, AGAIN_MIN))
+            return fail (err, DFS_ECANCELED, "canceled");
+    return 0;
+}
+
+int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test,
+              dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLock what = DFS__OP_LOCK__INIT;
+    Dfs__Lock wanted = DFS__LOCK__INIT;
+    const dfs_lock_t own = *lock;
+    uint64_t again = AGAIN_MIN;
+    call_t call;
+    int rc = at_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    wanted.type = (Dfs__LockType)lock->type;
+    wanted.owner = lock->owner;
+    wanted.has_offset = wanted.has_length = wanted.has_pid = wanted.has_flock = true;
+    wanted.offset = lock->offset;
+    wanted.length = lock->length;
+    wanted.pid = lock->pid;
+    wanted.flock = lock->flock;
+    what.inode = inode;
+    what.lock = &wanted;
+    what.has_test = what.test = test;
+    op.op_case = DFS__OP__OP_LOCK;
+    op.lock = &what;
+    if (!test && lock->type != DFS_LOCK_NONE) {
+        client_hold (dfs);
+        if ((rc = wait_for_undo (&call, err)) < 0) {
+            call_end (&call);
+            return rc;
+        }
+    }
+    while ((rc = call_change (&call, &op, take_lock, lock, err)) == DFS_EINUSE &&
+           wait) {
+        if (!rest (&call, again)) {
+            rc = fail (err, DFS_ECANCELED, "canceled");
+            break;
+        }
+        again = 2 * again < AGAIN_MAX ? 2 * again : AGAIN_MAX;
+    }
+    if (rc == DFS_ESTALE && own.type == DFS_LOCK_NONE && !test) {
+        file_release (dfs, inode); /* another client has removed the file */
+        rc = 0;
+    }
+    if (rc == 0)
+        *lock = own; /* not who was in the way before */
+    if (rc == 0 && !test)
+        note (dfs, inode, lock);
+    else if (rc < 0 && rc != DFS_EINUSE && !test)
+        settle (dfs, inode, &own);
+    call_end (&call);
+    return rc;
+}

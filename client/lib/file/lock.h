@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What a handle has locked. Brokers free the locks of who is silent for 30 seconds, so
+ * its own count ends before that: what was written under them is committed no more. */
+#ifndef CLIENT_LIB_FILE_LOCK_H
+#define CLIENT_LIB_FILE_LOCK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+struct dfs;
+
+TAILQ_HEAD (lock_ranges, lock_range);
+
+/* In each turn of the I/O thread: lets the broker hear that this end is there, and
+ * looks whether the locks are lost. */
+void locks_watch (struct dfs *dfs);
+/* In the I/O thread: they are lost, as the session is another. */
+void locks_lose (struct dfs *dfs);
+/* Lets go of all, at the end. */
+void locks_free (struct dfs *dfs);
+
+#endif

@@ -1,0 +1,466 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/file/overlay.h"
+
+#include <assert.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ROOM_FIRST  4096
+#define SPARE_LEAST MIB /* who has written so much at a place goes on */
+
+static uint64_t least (uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t end_of (const run_t *run)
+{
+    return run->offset + run->length;
+}
+
+/* --- bytes, which several may have --- */
+
+/* Lies before them. */
+typedef struct shared {
+    _Alignas(16) atomic_uint refs;
+    spares_t *spares; /* they go there, as they have its size; NULL: to nobody */
+} shared_t;
+_Static_assert(sizeof (shared_t) + SPARE_ROOM == SPARE_SIZE, "room for the header");
+
+static shared_t *shared_of (const uint8_t *data)
+{
+    return (shared_t *)(uintptr_t)data - 1;
+}
+
+const uint8_t *overlay_share (const uint8_t *data)
+{
+    atomic_fetch_add (&shared_of (data)->refs, 1);
+    return data;
+}
+
+void overlay_unshare (const uint8_t *data)
+{
+    if (!data || atomic_fetch_sub (&shared_of (data)->refs, 1) != 1)
+        return;
+    if (shared_of (data)->spares)
+        spares_give (shared_of (data)->spares, shared_of (data));
+    else
+        free (shared_of (data));
+}
+
+/* RUN gets ROOM bytes that nobody else has, or more from SPARES. */
+static void make_own (run_t *run, size_t room, spares_t *spares)
+{
+    bool alone = !run->data || atomic_load (&shared_of (run->data)->refs) == 1;
+    shared_t *old = alone && run->data ? shared_of (run->data) : NULL;
+
+    if (old && room == run->room)
+        return;
+    bool large = spares && room >= SPARE_LEAST && room <= SPARE_ROOM;
+    shared_t *own = large ? spares_take (spares) : NULL;
+    if (own) {
+        room = SPARE_ROOM;
+        alone = !run->data;
+    } else
+        own = realloc (old, sizeof *own + room);
+    assert (own);
+    atomic_store (&own->refs, 1);
+    own->spares = room == SPARE_ROOM ? spares : NULL;
+    if (!alone) {
+        memcpy (own + 1, run->data, run->length);
+        overlay_unshare (run->data);
+    }
+    run->data = (uint8_t *)(own + 1);
+    run->room = room;
+}
+
+/* The bytes of RUN will not be those that it had. */
+static void change (run_t *run)
+{
+    run->stored = run->leaving = false;
+    if (run->data)
+        make_own (run, run->room, shared_of (run->data)->spares);
+}
+
+run_t *overlay_find (const overlay_t *self, const uint8_t *data, uint64_t length,
+                     size_t *next)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        run_t *run = &self->runs[(*next + i) % self->n];
+        if (run->data == data && run->length == length) {
+            *next += i + 1;
+            return run;
+        }
+    }
+    return NULL;
+}
+
+/* --- runs --- */
+
+static void free_run (overlay_t *self, run_t *run)
+{
+    self->memory -= run->room;
+    overlay_unshare (run->data);
+}
+
+void overlay_clear (overlay_t *self)
+{
+    for (size_t i = 0; i < self->n; i++)
+        free_run (self, &self->runs[i]);
+    free (self->runs);
+    memset (self, 0, sizeof *self);
+}
+
+bool overlay_has_content (const overlay_t *self)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (self->runs[i].kind != RUN_HOLE)
+            return true;
+    return false;
+}
+
+bool overlay_is_empty (const overlay_t *self)
+{
+    return self->n == 0 && !self->cut;
+}
+
+/* The first run that ends behind OFFSET; n when there is none. */
+static size_t find (const overlay_t *self, uint64_t offset)
+{
+    size_t lo = 0, hi = self->n;
+
+    while (lo < hi) {
+        size_t mid = lo + (hi - lo) / 2;
+        if (end_of (&self->runs[mid]) <= offset)
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    return lo;
+}
+
+/* Room for one more run at AT. */
+static run_t *insert (overlay_t *self, size_t at)
+{
+    if (self->n == self->cap) {
+        self->cap = self->cap ? 2 * self->cap : 4;
+        self->runs = realloc (self->runs, self->cap * sizeof *self->runs);
+        assert (self->runs);
+    }
+    run_t *run = &self->runs[at];
+    memmove (run + 1, run, (self->n - at) * sizeof *run);
+    memset (run, 0, sizeof *run);
+    self->n++;
+    return run;
+}
+
+static void give_room (overlay_t *self, run_t *run, uint64_t length)
+{
+    size_t room = run->room ? run->room : ROOM_FIRST;
+
+    while (room < length)
+        room *= 2;
+    self->memory -= run->room;
+    make_own (run, room, self->spares);
+    self->memory += run->room;
+}
+
+/* What is left of RUN without its first N bytes. */
+static void drop_front (run_t *run, uint64_t n)
+{
+    change (run);
+    run->offset += n;
+    run->length -= n;
+    if (run->kind == RUN_DATA)
+        memmove (run->data, run->data + n, run->length);
+    run->extent.offset += n;
+    run->extent.length -= n;
+    run->extent.chunk_offset += n;
+}
+
+static void drop_back (run_t *run, uint64_t n)
+{
+    run->length -= n;
+    run->stored = run->leaving = false;
+    run->extent.length -= n;
+}
+
+/* Parts the run at I, which goes on behind AT. */
+static void split (overlay_t *self, size_t i, uint64_t at)
+{
+    run_t *tail = insert (self, i + 1), *head = &self->runs[i];
+    uint64_t keep = at - head->offset;
+
+    *tail = *head;
+    tail->data = NULL;
+    tail->room = 0;
+    if (head->kind == RUN_DATA) {
+        give_room (self, tail, head->length - keep);
+        memcpy (tail->data, head->data + keep, head->length - keep);
+        tail->offset = at;
+        tail->length = head->length - keep;
+        tail->stored = tail->leaving = false;
+    } else {
+        drop_front (tail, keep);
+    }
+    drop_back (head, head->length - keep);
+}
+
+/* Nothing is left in [FROM, TO). Returns where a run for it belongs. */
+static size_t carve (overlay_t *self, uint64_t from, uint64_t to)
+{
+    size_t i = find (self, from), j;
+
+    if (i < self->n && self->runs[i].offset < from) {
+        if (end_of (&self->runs[i]) > to)
+            split (self, i, to);
+        drop_back (&self->runs[i], end_of (&self->runs[i]) - from);
+        i++;
+    }
+    for (j = i; j < self->n && end_of (&self->runs[j]) <= to; j++)
+        free_run (self, &self->runs[j]);
+    self->n -= j - i;
+    if (j > i && self->n > i)
+        memmove (&self->runs[i], &self->runs[j], (self->n - i) * sizeof *self->runs);
+    if (i < self->n && self->runs[i].offset < to)
+        drop_front (&self->runs[i], to - self->runs[i].offset);
+    return i;
+}
+
+/* Bytes at OFFSET up to the next that are here already; at most to the end of the
+ * chunk. */
+static uint64_t free_bytes (const overlay_t *self, uint64_t offset, uint64_t chunk_size)
+{
+    uint64_t stop = (offset / chunk_size + 1) * chunk_size;
+
+    for (size_t i = find (self, offset); i < self->n && self->runs[i].offset < stop;
+         i++)
+        if (self->runs[i].kind == RUN_DATA)
+            return self->runs[i].offset - offset;
+    return stop - offset;
+}
+
+/* Stores up to LEN bytes where none are in memory; returns how many. */
+static uint64_t add_bytes (overlay_t *self, const uint8_t *data, uint64_t len,
+                           uint64_t offset, uint64_t chunk_size)
+{
+    uint64_t n = least (len, free_bytes (self, offset, chunk_size));
+    size_t at = carve (self, offset, offset + n);
+    run_t *run = at > 0 ? &self->runs[at - 1] : NULL;
+
+    if (!run || run->kind != RUN_DATA || end_of (run) != offset ||
+        offset % chunk_size == 0) {
+        run = insert (self, at);
+        run->offset = offset;
+    }
+    change (run);
+    give_room (self, run, run->length + n);
+    memcpy (run->data + run->length, data, n);
+    run->length += n;
+    return n;
+}
+
+void overlay_write (overlay_t *self, const void *data, size_t len, uint64_t offset,
+                    uint64_t chunk_size)
+{
+    const uint8_t *next = data;
+
+    while (len > 0) {
+        size_t i = find (self, offset);
+        run_t *run = i < self->n ? &self->runs[i] : NULL;
+        uint64_t n;
+        if (run && run->offset <= offset && run->kind == RUN_DATA) {
+            n = least (len, end_of (run) - offset);
+            change (run);
+            memcpy (run->data + (offset - run->offset), next, n);
+        } else
+            n = add_bytes (self, next, len, offset, chunk_size);
+        next += n;
+        len -= n;
+        offset += n;
+    }
+    if (offset > self->end)
+        self->end = offset;
+    if (self->cut && offset > self->size)
+        self->size = offset;
+}
+
+void overlay_punch (overlay_t *self, uint64_t offset, uint64_t length)
+{
+    run_t *run = insert (self, carve (self, offset, offset + length));
+
+    *run = (run_t){.offset = offset, .length = length, .kind = RUN_HOLE};
+}
+
+void overlay_truncate (overlay_t *self, uint64_t size)
+{
+    overlay_punch (self, size, OVERLAY_END - size);
+    self->cut = true;
+    self->size = self->end = size;
+}
+
+void overlay_extent (overlay_t *self, const extent_t *extent, uint64_t index)
+{
+    uint64_t end = extent->offset + extent->length;
+    run_t *run = insert (self, carve (self, extent->offset, end));
+
+    *run = (run_t){.offset = extent->offset,
+                   .length = extent->length,
+                   .kind = extent->kind == EXTENT_HOLE ? RUN_HOLE : RUN_EXTENT,
+                   .extent = *extent,
+                   .stored = true,
+                   .index = index};
+    run->extent.data = NULL; /* the cluster has them */
+    if (end > self->end)
+        self->end = end;
+    if (self->cut && end > self->size)
+        self->size = end;
+}
+
+uint64_t overlay_size (const overlay_t *self, uint64_t below)
+{
+    if (self->append)
+        return below + self->end;
+    return self->cut ? self->size : self->end > below ? self->end : below;
+}
+
+bool overlay_rewrites (const overlay_t *self)
+{
+    uint64_t end = 0;
+
+    for (size_t i = 0; self->cut && i < self->n && self->runs[i].offset == end; i++)
+        end = end_of (&self->runs[i]);
+    return self->cut && end >= self->size;
+}
+
+const run_t *overlay_run (const overlay_t *self, uint64_t below, uint64_t offset,
+                          uint64_t *len)
+{
+    if (self->append && offset < below) {
+        *len = least (*len, below - offset);
+        return NULL;
+    }
+    offset -= self->append ? below : 0;
+    size_t i = find (self, offset);
+    const run_t *run = i < self->n ? &self->runs[i] : NULL;
+    if (!run || run->offset > offset) {
+        if (run)
+            *len = least (*len, run->offset - offset);
+        return NULL;
+    }
+    *len = least (*len, end_of (run) - offset);
+    return run;
+}
+
+bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t offset,
+                   size_t *len)
+{
+    uint64_t length = *len;
+    const run_t *run = overlay_run (self, below, offset, &length);
+
+    *len = (size_t)length;
+    if (!run || run->kind == RUN_EXTENT)
+        return false;
+    offset -= self->append ? below : 0;
+    if (run->kind == RUN_DATA)
+        memcpy (buf, run->data + (offset - run->offset), *len);
+    else
+        memset (buf, 0, *len);
+    return true;
+}
+
+void overlay_merge (overlay_t *self, overlay_t *later)
+{
+    if (overlay_is_empty (self) && self->append != later->append) {
+        self->append = later->append;
+        self->end = 0;
+    }
+    uint64_t behind = self->append ? self->end : 0;
+
+    for (size_t i = 0; i < later->n; i++) {
+        run_t from = later->runs[i];
+        from.offset += behind;
+        from.stored = false;
+        *insert (self, carve (self, from.offset, end_of (&from))) = from;
+        self->memory += from.room;
+    }
+    if (later->cut) {
+        self->cut = true;
+        self->size = later->size;
+        self->end = later->end;
+    } else if (later->end + behind > self->end)
+        self->end = later->end + behind;
+    if (self->cut && self->end > self->size)
+        self->size = self->end;
+    free (later->runs);
+    memset (later, 0, sizeof *later);
+    later->append = self->append;
+}
+
+void overlay_join (overlay_t *self, uint64_t chunk_size)
+{
+    size_t n = 0;
+
+    for (size_t i = 1; i < self->n; i++) {
+        run_t *last = &self->runs[n], *run = &self->runs[i];
+        if (last->kind != RUN_DATA || run->kind != RUN_DATA ||
+            end_of (last) != run->offset || run->offset % chunk_size == 0) {
+            self->runs[++n] = *run;
+            continue;
+        }
+        change (last);
+        give_room (self, last, last->length + run->length);
+        memcpy (last->data + last->length, run->data, run->length);
+        last->length += run->length;
+        free_run (self, run);
+    }
+    self->n = self->n ? n + 1 : 0;
+}
+
+void overlay_keep_rest (overlay_t *self, overlay_t *next, uint64_t memory,
+                        uint64_t chunk_size)
+{
+    size_t keep = self->n, i;
+
+    if (self->cut || self->n < 2)
+        return;
+    const run_t *last = &self->runs[self->n - 1];
+    if (last->kind == RUN_DATA && end_of (last) == self->end &&
+        self->end % chunk_size != 0)
+        keep--;
+    for (i = 0; i < keep && memory > 0; i++)
+        memory -= least (memory, self->runs[i].room);
+    keep = i > 0 ? i : 1;
+    uint64_t end = end_of (&self->runs[keep - 1]), base = self->append ? end : 0;
+    for (i = keep; i < self->n; i++) {
+        run_t *run = insert (next, next->n);
+        *run = self->runs[i];
+        run->offset -= base;
+        next->memory += run->room;
+    }
+    if (next->n == 0)
+        return;
+    next->append = self->append;
+    next->end = self->end - base;
+    self->n = keep;
+    self->end = least (self->end, end);
+    self->memory -= next->memory;
+}
+
+void overlay_done (overlay_t *self, size_t n)
+{
+    if (n == 0)
+        return;
+    uint64_t end = end_of (&self->runs[n - 1]);
+
+    for (size_t i = 0; i < n; i++)
+        free_run (self, &self->runs[i]);
+    self->n -= n;
+    memmove (self->runs, self->runs + n, self->n * sizeof *self->runs);
+    if (!self->append)
+        return;
+    for (size_t i = 0; i < self->n; i++)
+        self->runs[i].offset -= end;
+    self->end -= end;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A change whose answer may come late: who stops waiting for it, because the program
+ * wants its thread back or nothing has moved for too long, can wait for the same change
+ * again. So it is done once, where asking anew could do it twice. */
+#ifndef CLIENT_LIB_FILE_PENDING_CHANGE_H
+#define CLIENT_LIB_FILE_PENDING_CHANGE_H
+
+#include "client/lib/session/client.h"
+
+/* The I/O thread's, but for OP before the first late_change. */
+typedef struct late {
+    const Dfs__Op *what;     /* stays as it is until the answer is there */
+    const atomic_bool *lost; /* DFS_ESTALE when this is true before it is done */
+    TAILQ_ENTRY (late) link; /* in dfs->lates, until it is answered */
+    change_t change;
+    op_t anchor;  /* it belongs to, as no call stays as long as it may take */
+    op_t *waiter; /* NULL: nobody waits */
+    bool answered;
+    int code;
+    dfs_error_t err;
+    dfs_attr_t attr; /* afterwards; inode 0: the answer had none */
+} late_t;
+
+/* Asks for WHAT of LATE, unless that was done, and waits. Returns the result; *OPEN:
+ * that is why waiting ended, and the answer is still to come. */
+int late_change (call_t *call, late_t *late, bool *open, dfs_error_t *err);
+/* In the I/O thread: gives up those whose LOST is true. */
+void late_stop (dfs_t *dfs);
+/* Nobody will ask for the answer any more. */
+void late_drop (dfs_t *dfs, late_t *late);
+
+#endif

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/file/read_ahead.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/get/get.h"
+#include "client/lib/session/async.h"
+#include "common/clock.h"
+#include "common/thread/thread.h"
+#include "common/units.h"
+
+#define BUDGET      (64 * MIB)
+#define WINDOW_MIN  (1 * MIB)
+#define WINDOW_MAX  (16 * MIB)
+#define WINDOW_WIDE (48 * MIB) /* where many chunks are hashed side by side */
+#define PIECE_MAX   (4 * MIB)  /* pieces end at its multiples, as chunks mostly do */
+#define SLACK       (4 * MIB)  /* reads of several threads come a little out of order */
+#define QUEUED_MAX  (100 * MS) /* a piece that no thread takes on is not waited for */
+#define LOOK_AGAIN  (20 * MS)
+
+enum load_state { LOAD_QUEUED, LOAD_RUNNING, LOAD_READY, LOAD_FAILED };
+
+typedef struct ahead_piece {
+    TAILQ_ENTRY (ahead_piece) link;
+    dfs_file_t *file; /* a reference, while it is on its way */
+    enum load_state state;
+    bool dropped;  /* not in the list any more: freed by who loads it, or has it last */
+    unsigned lent; /* so often */
+    uint64_t number, offset;
+    size_t len;
+    size_t used;         /* bytes that were read */
+    get_frame_t *frames; /* its bytes, as they came */
+} piece_t;
+
+void ahead_init (ahead_t *self)
+{
+    memset (self, 0, sizeof *self);
+    TAILQ_INIT (&self->pieces);
+}
+
+static void free_piece (dfs_t *dfs, piece_t *piece)
+{
+    get_frames_free (&piece->frames);
+    atomic_fetch_sub (&dfs->ahead, piece->len);
+    free (piece);
+}
+
+static void drop (dfs_file_t *file, piece_t *piece)
+{
+    TAILQ_REMOVE (&file->ahead.pieces, piece, link);
+    piece->dropped = true;
+    if (piece->state >= LOAD_READY && piece->lent == 0)
+        free_piece (file->dfs, piece);
+}
+
+void ahead_clear (dfs_file_t *file)
+{
+    piece_t *piece;
+
+    while ((piece = TAILQ_FIRST (&file->ahead.pieces)))
+        drop (file, piece);
+    file->ahead.in_order = 0;
+}
+
+/* --- fetching --- */
+
+static int load (dfs_t *dfs, void *arg, dfs_error_t *err)
+{
+    piece_t *piece = arg;
+    dfs_file_t *file = piece->file;
+    file_version_t version;
+    int rc = 0;
+
+    pthread_mutex_lock (&file->lock);
+    piece->state = LOAD_RUNNING;
+    file_version (file, &version);
+    bool wanted =
+        !piece->dropped && version.number == piece->number && version.handle_len > 0;
+    pthread_mutex_unlock (&file->lock);
+    if (wanted)
+        rc = file_fetch (file, &version, (file_sink_t){.frames = &piece->frames},
+                         piece->len, piece->offset, err);
+    pthread_mutex_lock (&file->lock);
+    piece->state = wanted && rc == 0 ? LOAD_READY : LOAD_FAILED;
+    if (piece->dropped)
+        free_piece (dfs, piece);
+    pthread_cond_broadcast (&file->calm);
+    pthread_mutex_unlock (&file->lock);
+    file_unref (&file);
+    return 0;
+}
+
+/* Begins to fetch LEN bytes at OFFSET. */
+static bool fetch (dfs_file_t *file, uint64_t offset, size_t len)
+{
+    dfs_t *dfs = file->dfs;
+
+    if (atomic_fetch_add (&dfs->ahead, len) + len > BUDGET) {
+        atomic_fetch_sub (&dfs->ahead, len);
+        return false;
+    }
+    piece_t *piece = malloc (sizeof *piece);
+    assert (piece);
+    *piece = (piece_t){
+        .file = file, .number = file->attr.layout, .offset = offset, .len = len};
+    file_ref (file);
+    TAILQ_INSERT_TAIL (&file->ahead.pieces, piece, link);
+    if (async_run (dfs, load, piece))
+        return true;
+    piece->state = LOAD_FAILED;
+    drop (file, piece);
+    file_unref (&(dfs_file_t *){file}); /* not the last: somebody reads */
+    return false;
+}
+
+/* --- reading --- */
+
+static piece_t *find (const dfs_file_t *file, uint64_t offset)
+{
+    piece_t *piece;
+
+    TAILQ_FOREACH (piece, &file->ahead.pieces, link)
+    if (offset >= piece->offset && offset - piece->offset < piece->len)
+        return piece;
+    return NULL;
+}
+
+/* Waits until something may have changed; false: there is no use in going on. */
+static bool wait_for (dfs_file_t *file, piece_t *piece, uint64_t since)
+{
+    if (piece->state == LOAD_QUEUED && clock_mono () - since > QUEUED_MAX) {
+        drop (file, piece); /* who reads fetches it: once is enough */
+        return false;
+    }
+    if (client_interrupted (file->dfs))
+        return false;
+    thread_cond_wait (&file->calm, &file->lock, LOOK_AGAIN);
+    return true;
+}
+
+/* The first of LEN bytes of PIECE from AT on that lie in one place. */
+static lent_t first_of (piece_t *piece, size_t at, size_t len)
+{
+    static uint8_t zeros[1 * MIB]; /* of holes */
+    const get_frame_t *frame = piece->frames;
+    const uint8_t *data = zeros;
+    size_t n = sizeof zeros;
+
+    while (frame && frame->at + frame->len <= at)
+        frame = frame->next;
+    if (frame && frame->at <= at) {
+        data = frame->data + (at - frame->at);
+        n = frame->len - (at - frame->at);
+    } else if (frame && frame->at - at < n)
+        n = frame->at - at;
+    return (lent_t){piece, data, n < len ? n : len};
+}
+
+bool ahead_lend (dfs_file_t *file, uint64_t number, size_t len, uint64_t offset,
+                 lent_t *lent)
+{
+    uint64_t since = clock_mono ();
+    piece_t *piece;
+
+    while ((piece = find (file, offset)) && piece->number == number &&
+           piece->state < LOAD_READY)
+        if (!wait_for (file, piece, since))
+            return false;
+    if (!piece || piece->number != number || piece->state == LOAD_FAILED)
+        return false;
+    size_t skip = (size_t)(offset - piece->offset), there = piece->len - skip;
+    *lent = first_of (piece, skip, there < len ? there : len);
+    piece->lent++;
+    return true;
+}
+
+void ahead_return (dfs_file_t *file, const lent_t *lent)
+{
+    piece_t *piece = lent->piece;
+
+    piece->lent--;
+    piece->used += lent->len;
+    if (!piece->dropped && piece->used >= piece->len)
+        drop (file, piece);
+    else if (piece->dropped && piece->lent == 0)
+        free_piece (file->dfs, piece);
+}
+
+/* Bytes that are there, or on their way, end here. */
+static uint64_t end_of (const dfs_file_t *file)
+{
+    const piece_t *last = TAILQ_LAST (&file->ahead.pieces, ahead_pieces);
+    uint64_t end = last ? last->offset + last->len : 0;
+
+    return end > file->ahead.next ? end : file->ahead.next;
+}
+
+/* As much as was read in order so far, within limits; a wide one for who is alone. */
+static uint64_t window_of (const dfs_file_t *file)
+{
+    uint64_t window = file->ahead.next - file->ahead.began, own = 0;
+    const piece_t *piece;
+
+    TAILQ_FOREACH (piece, &file->ahead.pieces, link)
+    own += piece->len;
+    bool wide =
+        digest_lanes () > 2 && atomic_load (&file->dfs->ahead) <= own + PIECE_MAX;
+    uint64_t most = wide ? WINDOW_WIDE : WINDOW_MAX;
+    return window < WINDOW_MIN ? WINDOW_MIN : window > most ? most : window;
+}
+
+void ahead_note (dfs_file_t *file, uint64_t offset, size_t len)
+{
+    ahead_t *self = &file->ahead;
+    piece_t *first = TAILQ_FIRST (&self->pieces);
+    bool in_order = offset + SLACK >= self->next && offset <= self->next + SLACK;
+
+    if (!in_order || (first && first->number != file->attr.layout))
+        ahead_clear (file);
+    if (self->in_order++ == 0)
+        self->began = self->next = offset;
+    self->next = offset + len > self->next ? offset + len : self->next;
+    while ((first = TAILQ_FIRST (&self->pieces)) &&
+           first->offset + first->len + SLACK < self->next)
+        drop (file, first);
+    if (self->in_order == 1 || file->inode == 0) /* dfs_file_close says why */
+        return;
+    uint64_t window = window_of (file), until = self->next + window;
+    /* A wide one is filled by halves: what is asked for together is hashed together. */
+    if (window > WINDOW_MAX && end_of (file) > until - window / 2)
+        return;
+    for (uint64_t end; (end = end_of (file)) < until && end < file->attr.size;) {
+        uint64_t piece = PIECE_MAX - end % PIECE_MAX, left = file->attr.size - end;
+        piece = piece < window ? piece : window;
+        if (!fetch (file, end, (size_t)(piece < left ? piece : left)))
+            break;
+    }
+}

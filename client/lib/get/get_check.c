@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Frames of chunks are checked, hashed and written by the pool's threads. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/get/get.h"
+
+#define HELD_MAX 32           /* frames of a piece that came too early */
+#define LARGE    (256 * 1024) /* bytes that are hashed beside those of other pieces */
+
+void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)
+{
+    if (!piece->why)
+        piece->why = malloc (sizeof *piece->why);
+    assert (piece->why);
+    fail (piece->why, code, "%s", text);
+    piece->code = code;
+    piece->local = local;
+}
+
+static int check_crcs (const get_frame_t *frame, const uint8_t *data, dfs_error_t *err)
+{
+    uint32_t crcs[FRAME_BLOCKS];
+    size_t n = digest_blocks (data, frame->length, crcs);
+
+    if (n != frame->n_crcs || memcmp (crcs, frame->crcs, n * sizeof *crcs) != 0)
+        return fail (err, DFS_EDAMAGED, "CRC mismatch at offset %llu of the chunk",
+                     (unsigned long long)frame->offset);
+    return 0;
+}
+
+static int open_bytes (const get_frame_t *frame, uint8_t *data, dfs_error_t *err)
+{
+    if (frame->seal.key.cipher == AEAD_NONE ||
+        aead_open_body (&frame->seal, data, frame->length, NULL) == 0)
+        return 0;
+    return fail (err, DFS_EDAMAGED,
+                 "the data at offset %llu of the chunk was altered in transit",
+                 (unsigned long long)frame->offset);
+}
+
+static void restart (get_piece_t *piece)
+{
+    piece->next = piece->begin;
+    get_frames_free (&piece->kept);
+    get_frames_free (&piece->held);
+    if (piece->digest)
+        digest_start (piece->digest);
+}
+
+/* Bytes [next, end) of FRAME into the target. */
+static int take_bytes (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
+{
+    get_file_t *file = piece->file;
+    uint64_t end = frame->offset + frame->length;
+    uint8_t *data = zmq_msg_data (&frame->bytes);
+    int rc = piece->kind == EXTENT_CHUNK ? open_bytes (frame, data, err) : 0;
+
+    /* The SHA-256 of a whole chunk says that all of it is right. */
+    if (rc == 0 && piece->kind == EXTENT_CHUNK && !piece->whole)
+        rc = check_crcs (frame, data, err);
+
+    if (rc < 0) {
+        get_piece_remember (piece, rc, false, err->text);
+        piece->by_second = frame->second;
+        return rc;
+    }
+    data += piece->next - frame->offset;
+    uint64_t from = piece->next > piece->lo ? piece->next : piece->lo;
+    uint64_t to = end < piece->hi ? end : piece->hi;
+    if (from < to && file->frames) {
+        frame->data = data + (from - piece->next);
+        frame->len = to - from;
+        frame->at = piece->to + (from - piece->lo);
+    } else if (from < to && file->target.kind != TARGET_STREAM) {
+        if (piece->alone && !file->ready) {
+            rc = target_open (&file->target, err);
+            file->ready = rc == 0;
+        }
+        if (rc == 0)
+            rc = target_write (&file->target, data + (from - piece->next), to - from,
+                               piece->to + (from - piece->lo), err);
+        if (rc < 0) {
+            get_piece_remember (piece, rc, true, err->text);
+            return rc;
+        }
+    }
+    piece->next = end;
+    return 0;
+}
+
+static void keep (get_piece_t *piece, get_frame_t *frame)
+{
+    get_frame_t **at = &piece->kept;
+
+    while (*at)
+        at = &(*at)->next;
+    frame->next = NULL;
+    *at = frame;
+}
+
+/* Came before its turn; kept by offset. Too many mean that something is wrong: they are
+ * dropped, and the piece will be late. */
+static void hold (get_piece_t *piece, get_frame_t *frame)
+{
+    get_frame_t **at = &piece->held;
+    size_t n = 0;
+
+    while (*at && (*at)->offset < frame->offset) {
+        at = &(*at)->next;
+        n++;
+    }
+    frame->next = *at;
+    *at = frame;
+    if (n > HELD_MAX)
+        get_frames_free (&piece->held);
+}
+
+/* Digest of the thread when the piece comes in one frame, else the piece's own. */
+static digest_t *hash_of (get_piece_t *piece, const get_frame_t *frame, digest_t *own)
+{
+    if (!piece->whole)
+        return NULL;
+    if (piece->next == piece->begin && !piece->digest &&
+        frame->offset + frame->length == piece->end) {
+        digest_start (own);
+        return own;
+    }
+    if (!piece->digest)
+        piece->digest = digest_new ();
+    if (piece->next == piece->begin)
+        digest_start (piece->digest);
+    return piece->digest;
+}
+
+static void end_of_file (get_piece_t *piece, dfs_error_t *err)
+{
+    get_file_t *file = piece->file;
+    const dfs_get_item_t *item = file->item;
+
+    if (target_finish (&file->target, file->end - file->begin,
+                       item->keep_attributes ? file->mode : UINT32_MAX,
+                       item->keep_attributes ? file->mtime_ns : UINT64_MAX,
+                       file->get->options->sync, err) < 0)
+        get_piece_remember (piece, err->code, true, err->text);
+    else
+        file->ended = true;
+}
+
+/* One piece while its frames are checked. */
+typedef struct check {
+    get_piece_t *piece;
+    digest_t *own; /* the thread's */
+    digest_t *digest;
+    get_frame_t *frame;  /* taken last … */
+    const uint8_t *data; /* … whose bytes from here on are to be hashed */
+    size_t len;
+    dfs_error_t err;
+} check_t;
+
+/* What was to be hashed is: the frame may go. */
+static void hashed (check_t *self)
+{
+    const get_file_t *file = self->piece->file;
+
+    if (self->frame && (file->frames || file->target.kind == TARGET_STREAM))
+        keep (self->piece, self->frame);
+    else
+        get_frames_free (&self->frame);
+    self->frame = NULL;
+}
+
+/* A frame that came early is the next one. */
+static bool its_turn (const get_piece_t *piece)
+{
+    return piece->held && piece->held->offset <= piece->next;
+}
+
+/* Takes frames up to one with bytes to hash; false when there is none. */
+static bool next_bytes (check_t *self)
+{
+    get_piece_t *piece = self->piece;
+    get_frame_t *frame;
+
+    hashed (self);
+    while (piece->code == 0 && piece->next < piece->end &&
+           (frame = its_turn (piece) ? piece->held : piece->work)) {
+        if (frame == piece->held)
+            piece->held = frame->next;
+        else
+            piece->work = frame->next;
+        if (frame->offset > piece->next) {
+            hold (piece, frame);
+            continue;
+        }
+        frame->next = NULL;
+        uint64_t from = piece->next;
+        if (frame->offset + frame->length <= from) {
+            get_frames_free (&frame);
+            continue;
+        }
+        self->digest = hash_of (piece, frame, self->own);
+        if (take_bytes (piece, frame, &self->err) < 0) {
+            get_frames_free (&frame);
+            continue;
+        }
+        self->frame = frame;
+        self->data =
+            (const uint8_t *)zmq_msg_data (&frame->bytes) + from - frame->offset;
+        self->len = piece->next - from;
+        if (piece->whole)
+            return true;
+        hashed (self);
+    }
+    return false;
+}
+
+static void hash (check_t *self, bool more)
+{
+    for (; more; more = next_bytes (self))
+        digest_update (self->digest, self->data, self->len);
+}
+
+/* All that came is checked. */
+static void finish (check_t *self)
+{
+    get_piece_t *piece = self->piece;
+    uint8_t sha[32];
+
+    if (piece->code != 0 || piece->next < piece->end)
+        return;
+    if (piece->whole) {
+        digest_finish (self->digest, sha);
+        if (memcmp (sha, piece->key.digest, 32) != 0) {
+            get_piece_remember (
+                piece, DFS_EDAMAGED, false,
+                "the SHA-256 of the received data does not match the chunk ID");
+            restart (piece);
+            return;
+        }
+    }
+    if (piece->alone)
+        end_of_file (piece, &self->err);
+}
+
+static void check_run (job_t *job, digest_t *own)
+{
+    check_t check = {.piece = (get_piece_t *)job, .own = own};
+
+    hash (&check, next_bytes (&check));
+    finish (&check);
+}
+
+/* They go on as long as most of them have frames: what is left of the others can be
+ * hashed beside the next pieces. */
+static void check_together (job_t *const jobs[], size_t n, digest_t *const own[])
+{
+    check_t checks[DIGEST_LANES];
+    size_t used, going;
+
+    for (size_t i = 0; i < n; i++)
+        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i], .own = own[i]};
+    do {
+        digest_input_t inputs[DIGEST_LANES];
+
+        used = going = 0;
+        for (check_t *check = checks; check < checks + n; check++)
+            if (next_bytes (check)) {
+                inputs[used++] =
+                    (digest_input_t){check->digest, check->data, check->len};
+                going += check->piece->work != NULL;
+            }
+        digest_update_all (inputs, used);
+    } while (2 * going > n);
+    for (check_t *check = checks; check < checks + n; check++) {
+        /* Nothing comes any more for the sake of what came early. */
+        hash (check, its_turn (check->piece) && next_bytes (check));
+        hashed (check);
+        finish (check);
+    }
+}
+
+bool get_goes_beside (const get_piece_t *piece, uint64_t bytes)
+{
+    return piece->whole && bytes >= LARGE;
+}
+
+void get_check_job (get_piece_t *piece)
+{
+    piece->job.run = check_run;
+    piece->job.together =
+        get_goes_beside (piece, piece->work_bytes) ? check_together : NULL;
+}

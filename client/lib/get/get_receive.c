@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What the streams of workers have brought goes to the gets that asked for it. */
+#include "client/lib/get/get.h"
+#include "msgs/frames/bundle.h"
+
+#define BURST 64 /* messages in one turn of the loop */
+
+bool get_receives (const dfs_t *dfs)
+{
+    return dfs->gets > 0 && dfs->frames_queued < get_window (dfs) / 4 * 3;
+}
+
+/* The frames in BYTES, which SEAL opens. */
+static int take_bundle (dfs_t *dfs, zmq_msg_t *bytes, const aead_body_t *seal,
+                        dfs_error_t *err)
+{
+    static const aead_body_t opened = {.key.cipher = AEAD_NONE};
+    uint8_t *data = zmq_msg_data (bytes);
+    size_t len = zmq_msg_size (bytes), at = 0;
+    frame_t frame;
+    zmq_msg_t its;
+
+    if (aead_open_body (seal, data, len, err) < 0)
+        return DFS_EAUTH;
+    zmq_msg_init (&its);
+    int rc;
+    while ((rc = bundle_next (data, len, &at, &frame, &its, err)) == 1)
+        if (frame.session == dfs->session)
+            get_frame (dfs, &frame, &its, &opened);
+    zmq_msg_close (&its);
+    return rc < 0 ? rc : 1;
+}
+
+void get_receive (dfs_t *dfs)
+{
+    dfs_error_t err = {0};
+    aead_body_t body;
+    frame_t frame;
+
+    for (int i = 0; i < BURST && get_receives (dfs); i++) {
+        zmq_msg_t bytes;
+        zmq_msg_init (&bytes);
+        int rc = streams_recv (dfs->streams, &frame, &bytes, &body, &err);
+        if (rc == 1 && frame.kind == FRAME_BUNDLE)
+            rc = take_bundle (dfs, &bytes, &body, &err);
+        else if (rc == 1 && frame.session == dfs->session)
+            get_frame (dfs, &frame, &bytes, &body);
+        if (rc < 0)
+            client_log (dfs, LOG_WARN, "bad_frame err=\"%s\"", err.text);
+        zmq_msg_close (&bytes);
+        if (rc == 0)
+            break;
+    }
+}

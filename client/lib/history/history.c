@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What happened to a path, and what was removed from a directory. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_past.h"
+#include "client/lib/history/point_in_time.h"
+#include "client/lib/session/client.h"
+#include "client/lib/util/attr.h"
+
+static char *text_of (const ProtobufCBinaryData *bytes)
+{
+    char *text = malloc (bytes->len + 1);
+
+    assert (text);
+    memcpy (text, bytes->data, bytes->len);
+    text[bytes->len] = 0;
+    return text;
+}
+
+static int tell (const Dfs__HistoryRow *row,
+                 int (*each) (const dfs_event_t *event, void *arg), void *arg)
+{
+    char *path = row->has_path ? text_of (&row->path) : NULL;
+    dfs_event_t event = {.what = (enum dfs_what)row->what,
+                         .version = row->index,
+                         .time_ns = row->time_ns,
+                         .size = row->size,
+                         .user = row->user ? row->user : "",
+                         .path = path};
+    int rc = each (&event, arg);
+
+    free (path);
+    return rc;
+}
+
+static int history_here (dfs_t *dfs, const char *path, bool by_name, size_t max,
+                         int (*each) (const dfs_event_t *event, void *arg), void *arg,
+                         dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__History body = DFS__HISTORY__INIT;
+    Dfs__Envelope *reply = NULL;
+
+    body.path.data = (uint8_t *)(uintptr_t)path;
+    body.path.len = strlen (path);
+    body.has_name = body.name = by_name;
+    body.has_limit = max > 0;
+    body.limit = (uint32_t)(max < UINT32_MAX ? max : UINT32_MAX);
+    env.body_case = DFS__ENVELOPE__BODY_HISTORY;
+    env.history = &body;
+    int rc = past_question (dfs, &env, &reply, err);
+    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_HISTORY_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    for (size_t i = 0; rc == 0 && i < reply->history_reply->n_rows; i++)
+        rc = tell (reply->history_reply->rows[i], each, arg);
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_history (dfs_t *dfs, const char *path, bool by_name, size_t max,
+                 int (*each) (const dfs_event_t *event, void *arg), void *arg,
+                 dfs_error_t *err)
+{
+    int rc;
+
+    ROUTE (dfs, path, false, rc, err,
+           history_here (dfs, path, by_name, max, each, arg, err));
+    return rc;
+}
+
+/* --- removed names --- */
+
+typedef struct page {
+    uint8_t cursor[8192];
+    size_t len;
+} page_t;
+
+static int show (const Dfs__Listing *page,
+                 int (*each) (const dfs_removed_t *removed, void *arg), void *arg)
+{
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < page->n_entries; i++) {
+        const Dfs__ListEntry *e = page->entries[i];
+        char *path = text_of (&e->path);
+        dfs_removed_t removed = {.path = path,
+                                 .version = e->removed,
+                                 .time_ns = e->removed_ns,
+                                 .user = e->removed_by ? e->removed_by : ""};
+        attr_to_stat (e->attr, &removed.st);
+        attr_target (e->attr, &removed.st);
+        rc = each (&removed, arg);
+        dfs_stat_clear (&removed.st);
+        free (path);
+    }
+    return rc;
+}
+
+int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
+                 int (*each) (const dfs_removed_t *removed, void *arg), void *arg,
+                 dfs_error_t *err)
+{
+    page_t *at = calloc (1, sizeof *at);
+    bool more = true;
+    int rc = 0;
+
+    assert (at);
+    while (rc == 0 && more) {
+        Dfs__Envelope env = DFS__ENVELOPE__INIT;
+        Dfs__List body = DFS__LIST__INIT;
+        Dfs__Envelope *reply = NULL;
+
+        body.path.data = (uint8_t *)(uintptr_t)path;
+        body.path.len = strlen (path);
+        body.has_recursive = body.has_removed = body.removed = true;
+        body.recursive = recursive;
+        body.has_cursor = at->len > 0;
+        body.cursor.data = at->cursor;
+        body.cursor.len = at->len;
+        env.body_case = DFS__ENVELOPE__BODY_LIST;
+        env.list = &body;
+        rc = past_question (dfs, &env, &reply, err);
+        if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_LISTING ||
+                        reply->listing->cursor.len > sizeof at->cursor))
+            rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+        if (rc == 0) {
+            const Dfs__Listing *page = reply->listing;
+            more = page->has_cursor;
+            at->len = page->cursor.len;
+            if (at->len > 0)
+                memcpy (at->cursor, page->cursor.data, at->len);
+            rc = show (page, each, arg);
+        }
+        if (reply)
+            dfs__envelope__free_unpacked (reply, NULL);
+    }
+    free (at);
+    return rc;
+}

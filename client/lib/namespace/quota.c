@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* dfs_usage, dfs_quotas, dfs_has_quotas, dfs_quota_set. */
+#include "client/lib/namespace/quota.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/session/at.h"
+
+enum { ASKED = 512 /* paths in one question */, DEPTH = 2048 };
+
+/* --- questions --- */
+
+typedef struct asked {
+    size_t first, n;
+    quota_told_f told;
+    void *arg;
+} asked_t;
+
+static int take (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+{
+    const asked_t *asked = arg;
+
+    if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
+        env->stat_reply->n_results != asked->n)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    for (size_t i = 0; i < asked->n; i++) {
+        const Dfs__StatResult *result = env->stat_reply->results[i];
+        asked->told (asked->first + i, result->code,
+                     result->code < 0 ? NULL : result->attr, asked->arg);
+    }
+    return 0;
+}
+
+static int ask (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
+                asked_t *asked, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Stat body = DFS__STAT__INIT;
+    call_t call;
+    int rc = at_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    body.paths = (ProtobufCBinaryData *)(uintptr_t)paths;
+    body.n_paths = asked->n;
+    body.path_bases = &base;
+    body.n_path_bases = base != 0;
+    body.has_follow = body.has_quotas = true;
+    body.follow = body.quotas = true;
+    env.body_case = DFS__ENVELOPE__BODY_STAT;
+    env.stat = &body;
+    rc = call_ask (&call, &env, 0, take, asked, err);
+    call_end (&call);
+    return rc;
+}
+
+int quota_ask (dfs_t *dfs, const char *const *paths, size_t n, quota_told_f told,
+               void *arg, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (size_t first = 0; rc == 0 && first < n; first += ASKED) {
+        ProtobufCBinaryData list[ASKED];
+        asked_t asked = {first, n - first < ASKED ? n - first : ASKED, told, arg};
+        for (size_t i = 0; i < asked.n; i++)
+            list[i] = at_path ((dfs_at_t){0, paths[first + i]});
+        rc = ask (dfs, list, 0, &asked, err);
+    }
+    return rc;
+}
+
+typedef struct search {
+    uint64_t inode;
+    size_t found; /* number of the path, and 1 more */
+} search_t;
+
+static void compare (size_t i, int code, const Dfs__Attr *attr, void *arg)
+{
+    search_t *search = arg;
+
+    if (code == 0 && attr && attr->inode == search->inode)
+        search->found = i + 1;
+}
+
+char *quota_directory (dfs_t *dfs, const char *path, uint64_t inode)
+{
+    char **above = calloc (DEPTH, sizeof *above), *found = NULL;
+    search_t search = {.inode = inode};
+    size_t n = 0;
+
+    assert (above);
+    above[n++] = strdup ("/");
+    for (const char *p = path + strspn (path, "/"); *p && n < DEPTH;) {
+        p += strcspn (p, "/");
+        above[n++] = strndup (path, (size_t)(p - path));
+        p += strspn (p, "/");
+    }
+    if (quota_ask (dfs, (const char *const *)above, n, compare, &search, NULL) == 0 &&
+        search.found)
+        found = strdup (above[search.found - 1]);
+    while (n > 0)
+        free (above[--n]);
+    free (above);
+    return found;
+}
+
+/* --- for programs --- */
+
+static void take_usage (const Dfs__Below *from, dfs_usage_t *to)
+{
+    memset (to, 0, sizeof *to);
+    to->bytes = from->bytes;
+    to->chunks = from->chunks;
+    to->files = from->files;
+    to->directories = from->directories;
+    to->others = from->others;
+    to->quota_bytes = from->quota_bytes;
+    to->quota_files = from->quota_files;
+}
+
+typedef struct usage {
+    dfs_usage_t *out;
+    int code;
+    bool known, directory;
+} usage_t;
+
+static void use_below (size_t i, int code, const Dfs__Attr *attr, void *arg)
+{
+    usage_t *usage = arg;
+
+    (void)i;
+    usage->code = code;
+    usage->directory = attr && attr->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    usage->known = attr && attr->below;
+    if (usage->known)
+        take_usage (attr->below, usage->out);
+}
+
+static int ask_one (dfs_t *dfs, dfs_at_t at, quota_told_f told, void *arg,
+                    dfs_error_t *err)
+{
+    const ProtobufCBinaryData path = at_path (at);
+    asked_t asked = {.n = 1, .told = told, .arg = arg};
+
+    return ask (dfs, &path, at.inode, &asked, err);
+}
+
+static int usage_here (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
+{
+    usage_t usage = {.out = out};
+    int rc = ask_one (dfs, at, use_below, &usage, err);
+
+    if (rc == 0 && usage.code < 0)
+        rc = fail (err, usage.code, "%s", dfs_error_text (usage.code));
+    if (rc == 0 && !usage.directory)
+        rc = fail (err, DFS_ENOTDIR, "not a directory");
+    if (rc == 0 && !usage.known)
+        rc =
+            fail (err, DFS_EAGAIN, "the brokers have not computed directory sizes yet");
+    return rc;
+}
+
+int dfs_usage (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
+{
+    int rc;
+
+    if (at.inode)
+        return usage_here (dfs, at, out, err);
+    ROUTE (dfs, at.path, true, rc, err, usage_here (dfs, at, out, err));
+    return rc;
+}
+
+typedef struct quotas {
+    dfs_quota_t *list;
+    size_t n;
+    int code;
+} quotas_t;
+
+static void use_quotas (size_t i, int code, const Dfs__Attr *attr, void *arg)
+{
+    quotas_t *quotas = arg;
+
+    (void)i;
+    quotas->code = code;
+    if (!attr || attr->n_quotas == 0)
+        return;
+    quotas->list = calloc (attr->n_quotas, sizeof *quotas->list);
+    assert (quotas->list);
+    for (; quotas->n < attr->n_quotas; quotas->n++) {
+        const Dfs__Quota *from = attr->quotas[quotas->n];
+        quotas->list[quotas->n].inode = from->inode;
+        take_usage (from->below, &quotas->list[quotas->n].usage);
+    }
+}
+
+int dfs_quotas (dfs_t *dfs, dfs_at_t at,
+                int (*each) (const dfs_quota_t *quota, void *arg), void *arg,
+                dfs_error_t *err)
+{
+    quotas_t quotas = {.n = 0};
+    int rc = ask_one (dfs, at, use_quotas, &quotas, err);
+
+    if (rc == 0 && quotas.code < 0)
+        rc = fail (err, quotas.code, "%s", dfs_error_text (quotas.code));
+    for (size_t i = 0; rc == 0 && i < quotas.n; i++) {
+        char *path =
+            at.inode ? NULL : quota_directory (dfs, at.path, quotas.list[i].inode);
+        quotas.list[i].path = path;
+        rc = each (&quotas.list[i], arg);
+        free (path);
+    }
+    free (quotas.list);
+    return rc;
+}
+
+bool dfs_has_quotas (dfs_t *dfs)
+{
+    return client_check (dfs, NULL) == 0 && client_facts (dfs).quotas;
+}
+
+int dfs_quota_set (dfs_t *dfs, dfs_at_t at, uint64_t bytes, uint64_t files,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpQuotaSet body = DFS__OP_QUOTA_SET__INIT;
+
+    AT_PUT (body, path, at);
+    body.has_bytes = bytes != UINT64_MAX;
+    body.bytes = bytes;
+    body.has_files = files != UINT64_MAX;
+    body.files = files;
+    op.op_case = DFS__OP__OP_QUOTA_SET;
+    op.quota_set = &body;
+    return at_change (dfs, &op, at, NULL, err);
+}

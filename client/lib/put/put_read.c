@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Chunks of a put are read and hashed, by the pool's threads. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/overlay.h"
+#include "client/lib/put/put.h"
+
+_Static_assert(SLICE_MAX == FEED_BLOCK, "a slice has what a block of a stream has");
+
+/* The next LEN bytes of CHUNK, GOT from its start; fewer when a stream ends. */
+static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t len,
+                            uint64_t got, dfs_error_t *err)
+{
+    slice_pool_t *pool = chunk->put->dfs->slices;
+    uint64_t cost = slice_cost (len), offset = chunk->offset + got;
+
+    if (source->shared)
+        return slice_borrow (pool, source->memory + (offset - source->base), len,
+                             overlay_unshare, overlay_share (source->memory));
+    bool reserved = chunk->reserved >= cost;
+    slice_t *slice = slice_new (pool, len, reserved, &chunk->put->cancel);
+    if (!slice) {
+        fail (err, DFS_ECANCELED, "canceled");
+        return NULL;
+    }
+    if (reserved)
+        chunk->reserved -= cost;
+    ssize_t n =
+        source->feed
+            ? feed_read (source->feed, &slice->data, len, &chunk->put->cancel, err)
+            : source_read (source, slice->data, len, offset, &chunk->put->cancel, err);
+    if (n < 0)
+        slice_unref (&slice);
+    else
+        slice->len = (uint32_t)n;
+    return slice;
+}
+
+/* One chunk while it is read. */
+typedef struct reading {
+    put_chunk_t *chunk;
+    source_t source;
+    digest_t *digest;
+    uint64_t got;
+    bool ended; /* a stream */
+    int code;
+    dfs_error_t err;
+    bool again;    /* its digest is known from the first time */
+    bool reopened; /* the source, for this */
+    void *loaded;  /* the source's bytes */
+} reading_t;
+
+static void begin (reading_t *self)
+{
+    put_chunk_t *chunk = self->chunk;
+    size_t most = (chunk->length + SLICE_MAX - 1) / SLICE_MAX;
+
+    chunk->slices = calloc (most ? most : 1, sizeof *chunk->slices);
+    chunk->crcs =
+        realloc (chunk->crcs, (chunk->length / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
+    assert (chunk->slices && chunk->crcs);
+}
+
+/* Reads on; what is returned has to be hashed. NULL: that was all, or it failed. */
+static const slice_t *next_slice (reading_t *self)
+{
+    put_chunk_t *chunk = self->chunk;
+    uint64_t left = chunk->length - self->got;
+    uint32_t len = left < SLICE_MAX ? (uint32_t)left : SLICE_MAX;
+
+    if (self->code < 0 || self->ended || left == 0)
+        return NULL;
+    if (atomic_load (&chunk->put->cancel)) {
+        self->code = fail (&self->err, DFS_ECANCELED, "canceled");
+        return NULL;
+    }
+    if (chunk->unhashed && chunk->held) {
+        const slice_t *at_hand = chunk->slices[self->got / SLICE_MAX];
+        self->got += at_hand->len;
+        return at_hand;
+    }
+    slice_t *slice = read_slice (chunk, &self->source, len, self->got, &self->err);
+    if (!slice) {
+        self->code = self->err.code;
+        return NULL;
+    }
+    chunk->slices[chunk->n_slices++] = slice;
+    digest_blocks (slice->data, slice->len, chunk->crcs + self->got / DIGEST_BLOCK);
+    self->got += slice->len;
+    self->ended = slice->len < len;
+    return slice;
+}
+
+/* Reads all N, and hashes them side by side. */
+static void hash (reading_t *readings, size_t n)
+{
+    size_t used;
+
+    do {
+        digest_input_t inputs[DIGEST_LANES];
+
+        used = 0;
+        for (reading_t *reading = readings; reading < readings + n; reading++) {
+            const slice_t *slice = next_slice (reading);
+            if (slice)
+                inputs[used++] =
+                    (digest_input_t){reading->digest, slice->data, slice->len};
+        }
+        digest_update_all (inputs, used);
+    } while (used > 0);
+}
+
+static void finish (reading_t *self)
+{
+    if (self->code < 0)
+        return;
+    digest_finish (self->digest, self->chunk->sha);
+    self->chunk->unhashed = false;
+    self->chunk->held = true;
+}
+
+int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *digest,
+                        dfs_error_t *err)
+{
+    reading_t reading = {.chunk = chunk, .source = *source, .digest = digest};
+
+    digest_start (digest);
+    begin (&reading);
+    hash (&reading, 1);
+    finish (&reading);
+    if (reading.code < 0)
+        *err = reading.err;
+    return reading.code < 0 ? reading.code : (int64_t)reading.got;
+}
+
+/* --- jobs --- */
+
+static void open_source (reading_t *self, job_t *job, digest_t *digest)
+{
+    put_chunk_t *chunk = (put_chunk_t *)job;
+    put_file_t *file = chunk->file;
+
+    *self = (reading_t){.chunk = chunk,
+                        .source = file->source,
+                        .digest = digest,
+                        .again = chunk->state == CHUNK_REREAD};
+    digest_start (digest);
+    if (chunk->unhashed && chunk->held)
+        return;
+    if (self->source.known) {
+        self->loaded = source_load (&self->source, chunk->length, chunk->offset,
+                                    &chunk->put->cancel, &self->err);
+        self->code = self->loaded ? 0 : self->err.code;
+    } else if (self->again && self->source.fd < 0 && !self->source.memory) {
+        self->code = source_reopen (&self->source, file->item->source, &self->err);
+        self->reopened = self->code == 0;
+    }
+    if (self->code == 0)
+        begin (self);
+}
+
+static void close_source (reading_t *self)
+{
+    put_chunk_t *chunk = self->chunk;
+
+    if (self->reopened)
+        source_close (&self->source);
+    free (self->loaded);
+    if (self->code == 0 && self->again &&
+        memcmp (chunk->key.digest, chunk->sha, 32) != 0)
+        self->code =
+            fail (&self->err, DFS_ECHANGED, "%s", dfs_error_text (DFS_ECHANGED));
+    free (chunk->why); /* of a refusal before */
+    chunk->why = NULL;
+    if (self->code < 0)
+        put_chunk_remember (chunk, self->err.code, self->err.text);
+    else if (!self->again)
+        chunk->length = self->got;
+}
+
+static void read_together (job_t *const jobs[], size_t n, digest_t *const digests[])
+{
+    reading_t readings[DIGEST_LANES];
+
+    for (size_t i = 0; i < n; i++)
+        open_source (&readings[i], jobs[i], digests[i]);
+    hash (readings, n);
+    for (size_t i = 0; i < n; i++) {
+        finish (&readings[i]);
+        close_source (&readings[i]);
+    }
+}
+
+static void read_run (job_t *job, digest_t *digest)
+{
+    read_together (&job, 1, &digest);
+}
+
+static void read_only (job_t *job, digest_t *digest)
+{
+    reading_t reading;
+
+    open_source (&reading, job, digest);
+    while (next_slice (&reading))
+        ;
+    reading.chunk->held = reading.code == 0;
+    close_source (&reading);
+}
+
+void put_read_job (put_chunk_t *chunk)
+{
+    const put_t *put = chunk->put;
+    const source_t *source = &chunk->file->source;
+    bool waits = (source->stream && !chunk->held) || source->known;
+    /* One that has no memory yet waits for that of others. */
+    bool beside = chunk->length >= PUT_BESIDE && !chunk->greedy &&
+                  pool_lanes (put->dfs->pool) > 1;
+
+    /* A stream gives one chunk after the other: they are hashed when several are there,
+     * if there will be several. */
+    if (source->stream && !chunk->held)
+        chunk->unhashed = beside && (put->n_chunks > 1 || put->dfs->puts > 1);
+    chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
+    chunk->job.waits = waits;
+    chunk->job.together = beside && !waits ? read_together : NULL;
+}

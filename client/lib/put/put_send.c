@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The way of granted chunks to their first worker: a lane per worker, frames as long as
+ * socket and credit take them. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/put/put.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define SILENCE                                                                        \
+    (25 * SEC) /* the broker looks after late workers; this is for lost words */
+
+static struct chunk_queue *lane_of (put_t *put, uint32_t worker)
+{
+    for (size_t i = 0; i < put->n_lanes; i++)
+        if (put->lanes[i].worker == worker)
+            return &put->lanes[i].queue;
+    return NULL;
+}
+
+struct chunk_queue *put_lane (put_t *put, uint32_t worker)
+{
+    struct chunk_queue *queue = lane_of (put, worker);
+
+    if (queue)
+        return queue;
+    /* queues are linked to by their chunks: those stay where they are */
+    assert (put->n_lanes < PUT_LANES);
+    put_lane_t *lane = &put->lanes[put->n_lanes++];
+    lane->worker = worker;
+    TAILQ_INIT (&lane->queue);
+    return &lane->queue;
+}
+
+void put_send_start (put_chunk_t *chunk)
+{
+    bool known = chunk->put->n_lanes < PUT_LANES ||
+                 lane_of (chunk->put, chunk->targets[0]) != NULL;
+
+    if (!chunk->held && chunk->file->source.stream)
+        put_chunk_failed (chunk, DFS_EMISSING,
+                          "a chunk must be sent again, but the source is a stream that "
+                          "cannot be reread");
+    else if (!known)
+        put_chunk_again (chunk, chunk->targets[0], true, DFS_EAGAIN,
+                         "the upload is sending to too many workers at once");
+    else
+        put_chunk_move (chunk, chunk->held ? CHUNK_SEND : CHUNK_MEMORY);
+}
+
+/* PUT has chunks but CHUNK that are about to be sent, perhaps to the same worker. */
+static bool has_next (put_t *put, const put_chunk_t *chunk)
+{
+    const struct chunk_queue *lane = lane_of (put, chunk->targets[0]);
+
+    return (lane && !TAILQ_EMPTY (lane) && TAILQ_LAST (lane, chunk_queue) != chunk) ||
+           !TAILQ_EMPTY (&put->queues[CHUNK_PLACE]) ||
+           !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]);
+}
+
+/* Others than CHUNK, which is in a lane, are to be sent soon. What a stream has not
+ * given yet may take long; what was hashed beside a large one, for any put, does not.
+ */
+static bool others_follow (const put_chunk_t *chunk)
+{
+    put_t *put = chunk->put;
+    op_t *op;
+
+    if (has_next (put, chunk) || put->next_item < put->n_items ||
+        (!chunk->file->source.stream && (put->working > 0 || !TAILQ_EMPTY (&put->big))))
+        return true;
+    if (chunk->n_slices == 1)
+        return false;
+    TAILQ_FOREACH (op, &put->dfs->ops, link)
+    if (op->kind == put->op.kind && has_next ((put_t *)op, chunk))
+        return true;
+    return false;
+}
+
+/* Sends the next frame of CHUNK; 1 sent, 0 not now, negative: the worker is gone. */
+static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
+{
+    put_t *put = chunk->put;
+    size_t i = chunk->sent / SLICE_MAX;
+    slice_t *slice = chunk->slices[i];
+    frame_t frame = {
+        .kind = FRAME_DATA,
+        .session = put->dfs->session,
+        .trace = put->op.call->number,
+        .key = chunk->key,
+        .offset = chunk->sent,
+        .length = slice->len,
+        .true_len = chunk->length,
+        .stored_len = chunk->length,
+    };
+    zmq_msg_t bytes;
+
+    if (chunk->credit > 0 &&
+        chunk->sent + slice->len > chunk->consumed + chunk->credit &&
+        chunk->sent > chunk->consumed)
+        return 0;
+    frame.seq = put->dfs->frames_sent + 1;
+    if (chunk->sent + slice->len == chunk->length)
+        frame.flags |= FRAME_LAST;
+    if (chunk->credit > 0)
+        frame.flags |= FRAME_CREDIT;
+    if (chunk->n_slices == 1)
+        frame.flags |= FRAME_SMALL;
+    if (others_follow (chunk))
+        frame.flags |= FRAME_MORE;
+    if (op_hops (&put->op))
+        frame.flags |= FRAME_TRACED;
+    frame.n_crcs = (slice->len + DIGEST_BLOCK - 1) / DIGEST_BLOCK;
+    memcpy (frame.crcs, chunk->crcs + chunk->sent / DIGEST_BLOCK, 4 * frame.n_crcs);
+    if (chunk->sent == 0) {
+        frame.grant_len = (uint32_t)chunk->grant_len;
+        memcpy (frame.grant, chunk->grant, chunk->grant_len);
+    }
+    slice_message (slice, &bytes);
+    int rc = uplinks_send (put->dfs->uplinks, chunk->targets[0], &frame, &bytes, err);
+    if (rc < 0) {
+        zmq_msg_close (&bytes);
+        return rc == DFS_EAGAIN ? 0 : rc;
+    }
+    put->dfs->frames_sent++;
+    chunk->sent += slice->len;
+    put->progress.bytes_sent += slice->len;
+    if (!chunk->file->source.stream)
+        slice_unref (&chunk->slices[i]);
+    return 1;
+}
+
+/* Everything of CHUNK is on its way. */
+static void sent (put_chunk_t *chunk)
+{
+    if (!chunk->file->source.stream)
+        put_chunk_drop_bytes (chunk);
+    chunk->due = clock_mono () + SILENCE;
+    put_chunk_move (chunk, CHUNK_SENT);
+}
+
+static void send_lane (put_t *put, put_lane_t *lane)
+{
+    put_chunk_t *chunk, *next;
+    dfs_error_t err = {0};
+
+    for (chunk = TAILQ_FIRST (&lane->queue); chunk; chunk = next) {
+        int rc;
+        uint64_t before = chunk->sent;
+        next = TAILQ_NEXT (chunk, link);
+        while ((rc = send_frame (chunk, &err)) == 1 && chunk->sent < chunk->length)
+            ;
+        if (rc < 0) {
+            put_uplink_broken (&put->op, lane->worker, err.text);
+            return;
+        }
+        if (chunk->sent == chunk->length) {
+            sent (chunk);
+            continue;
+        }
+        /* half a chunk waits for its credit: the next one may use the line */
+        if (chunk->credit == 0 ||
+            chunk->sent + SLICE_MAX <= chunk->consumed + chunk->credit)
+            return;
+        if (chunk->sent != before)
+            op_progress (&put->op);
+    }
+}
+
+void put_send (put_t *put)
+{
+    for (size_t i = 0; i < put->n_lanes; i++)
+        send_lane (put, &put->lanes[i]);
+}
+
+void put_uplink_broken (op_t *op, uint32_t worker, const char *why)
+{
+    put_t *put = (put_t *)op;
+    put_chunk_t *chunk, *next;
+
+    struct chunk_queue *lane = lane_of (put, worker);
+    for (chunk = lane ? TAILQ_FIRST (lane) : NULL; chunk; chunk = next) {
+        next = TAILQ_NEXT (chunk, link);
+        put_chunk_again (chunk, worker, false, DFS_EUNAVAIL, why);
+    }
+    for (chunk = TAILQ_FIRST (&put->queues[CHUNK_SENT]); chunk; chunk = next) {
+        next = TAILQ_NEXT (chunk, link);
+        if (chunk->targets[0] == worker)
+            put_chunk_again (chunk, worker, false, DFS_EUNAVAIL, why);
+    }
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* How much is asked of another cluster at once: what a line carries in half a second,
+ * by how long reads take. With more, all of them would be late together. Any thread. */
+#ifndef CLIENT_LIB_REMOTE_READ_WINDOW_H
+#define CLIENT_LIB_REMOTE_READ_WINDOW_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+typedef struct window {
+    pthread_mutex_t lock; /* of what follows */
+    pthread_cond_t room;
+    uint64_t size;  /* bytes; two reads are always under way */
+    uint64_t asked; /* of reads under way */
+    size_t reads;
+} window_t;
+
+/* One read under way. */
+typedef struct window_read {
+    uint64_t bytes;
+    uint64_t began, with; /* all that was asked then */
+} window_read_t;
+
+void window_init (window_t *self);
+void window_destroy (window_t *self);
+/* Waits until BYTES may be asked for, or *CANCEL (may be NULL). */
+void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
+                   const atomic_bool *cancel);
+void window_leave (window_t *self, const window_read_t *read, bool whole);
+
+#endif

@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* One question brings handles, extents and the bytes of small files. With the digests
+ * the put asks its own cluster what it lacks, and reads only that. */
+#include "client/lib/remote/remote_copy.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/put/put.h"
+#include "client/lib/remote/xattr_set.h"
+#include "client/lib/util/attr.h"
+
+/* A file as one of the clusters has it. */
+typedef struct version {
+    const char *path; /* borrowed */
+    file_version_t at;
+    uint32_t mode;
+    uint64_t mtime_ns;
+    bool brief; /* the first extents are enough */
+    extents_t extents;
+    xattr_set_t xattrs;
+    Dfs__OpSetattr set; /* what goes with the commit; borrows XATTRS */
+    int code;
+    dfs_error_t error;
+} version_t;
+
+/* A file on its way. */
+typedef struct carried {
+    dfs_t *from;
+    const carry_options_t *options;
+    carry_item_t *item;
+    version_t source;
+    source_known_t known;
+} carried_t;
+
+/* --- how it is there --- */
+
+static void version_clear (version_t *self)
+{
+    xattr_set_clear (&self->xattrs);
+    extents_clear (&self->extents);
+}
+
+static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *err)
+{
+    const Dfs__Attr *attr = result->attr;
+
+    if (result->code < 0)
+        return fail (err, result->code, "%.400s",
+                     result->text ? result->text : dfs_error_text (result->code));
+    if (!attr || !result->has_handle || result->handle.len > sizeof self->at.handle)
+        return fail (err, DFS_EPROTO, "the broker's reply has no valid file handle");
+    if (attr->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return fail (err, DFS_EINVAL, "no longer a regular file");
+    memcpy (self->at.handle, result->handle.data, result->handle.len);
+    self->at.handle_len = result->handle.len;
+    self->at.size = attr->size;
+    self->at.number = attr_layout (attr);
+    self->mode = attr->mode;
+    self->mtime_ns = attr->mtime_ns;
+    self->set.has_uid = attr->has_uid;
+    self->set.uid = attr->uid;
+    self->set.has_gid = attr->has_gid;
+    self->set.gid = attr->gid;
+    self->xattrs = xattr_set_of (attr);
+    return extents_add (&self->extents, result->extents, result->n_extents,
+                        result->inline_, result->n_inline_,
+                        result->has_more && result->more, err);
+}
+
+typedef struct question {
+    version_t *versions;
+    size_t n, answered;
+} question_t;
+
+static int take_all (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    question_t *self = arg;
+    size_t had = self->answered;
+
+    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    for (size_t i = 0; i < reply->opened->n_results && self->answered < self->n; i++) {
+        version_t *version = &self->versions[self->answered++];
+        version->code = take (version, reply->opened->results[i], &version->error);
+    }
+    return self->answered > had
+               ? 0
+               : fail (err, DFS_EPROTO, "the broker's reply contains no results");
+}
+
+/* The extents behind the first page. */
+static void take_rest (dfs_t *dfs, version_t *self)
+{
+    while (self->code == 0 && self->extents.more && !self->brief) {
+        size_t had = self->extents.n;
+        self->code = file_extents (dfs, &self->at, extents_end (&self->extents),
+                                   &self->extents, &self->error);
+        if (self->code == 0 && self->extents.n == had)
+            self->code =
+                fail (&self->error, DFS_EPROTO,
+                      "the broker's extent list ends before the end of the file");
+    }
+    if (self->code == 0 && !self->extents.more &&
+        extents_end (&self->extents) != self->at.size)
+        self->code = fail (&self->error, DFS_EPROTO,
+                           "the broker's extent list does not match the file size");
+}
+
+/* Fills all N, which have their paths. */
+static int look (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Open body = DFS__OPEN__INIT;
+    ProtobufCBinaryData paths[CARRY_FILES];
+    question_t question = {.versions = versions, .n = n};
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; i < n; i++) {
+        paths[i].data = (uint8_t *)(uintptr_t)versions[i].path;
+        paths[i].len = strlen (versions[i].path);
+        dfs__op_setattr__init (&versions[i].set);
+    }
+    env.body_case = DFS__ENVELOPE__BODY_OPEN;
+    env.open = &body;
+    body.has_xattrs = body.xattrs = true;
+    while (rc == 0 && question.answered < n) { /* an answer may be full */
+        body.paths = paths + question.answered;
+        body.n_paths = n - question.answered;
+        rc = call_ask (&call, &env, 0, take_all, &question, err);
+    }
+    call_end (&call);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        take_rest (dfs, &versions[i]);
+    return rc;
+}
+
+/* Small files have come with the answer. Those that may be the same are not worth a
+ * word. */
+static void count_inline (const version_t *versions, const carry_item_t *items,
+                          size_t n, const carry_options_t *options)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < versions[i].extents.n && !items[i].unsure; k++)
+            if (versions[i].extents.list[k].kind == EXTENT_INLINE)
+                bytes += versions[i].extents.list[k].chunk_length;
+    if (bytes > 0 && options->pace)
+        options->pace (bytes, options->cancel, options->arg);
+}
+
+/* --- is it the same? --- */
+
+/* Bytes of a hole from extent *I on, which may be several; *I goes behind it. */
+static uint64_t skip_hole (const extents_t *extents, size_t *i)
+{
+    uint64_t length = 0;
+
+    for (; *i < extents->n && extents->list[*i].kind == EXTENT_HOLE; ++*i)
+        length += extents->list[*i].length;
+    return length;
+}
+
+static bool is_part (const extent_t *extent)
+{
+    return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
+}
+
+/* What is in the namespace on one side may be with workers on the other. A part of a
+ * chunk has become one of its own: time and size, which are the same, must do. */
+static bool same_contents (const extents_t *source, const extents_t *dest)
+{
+    size_t i = 0, k = 0;
+
+    for (;; i++, k++) {
+        if (skip_hole (source, &i) != skip_hole (dest, &k))
+            return false;
+        if (i == source->n || k == dest->n)
+            return i == source->n && k == dest->n;
+        const extent_t *a = &source->list[i], *b = &dest->list[k];
+        bool part = is_part (a) || is_part (b);
+        if (a->length != b->length || (!part && memcmp (a->digest, b->digest, 32) != 0))
+            return false;
+    }
+}
+
+static bool same_file (const version_t *source, const version_t *dest)
+{
+    return source->at.size == dest->at.size && source->mode == dest->mode &&
+           source->mtime_ns == dest->mtime_ns &&
+           xattr_set_same (&source->xattrs, &dest->xattrs) &&
+           same_contents (&source->extents, &dest->extents);
+}
+
+/* FILE replaces DEST, which keeps its extended attributes but for those that go with the
+ * commit. BASE may be NULL. */
+static void replace (carried_t *file, version_t *dest, version_t *base)
+{
+    xattr_set_t own = file->source.xattrs;
+
+    xattr_set_forget_content (&dest->xattrs);
+    if (base)
+        xattr_set_forget_content (&base->xattrs);
+    file->source.xattrs = xattr_set_changes (&own, &dest->xattrs, base ? &base->xattrs : NULL);
+    xattr_set_clear (&own);
+}
+
+/* Says which of those that are UNSURE are the same on both sides. Of the others that
+ * are there only their extended attributes matter. */
+static int compare (dfs_t *to, dfs_t *base, carried_t *files, size_t n, dfs_error_t *err)
+{
+    version_t *there = calloc (n + 1, sizeof *there), *was = calloc (n + 1, sizeof *was);
+    carried_t **which = calloc (n + 1, sizeof *which);
+    size_t asked = 0;
+
+    assert (there && was && which);
+    for (size_t i = 0; i < n; i++) {
+        const carry_item_t *item = files[i].item;
+
+        if ((!item->unsure && !item->there && !item->if_version) || files[i].source.code < 0)
+            continue;
+        there[asked] = (version_t){.path = item->dest, .brief = !item->unsure};
+        was[asked] = (version_t){.path = item->source, .brief = true};
+        which[asked++] = &files[i];
+    }
+    int rc = asked > 0 ? look (to, there, asked, err) : 0;
+    if (rc == 0 && asked > 0 && base)
+        rc = look (base, was, asked, err);
+    for (size_t i = 0; i < asked; i++) {
+        if (rc == 0 && there[i].code == 0) {
+            which[i]->item->same = !there[i].brief && same_file (&which[i]->source, &there[i]);
+            replace (which[i], &there[i], base ? &was[i] : NULL);
+        }
+        version_clear (&there[i]);
+        version_clear (&was[i]);
+    }
+    free (there);
+    free (was);
+    free (which);
+    return rc;
+}
+
+/* --- bytes --- */
+
+static int on_progress (const dfs_progress_t *now, void *arg)
+{
+    const atomic_bool *cancel = arg;
+
+    (void)now;
+    return cancel && atomic_load (cancel);
+}
+
+static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
+                        const atomic_bool *cancel, dfs_error_t *err)
+{
+    carried_t *self = arg;
+    dfs_get_options_t options = {.progress = on_progress,
+                                 .progress_arg = (void *)(uintptr_t)cancel};
+    window_read_t read;
+    extents_t known;
+    call_t call;
+
+    if (self->options->pace)
+        self->options->pace (len, cancel, self->options->arg);
+    int rc = call_begin (&call, self->from, err);
+    if (rc < 0)
+        return rc;
+    window_enter (self->options->window, &read, len, cancel);
+    extents_copy (&self->source.extents, offset, offset + len, &known);
+    rc = file_range (&call, self->item->source, 0, &self->source.at, &known,
+                     (file_sink_t){.buf = buf}, len, offset, &options, err);
+    window_leave (self->options->window, &read, rc == 0);
+    extents_clear (&known);
+    call_end (&call);
+    return rc;
+}
+
+/* What is to be stored, and how. */
+static void prepare (carried_t *self, dfs_put_item_t *item, put_extra_t *extra)
+{
+    version_t *source = &self->source;
+    const extent_t *first = source->extents.n > 0 ? source->extents.list : NULL;
+
+    *item = (dfs_put_item_t){.fd = -1,
+                             .dest = self->item->dest,
+                             .mode = source->mode,
+                             .mtime_ns = source->mtime_ns,
+                             .if_version = self->item->if_version};
+    source->set.xattrs = source->xattrs.list;
+    source->set.n_xattrs = source->xattrs.n;
+    extra->set = &source->set;
+    extra->size = source->at.size;
+    if (!first)
+        extra->data = "";
+    else if (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
+             first->chunk_offset == 0)
+        extra->data = first->data;
+    else
+        extra->known = &self->known;
+}
+
+/* Those that may replace something, or those that may not. */
+static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
+                   const carry_options_t *options)
+{
+    int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
+    dfs_put_options_t put = {.flags = no_replace ? flags & ~DFS_PUT_REPLACE : flags,
+                             .progress = on_progress,
+                             .progress_arg = (void *)(uintptr_t)options->cancel};
+    dfs_put_item_t *items = calloc (n + 1, sizeof *items);
+    put_extra_t *extras = calloc (n + 1, sizeof *extras);
+    carried_t **which = calloc (n + 1, sizeof *which);
+    dfs_error_t err = {0};
+    size_t asked = 0;
+
+    assert (items && extras && which);
+    for (size_t i = 0; i < n; i++)
+        if (files[i].item->code == 0 && !files[i].item->same &&
+            files[i].item->no_replace == no_replace) {
+            prepare (&files[i], &items[asked], &extras[asked]);
+            which[asked++] = &files[i];
+        }
+    int rc = asked > 0 ? put_until (to, items, extras, asked, &put, &err) : 0;
+    for (size_t i = 0; i < asked; i++) {
+        carry_item_t *item = which[i]->item;
+        if (items[i].code < 0)
+            item->code = fail (&item->error, items[i].code, "%s", items[i].error.text);
+        else if (rc < 0 && items[i].version == 0) /* of all together */
+            item->code = fail (&item->error, rc, "%s", err.text);
+    }
+    free (items);
+    free (extras);
+    free (which);
+}
+
+int carry_files (dfs_t *from, dfs_t *to, carry_item_t *items, size_t n,
+                 const carry_options_t *options, dfs_error_t *err)
+{
+    version_t *versions = calloc (n + 1, sizeof *versions);
+    carried_t *files = calloc (n + 1, sizeof *files);
+
+    assert (n <= CARRY_FILES && versions && files);
+    for (size_t i = 0; i < n; i++)
+        versions[i].path = items[i].source;
+    atomic_store (&from->distant, true);
+    int rc = look (from, versions, n, err);
+    count_inline (versions, items, n, options);
+    for (size_t i = 0; i < n; i++) {
+        carried_t *file = &files[i];
+        *file = (carried_t){
+            .from = from, .options = options, .item = &items[i], .source = versions[i]};
+        file->known = (source_known_t){&file->source.extents, read_source, file};
+        items[i].code = 0;
+        items[i].same = false;
+        items[i].size = versions[i].at.size;
+        if (versions[i].code < 0)
+            items[i].code =
+                fail (&items[i].error, versions[i].code, "%s", versions[i].error.text);
+    }
+    if (rc == 0)
+        rc = compare (to, options->base, files, n, err);
+    if (rc == 0 && !options->look) {
+        store (to, files, n, false, options);
+        store (to, files, n, true, options);
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (rc < 0 && items[i].code == 0)
+            items[i].code = fail (&items[i].error, rc, "%s", err ? err->text : "");
+        version_clear (&files[i].source);
+    }
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        if (items[i].code < 0)
+            rc = fail (err, items[i].code, "%s", items[i].error.text);
+    free (files);
+    free (versions);
+    return rc;
+}

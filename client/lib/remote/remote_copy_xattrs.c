@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Extended attributes alone; those of files come with their contents. */
+#include "client/lib/remote/remote_copy.h"
+#include "client/lib/remote/xattr_set.h"
+#include "client/lib/session/at.h"
+
+static int keep (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    (void)err;
+    *(xattr_set_t *)arg = xattr_set_of (attr);
+    return 0;
+}
+
+static int look (dfs_t *dfs, const char *path, xattr_set_t *out, dfs_error_t *err)
+{
+    return at_look (dfs, (dfs_at_t){0, path}, false, true, keep, out, err);
+}
+
+int carry_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
+                  const char *was, dfs_error_t *err)
+{
+    const dfs_at_t at = {0, dest};
+    xattr_set_t its = {0}, there = {0}, before = {0}, changes = {0};
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    int rc = look (from, source, &its, err);
+
+    if (rc == 0)
+        rc = look (to, dest, &there, err);
+    if (rc == 0 && base) {
+        rc = look (base, was, &before, err);
+        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) /* it was not there yet: it had none */
+            rc = 0;
+    }
+    if (rc == 0)
+        changes = xattr_set_changes (&its, &there, base ? &before : NULL);
+    if (changes.n > 0) {
+        AT_PUT (body, path, at);
+        body.xattrs = changes.list;
+        body.n_xattrs = changes.n;
+        op.op_case = DFS__OP__OP_SETATTR;
+        op.setattr = &body;
+        rc = at_change (to, &op, at, NULL, err);
+    }
+    xattr_set_clear (&changes);
+    xattr_set_clear (&its);
+    xattr_set_clear (&there);
+    xattr_set_clear (&before);
+    return rc;
+}

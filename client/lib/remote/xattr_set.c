@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/remote/xattr_set.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "msgs/path.h"
+
+static xattr_set_t with_room (size_t n)
+{
+    xattr_set_t self = {.list = calloc (n + 1, sizeof *self.list)};
+
+    assert (self.list);
+    return self;
+}
+
+static ProtobufCBinaryData data_copy (const ProtobufCBinaryData *data)
+{
+    ProtobufCBinaryData copy = {.len = data->len, .data = malloc (data->len + 1)};
+
+    assert (copy.data);
+    if (data->len > 0)
+        memcpy (copy.data, data->data, data->len);
+    return copy;
+}
+
+/* VALUE NULL: it has none. */
+static void add (xattr_set_t *self, const ProtobufCBinaryData *name,
+                 const ProtobufCBinaryData *value)
+{
+    Dfs__Xattr *xattr = malloc (sizeof *xattr);
+
+    assert (xattr);
+    dfs__xattr__init (xattr);
+    xattr->name = data_copy (name);
+    xattr->has_value = value != NULL;
+    if (value)
+        xattr->value = data_copy (value);
+    self->list[self->n++] = xattr;
+}
+
+xattr_set_t xattr_set_of (const Dfs__Attr *attr)
+{
+    xattr_set_t self = with_room (attr->n_xattrs);
+
+    for (size_t i = 0; i < attr->n_xattrs; i++)
+        add (&self, &attr->xattrs[i]->name, &attr->xattrs[i]->value);
+    return self;
+}
+
+static void xattr_free (Dfs__Xattr *xattr)
+{
+    free (xattr->name.data);
+    free (xattr->value.data);
+    free (xattr);
+}
+
+void xattr_set_clear (xattr_set_t *self)
+{
+    for (size_t i = 0; i < self->n; i++)
+        xattr_free (self->list[i]);
+    free (self->list);
+    *self = (xattr_set_t){0};
+}
+
+void xattr_set_forget_content (xattr_set_t *self)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < self->n; i++)
+        if (path_xattr_of_content (self->list[i]->name.data, self->list[i]->name.len))
+            xattr_free (self->list[i]);
+        else
+            self->list[kept++] = self->list[i];
+    self->n = kept;
+}
+
+static bool same_data (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+{
+    return a->len == b->len && memcmp (a->data, b->data, a->len) == 0;
+}
+
+/* NULL: there is none of that name. */
+static const ProtobufCBinaryData *value_of (const xattr_set_t *self,
+                                            const ProtobufCBinaryData *name)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (same_data (&self->list[i]->name, name))
+            return &self->list[i]->value;
+    return NULL;
+}
+
+static bool agree (const xattr_set_t *a, const xattr_set_t *b,
+                   const ProtobufCBinaryData *name)
+{
+    const ProtobufCBinaryData *one = value_of (a, name), *other = value_of (b, name);
+
+    return one && other ? same_data (one, other) : one == other;
+}
+
+bool xattr_set_same (const xattr_set_t *a, const xattr_set_t *b)
+{
+    bool same = a->n == b->n;
+
+    for (size_t i = 0; same && i < a->n; i++)
+        same = agree (a, b, &a->list[i]->name);
+    return same;
+}
+
+/* NAME changes THERE. */
+static bool is_due (const xattr_set_t *source, const xattr_set_t *there,
+                    const xattr_set_t *base, const ProtobufCBinaryData *name)
+{
+    return !agree (source, there, name) && (!base || agree (there, base, name));
+}
+
+xattr_set_t xattr_set_changes (const xattr_set_t *source, const xattr_set_t *there,
+                               const xattr_set_t *base)
+{
+    xattr_set_t self = with_room (source->n + there->n);
+
+    for (size_t i = 0; i < source->n; i++)
+        if (is_due (source, there, base, &source->list[i]->name))
+            add (&self, &source->list[i]->name, &source->list[i]->value);
+    for (size_t i = 0; i < there->n; i++) {
+        const ProtobufCBinaryData *name = &there->list[i]->name;
+
+        if (!value_of (source, name) && is_due (source, there, base, name))
+            add (&self, name, NULL);
+    }
+    return self;
+}

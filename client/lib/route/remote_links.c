@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/route/remote_links.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/session/at.h"
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define KEEP      (60 * SEC)
+#define LEADS_MAX 256 /* that are remembered */
+#define LINKS_MAX 40  /* symlinks on a path */
+
+/* PREFIX led to the path THERE of cluster NAME. */
+typedef struct lead {
+    char *prefix, *name, *there;
+    uint64_t until;
+} lead_t;
+
+struct leads {
+    pthread_mutex_t lock;
+    lead_t all[LEADS_MAX];
+    size_t n, next;
+};
+
+leads_t *leads_new (void)
+{
+    leads_t *self = calloc (1, sizeof *self);
+
+    assert (self);
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+static void lead_clear (lead_t *lead)
+{
+    free (lead->prefix);
+    free (lead->name);
+    free (lead->there);
+    *lead = (lead_t){0};
+}
+
+void leads_destroy (leads_t **self_p)
+{
+    leads_t *self = *self_p;
+
+    if (!self)
+        return;
+    *self_p = NULL;
+    for (size_t i = 0; i < self->n; i++)
+        lead_clear (&self->all[i]);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+}
+
+static char *copy_of (const char *text)
+{
+    char *copy = strdup (text);
+
+    assert (copy);
+    return copy;
+}
+
+/* "/docs/" and "/a": "/docs/a"; "/" and "": "/". */
+static char *joined (const char *top, const char *rest)
+{
+    size_t len = strlen (top);
+    char *path = NULL;
+
+    while (len > 0 && top[len - 1] == '/')
+        len--;
+    if (asprintf (&path, "%.*s%s", (int)len, top, len || *rest ? rest : "/") < 0)
+        abort ();
+    return path;
+}
+
+void leads_remember (leads_t *self, const char *prefix, const char *name,
+                     const char *there)
+{
+    size_t i = 0;
+
+    pthread_mutex_lock (&self->lock);
+    while (i < self->n && strcmp (self->all[i].prefix, prefix) != 0)
+        i++;
+    if (i == self->n)
+        i = self->n < LEADS_MAX ? self->n++ : self->next++ % LEADS_MAX;
+    lead_clear (&self->all[i]);
+    self->all[i] = (lead_t){copy_of (prefix), copy_of (name), copy_of (there),
+                            clock_mono () + KEEP};
+    pthread_mutex_unlock (&self->lock);
+}
+
+bool leads_recall (leads_t *self, const char *path, char **name, char **there)
+{
+    uint64_t now = clock_mono ();
+    const lead_t *best = NULL;
+    size_t longest = 0;
+
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->n; i++) {
+        const lead_t *lead = &self->all[i];
+        size_t len = strlen (lead->prefix);
+        if (lead->until > now && len > longest && strncmp (path, lead->prefix, len) == 0 &&
+            path[len] == '/' && path[len + strspn (path + len, "/")]) {
+            best = lead;
+            longest = len;
+        }
+    }
+    if (best) {
+        *name = copy_of (best->name);
+        *there = joined (best->there, path + longest);
+    }
+    pthread_mutex_unlock (&self->lock);
+    return best != NULL;
+}
+
+typedef struct symlink {
+    char *target; /* owned; NULL: it is none */
+    bool elsewhere;
+} symlink_t;
+
+static int use_symlink (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    symlink_t *out = arg;
+
+    (void)err;
+    if (attr->type != DFS__FILE_TYPE__FILE_SYMLINK || !attr->has_target)
+        return 0;
+    out->target = strndup ((const char *)attr->target.data, attr->target.len);
+    assert (out->target);
+    out->elsewhere = attr->elsewhere;
+    return 0;
+}
+
+/* Appends the components of TEXT to PATH, which has room. */
+static void append (char *path, const char *text)
+{
+    for (const char *p = text + strspn (text, "/"); *p; p += strspn (p, "/")) {
+        size_t len = strcspn (p, "/"), end = strlen (path);
+        if (len == 2 && strncmp (p, "..", 2) == 0)
+            *(end ? strrchr (path, '/') : path) = 0;
+        else if (len != 1 || *p != '.') {
+            path[end] = '/';
+            memcpy (path + end + 1, p, len);
+            path[end + 1 + len] = 0;
+        }
+        p += len;
+    }
+}
+
+/* What PREFIX, a symlink to TARGET, and REST behind it name. */
+static char *expanded (const char *prefix, const char *target, const char *rest)
+{
+    char *path = malloc (strlen (prefix) + strlen (target) + strlen (rest) + 4);
+
+    assert (path);
+    *path = 0;
+    if (*target != '/') {
+        append (path, prefix);
+        append (path, "..");
+    }
+    append (path, target);
+    append (path, rest);
+    return path;
+}
+
+/* Goes down PATH until a symlink leads to another cluster: 1, and *NAME and *THERE are
+ * owned. 0: none does. LAST: the last name counts as well. */
+static int follow (dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
+                   char **there, dfs_error_t *err)
+{
+    for (const char *p = path + strspn (path, "/"); *p; p += strspn (p, "/")) {
+        symlink_t found = {0};
+        p += strcspn (p, "/");
+        if (!last && !p[strspn (p, "/")])
+            return 0;
+        char *prefix = strndup (path, (size_t)(p - path));
+        assert (prefix);
+        int rc = at_look (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink, &found,
+                          err);
+        char *colon = rc == 0 && found.elsewhere ? strchr (found.target, ':') : NULL;
+        if (colon) {
+            *colon = 0;
+            *name = copy_of (found.target);
+            *there = joined (colon + 1, p);
+            leads_remember (dfs->leads, prefix, *name, colon + 1);
+            rc = 1;
+        } else if (rc == 0 && found.target && links == LINKS_MAX)
+            rc = fail (err, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP));
+        else if (rc == 0 && found.target) {
+            char *whole = expanded (prefix, found.target, p);
+            rc = follow (dfs, whole, last, links + 1, name, there, err);
+            free (whole);
+        }
+        bool ends = rc != 0 || found.target;
+        free (found.target);
+        free (prefix);
+        if (ends)
+            return rc;
+    }
+    return 0;
+}
+
+int leads_follow (dfs_t *dfs, const char *path, bool last, char **name, char **there,
+                  dfs_error_t *err)
+{
+    return follow (dfs, path, last, 0, name, there, err);
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Names that lead to other clusters. A call by path that is answered with
+ * DFS_EELSEWHERE is made once more where the path leads, by a handle for that cluster
+ * which the first one keeps; for a minute such paths are asked for there at once. Any
+ * thread. */
+#ifndef CLIENT_LIB_ROUTE_ROUTES_H
+#define CLIENT_LIB_ROUTE_ROUTES_H
+
+#include "client/lib/dfs.h"
+
+typedef struct routes routes_t;
+
+routes_t *routes_new (void);
+/* Closes the handles of other clusters. */
+void routes_destroy (routes_t **self_p);
+/* dfs_interrupt, for calls that went on to other clusters. */
+void routes_interrupt (routes_t *self, pthread_t thread);
+
+/* --- a call with one path --- */
+
+typedef struct detour {
+    dfs_t *home;      /* the program's handle */
+    dfs_t *dfs;       /* the call is made by this one … */
+    const char *path; /* … with this path */
+    char *own;        /* PATH, unless it is the program's */
+    char *name;       /* of DFS's cluster, as HOME calls it; NULL: it does not */
+    bool reads;       /* where that one is silent a copy will do */
+    unsigned steps;
+} detour_t;
+
+/* ERR came of a call to DFS, another cluster: it says so. */
+void route_say (const dfs_t *dfs, dfs_error_t *err);
+void route_begin (detour_t *self, dfs_t *dfs, const char *path, bool reads);
+/* *RC is what came of the call. True: it is to be made again, as SELF says now. False:
+ * SELF has ended, and *RC and ERR are the result. */
+bool route_on (detour_t *self, int *rc, dfs_error_t *err);
+/* Instead, when the program has seen a part of the result. Twice does no harm. */
+void route_end (detour_t *self);
+
+/* Makes CALL until it has found its cluster: an expression with the variables HANDLE
+ * and WHERE in it, whose value becomes RC, and which fills ERR. */
+#define ROUTE(handle, where, reading, rc, err, call)                                   \
+    do {                                                                               \
+        detour_t route_;                                                               \
+        route_begin (&route_, handle, where, reading);                                 \
+        do {                                                                           \
+            (handle) = route_.dfs;                                                     \
+            (where) = route_.path;                                                     \
+            (rc) = (call);                                                             \
+        } while (route_on (&route_, &(rc), err));                                      \
+    } while (0)
+
+/* --- calls with several --- */
+
+/* Both paths are in the same other cluster: *THERE, and what they are called there,
+ * owned. DFS_EELSEWHERE when they are not in the same. */
+int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *found[2],
+                dfs_error_t *err);
+
+/* Items of a call, some of which are elsewhere. */
+typedef struct route_items {
+    size_t n;
+    /* The path of item I when that is elsewhere, else NULL. */
+    const char *(*path) (size_t i, void *arg);
+    /* It cannot be reached. */
+    void (*failed) (size_t i, const dfs_error_t *err, void *arg);
+    /* Does the N items whose numbers are in WHICH by DFS, where PATHS are theirs. */
+    void (*run) (dfs_t *dfs, const size_t *which, const char *const *paths, size_t n,
+                 void *arg);
+    void *arg;
+    bool reads;
+} route_items_t;
+
+/* Each item is tried once. Returns how many there were. */
+size_t route_items (dfs_t *dfs, const route_items_t *items);
+
+/* --- trees that follow their homes in other clusters --- */
+
+/* What is here of PATH in the cluster NAME, which is silent: a path, owned, or
+ * "OTHER:/PATH" in another cluster that has a copy, or NULL.
+ * Tells the user of when it is. */
+typedef char *(route_copy_f)(dfs_t *dfs, const char *name, const char *path);
+/* Whether PATH is in a tree that comes from another cluster, and is changed there:
+ * *TOP, the tree's directory here, is SOURCE in cluster NAME; all are owned. */
+typedef bool (route_home_f) (dfs_t *dfs, const char *path, char **top, char **name,
+                             char **source);
+/* Where the new directory PATH is to be: 1: it has been made, in another cluster; 0:
+ * here, or where the way to it leads by now. */
+typedef int (route_make_f) (dfs_t *dfs, const char *path, uint32_t mode,
+                            dfs_error_t *err);
+
+typedef struct route_trees {
+    route_copy_f *copy;
+    route_home_f *home;
+    route_make_f *make;
+} route_trees_t;
+
+/* What DFS does with trees that are in several clusters; each NULL: nothing. */
+void route_trees (dfs_t *dfs, const route_trees_t *trees);
+int route_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
+
+/* CODE, which came of a change of PATH, means that it is to be made in another cluster.
+ */
+bool route_leaves (dfs_t *dfs, int code, const char *path);
+/* Likewise of names: what is not here yet may be there. */
+bool route_changes (dfs_t *dfs, int code, const char *path);
+
+#endif

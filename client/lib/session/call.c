@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Calls of the program: what its threads do while their operations are under way. The
+ * program's own functions (log, progress, trace) are called here and nowhere else. */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "common/rng.h"
+#include "common/thread/thread.h"
+
+#define LINES 1024 /* that nobody has taken; then the oldest go */
+
+/* --- the log --- */
+
+/* With the lock: a thread that waits tells what there is. */
+static void wake_one (dfs_t *dfs)
+{
+    call_t *call;
+
+    TAILQ_FOREACH (call, &dfs->calls, link)
+    if (call->waits) {
+        pthread_cond_signal (&call->wake);
+        break;
+    }
+}
+
+void client_log (dfs_t *dfs, int level, const char *fmt, ...)
+{
+    char text[1024];
+    va_list args;
+
+    if (!dfs->log)
+        return;
+    va_start (args, fmt);
+    vsnprintf (text, sizeof text, fmt, args);
+    va_end (args);
+    size_t len = strlen (text) + 1;
+    log_line_t *line = malloc (sizeof *line + len), *lost = NULL;
+    assert (line);
+    line->next = NULL;
+    line->level = level;
+    memcpy (line->text, text, len);
+    pthread_mutex_lock (&dfs->lock);
+    *dfs->last_line = line;
+    dfs->last_line = &line->next;
+    if (++dfs->n_lines > LINES) {
+        lost = dfs->lines;
+        dfs->lines = lost->next;
+        dfs->n_lines--;
+    }
+    if (level < LOG_DEBUG) /* details come with the next call that begins or ends */
+        wake_one (dfs);
+    pthread_mutex_unlock (&dfs->lock);
+    free (lost);
+}
+
+/* With the lock held, which is let go while the program is told. One thread at a time
+ * tells, so that lines stay in order. */
+static void tell_lines (dfs_t *dfs)
+{
+    if (dfs->telling)
+        return;
+    dfs->telling = true;
+    while (dfs->lines) {
+        log_line_t *line = dfs->lines;
+        dfs->lines = line->next;
+        if (!dfs->lines)
+            dfs->last_line = &dfs->lines;
+        dfs->n_lines--;
+        pthread_mutex_unlock (&dfs->lock);
+        dfs->log (line->level, line->text, dfs->log_arg);
+        free (line);
+        pthread_mutex_lock (&dfs->lock);
+    }
+    dfs->telling = false;
+}
+
+/* --- calls --- */
+
+int client_check (const dfs_t *dfs, dfs_error_t *err)
+{
+    if (!dfs)
+        return fail (err, DFS_EINVAL, "the dfs handle is NULL");
+    return dfs->pid == getpid () ? 0 : fail (err, DFS_EFORK, "handle used after fork");
+}
+
+int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
+{
+    const call_t *other;
+    int rc = client_check (dfs, err);
+
+    if (rc < 0)
+        return rc;
+    memset (call, 0, sizeof *call);
+    call->dfs = dfs;
+    call->thread = pthread_self ();
+    call->number = rng_secret_u64 ();
+    thread_cond_init (&call->wake);
+    if (dfs->trace_done) {
+        call->hops = trace_new ();
+        trace_begin (call->hops);
+    }
+    pthread_mutex_lock (&dfs->lock);
+    /* A call within a call: who ended the outer one means this one as well. */
+    TAILQ_FOREACH (other, &dfs->calls, link)
+    if (other->interrupted && pthread_equal (other->thread, call->thread))
+        call->interrupted = true;
+    TAILQ_INSERT_TAIL (&dfs->calls, call, link);
+    pthread_mutex_unlock (&dfs->lock);
+    return 0;
+}
+
+void call_end (call_t *call)
+{
+    dfs_t *dfs = call->dfs;
+
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_REMOVE (&dfs->calls, call, link);
+    tell_lines (dfs);
+    pthread_mutex_unlock (&dfs->lock);
+    pthread_cond_destroy (&call->wake);
+    if (call->hops) {
+        size_t n;
+        uint64_t ns;
+        const dfs_hop_t *hops = trace_hops (call->hops, &n, &ns);
+        if (n > 0)
+            dfs->trace_done (call->number, ns, hops, n, dfs->trace_arg);
+        trace_destroy (&call->hops);
+    }
+}
+
+void dfs_interrupt (dfs_t *dfs, pthread_t thread)
+{
+    call_t *call;
+
+    if (!dfs || dfs->pid != getpid ())
+        return;
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_FOREACH (call, &dfs->calls, link)
+    if (pthread_equal (call->thread, thread)) {
+        call->interrupted = true;
+        pthread_cond_signal (&call->wake);
+    }
+    pthread_mutex_unlock (&dfs->lock);
+    routes_interrupt (dfs->routes, thread);
+}
+
+bool client_interrupted (dfs_t *dfs)
+{
+    const call_t *call;
+    bool interrupted = false;
+
+    pthread_mutex_lock (&dfs->lock);
+    TAILQ_FOREACH (call, &dfs->calls, link)
+    interrupted = interrupted ||
+                  (call->interrupted && pthread_equal (call->thread, pthread_self ()));
+    pthread_mutex_unlock (&dfs->lock);
+    return interrupted;
+}
+
+/* --- operations --- */
+
+/* With the lock held, which is let go meanwhile. Returns whether the program wants to
+ * go on. */
+static bool tell_progress (op_t *op)
+{
+    dfs_progress_t shown = op->shown;
+
+    op->news = false;
+    pthread_mutex_unlock (&op->dfs->lock);
+    int rc = op->progress (&shown, op->progress_arg);
+    pthread_mutex_lock (&op->dfs->lock);
+    return rc == 0;
+}
+
+int call_wait (call_t *call, op_t *op, dfs_error_t *err)
+{
+    dfs_t *dfs = op->dfs;
+    bool canceled = false;
+
+    pthread_mutex_lock (&dfs->lock);
+    for (;;) {
+        bool cancel = call->interrupted;
+        if (dfs->lines && !dfs->telling)
+            tell_lines (dfs);
+        else if (op->news)
+            cancel = !tell_progress (op) || cancel;
+        else if (op->ended)
+            break;
+        else if (!cancel || canceled) {
+            call->waits = true;
+            pthread_cond_wait (&call->wake, &dfs->lock);
+            call->waits = false;
+        }
+        if (cancel && !canceled && !op->ended) {
+            canceled = true;
+            pthread_mutex_unlock (&dfs->lock);
+            op_cancel (op);
+            pthread_mutex_lock (&dfs->lock);
+        }
+    }
+    pthread_mutex_unlock (&dfs->lock);
+    return op->code < 0 ? fail (err, op->code, "%s", op->err.text) : 0;
+}
+
+/* Its first operation tells the number of CALL. Returns whether it is interrupted. */
+static bool call_use (call_t *call)
+{
+    pthread_mutex_lock (&call->dfs->lock);
+    bool interrupted = call->interrupted, first = !call->used;
+    call->used = true;
+    pthread_mutex_unlock (&call->dfs->lock);
+    if (first && !interrupted)
+        client_log (call->dfs, LOG_DEBUG, "operation req=%016" PRIx64, call->number);
+    return interrupted;
+}
+
+int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err)
+{
+    if (call_use (call))
+        return fail (err, DFS_ECANCELED, "canceled");
+    op_start (op, kind, call->dfs, call);
+    return call_wait (call, op, err);
+}
+
+int call_first_failure (const int *codes, size_t n, const char *text, dfs_error_t *err)
+{
+    for (size_t i = 0; i < n; i++)
+        if (codes[i] < 0)
+            return fail (err, codes[i], "%s", *text ? text : dfs_error_text (codes[i]));
+    return 0;
+}
+
+/* --- one question --- */
+
+static void ask_done (void *arg, int code, const Dfs__Envelope *reply,
+                      const dfs_error_t *err)
+{
+    ask_t *ask = arg;
+    dfs_error_t local = {0};
+
+    if (code < 0)
+        op_end (&ask->op, code, err->text, NULL, 0);
+    else {
+        code = ask->use (ask->arg, reply, &local);
+        op_end (&ask->op, code, local.text, NULL, 0);
+    }
+}
+
+static void ask_begin (op_t *op)
+{
+    ask_t *ask = (ask_t *)op;
+
+    if (requests_send (op->dfs->requests, op, ask->env, ask->retry_ns, ask_done, ask) ==
+        0)
+        op_end (op, DFS_ETOOBIG, "the request exceeds the maximum message size", NULL,
+                0);
+}
+
+static void ask_abort (op_t *op, int code, const char *text)
+{
+    requests_forget (op->dfs->requests, op);
+    op_end (op, code, text, NULL, 0);
+}
+
+static const op_kind_t ask_kind = {.begin = ask_begin, .abort = ask_abort};
+
+int call_ask (call_t *call, Dfs__Envelope *env, uint64_t retry_ns, ask_use_f *use,
+              void *arg, dfs_error_t *err)
+{
+    ask_t ask = {.env = env, .retry_ns = retry_ns, .use = use, .arg = arg};
+
+    return call_run (call, &ask.op, &ask_kind, err);
+}
+
+void call_ask_start (call_t *call, ask_t *ask)
+{
+    call_use (call); /* call_wait ends it if it is interrupted */
+    op_start (&ask->op, &ask_kind, call->dfs, call);
+}
+
+/* --- one change --- */
+
+typedef struct one {
+    op_t op;
+    change_t change;
+    const Dfs__Op *what;
+    change_use_f *use;
+    void *arg;
+} one_t;
+
+static one_t *one_of (change_t *change)
+{
+    return (one_t *)((char *)change - offsetof (one_t, change));
+}
+
+static void one_build (change_t *change, arena_t *arena, Dfs__Op *op)
+{
+    (void)arena;
+    *op = *one_of (change)->what;
+}
+
+static void one_done (change_t *change, int code, const Dfs__OpResult *result,
+                      const dfs_error_t *err)
+{
+    one_t *one = one_of (change);
+
+    if (result && one->use)
+        one->use (one->arg, result);
+    one->op.call->unsure = code == DFS_EEXPIRED && !result;
+    op_end (&one->op, code, err->text, NULL, 0);
+}
+
+static void one_begin (op_t *op)
+{
+    changes_add (op->dfs->changes, op, &((one_t *)op)->change);
+}
+
+static void one_abort (op_t *op, int code, const char *text)
+{
+    op->call->unsure = ((one_t *)op)->change.sent;
+    changes_drop (op->dfs->changes, &((one_t *)op)->change);
+    op_end (op, code, text, NULL, 0);
+}
+
+int call_change (call_t *call, const Dfs__Op *what, change_use_f *use, void *arg,
+                 dfs_error_t *err)
+{
+    static const op_kind_t kind = {.begin = one_begin, .abort = one_abort};
+    one_t one = {.change = {.build = one_build, .done = one_done, .attr = use != NULL},
+                 .what = what,
+                 .use = use,
+                 .arg = arg};
+
+    return call_run (call, &one.op, &kind, err);
+}
+
+/* --- facts --- */
+
+conn_facts_t client_facts (dfs_t *dfs)
+{
+    pthread_mutex_lock (&dfs->lock);
+    conn_facts_t facts = dfs->facts;
+    pthread_mutex_unlock (&dfs->lock);
+    return facts;
+}
+
+void client_ask_quotas (dfs_t *dfs)
+{
+    pthread_mutex_lock (&dfs->lock);
+    dfs->facts.quotas = true;
+    pthread_mutex_unlock (&dfs->lock);
+}
+
+void client_ask_leads (dfs_t *dfs)
+{
+    pthread_mutex_lock (&dfs->lock);
+    dfs->facts.leads = true;
+    pthread_mutex_unlock (&dfs->lock);
+}
+
+void client_ask_policies (dfs_t *dfs)
+{
+    pthread_mutex_lock (&dfs->lock);
+    dfs->facts.policies = true;
+    pthread_mutex_unlock (&dfs->lock);
+}

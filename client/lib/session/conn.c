@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/session/conn.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config.h"
+
+#include "client/lib/session/hello.h"
+#include "client/lib/session/leader.h"
+#include "common/clock.h"
+#include "common/units.h"
+#include "msgs/level.h"
+#include "msgs/transport/envelope.h"
+
+#define RETRY_MIN     (50 * MS)
+#define RETRY_MAX     (500 * MS)
+#define RETRY_SEVERAL (200 * MS) /* one of them will lead soon */
+#define HELLO_WAIT    (3 * SEC)  /* for the welcome, before another try */
+#define HELLO_FIRST   (500 * MS) /* the same, while others may answer at once */
+#define QUIET         (400 * MS) /* then the broker is asked for a sign of life... */
+#define QUIET_WAIT    (600 * MS) /* ...and others, when it gives none */
+#define QUIET_LONGER  3          /* doublings of that, for machines with much to do */
+
+struct conn {
+    void *ctx;
+    const cluster_t *cluster;
+    const sock_identity_t *id;
+    const char *user;
+    const char *as;
+    leader_t *leader;
+    leader_address_t at;
+    void *sock;    /* NULL: waits for retry_at */
+    void *monitor; /* PAIR of sock */
+    bool greeted;  /* hello is sent: the socket takes nothing before it is connected */
+    bool up;
+    bool failed;       /* for good */
+    bool absent;       /* the one tried last refuses connections, or has no port */
+    uint64_t retry_at; /* sock == NULL: connect then; !up: give this try up then */
+    uint64_t backoff;
+    uint64_t hello_wait;
+    unsigned tries; /* since it was up */
+    bool stale;     /* any broker is good */
+    uint64_t heard_at;
+    uint64_t pinged_at; /* 0: not since it was heard */
+    unsigned silences;  /* times that one was given up that only had much to do */
+    const char *silent; /* the one given up last, NULL once another one leads */
+    conn_facts_t facts;
+    bool (*fresh) (void *arg);
+    bool (*unsure) (void *arg);
+    void *fresh_arg;
+    bool renew; /* another session is needed */
+    uint64_t welcomes;
+    bool used;       /* something was sent since conn_begin */
+    bool resumes;    /* the session of the facts, by the last hello */
+    dfs_error_t why; /* the last trouble */
+};
+
+conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id,
+                  const char *user, const char *as, bool stale)
+{
+    conn_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->ctx = ctx;
+    self->cluster = cluster;
+    self->id = id;
+    self->user = user;
+    self->as = as;
+    self->leader = leader_new (cluster);
+    self->stale = stale;
+    self->backoff = RETRY_MIN;
+    self->hello_wait = leader_brokers (self->leader) > 1 ? HELLO_FIRST : HELLO_WAIT;
+    fail (&self->why, DFS_EUNAVAIL, "no broker responded");
+    return self;
+}
+
+static void drop (conn_t *self)
+{
+    if (self->monitor)
+        sock_monitor_close (self->sock, &self->monitor);
+    sock_close (&self->sock);
+    self->up = false;
+    self->greeted = false;
+}
+
+void conn_destroy (conn_t **self_p)
+{
+    conn_t *self = *self_p;
+
+    if (!self)
+        return;
+    drop (self);
+    leader_destroy (&self->leader);
+    free (self);
+    *self_p = NULL;
+}
+
+void conn_set_fresh (conn_t *self, bool (*fresh) (void *arg),
+                     bool (*unsure) (void *arg), void *arg)
+{
+    self->fresh = fresh;
+    self->unsure = unsure;
+    self->fresh_arg = arg;
+}
+
+bool conn_up (const conn_t *self)
+{
+    return self->up;
+}
+
+bool conn_absent (const conn_t *self)
+{
+    return self->absent;
+}
+
+uint64_t conn_heard (const conn_t *self)
+{
+    return self->heard_at;
+}
+
+const conn_facts_t *conn_facts (const conn_t *self)
+{
+    return &self->facts;
+}
+
+static bool several (const conn_t *self)
+{
+    return leader_brokers (self->leader) > 1;
+}
+
+int conn_failure (const conn_t *self, dfs_error_t *err)
+{
+    char text[480];
+
+    if (several (self) && !self->failed) {
+        leader_why (self->leader, text, sizeof text);
+        return fail (err, DFS_EUNAVAIL, "cannot find a leader among the brokers (%s)",
+                     text);
+    }
+    return fail (err, self->why.code, "%s", self->why.text);
+}
+
+/* The next try: of several brokers each is tried at once, and then after a while. */
+static void plan (conn_t *self, uint64_t now)
+{
+    uint64_t most = several (self) ? RETRY_SEVERAL : RETRY_MAX;
+
+    drop (self);
+    self->pinged_at = 0;
+    self->retry_at = now;
+    if (++self->tries % leader_brokers (self->leader) != 0)
+        return;
+    self->retry_at += self->backoff;
+    self->backoff = self->backoff * 2 < most ? self->backoff * 2 : most;
+    self->hello_wait =
+        self->hello_wait * 2 < HELLO_WAIT ? self->hello_wait * 2 : HELLO_WAIT;
+}
+
+/* Gives up the current attempt and plans the next one. CAUSE does not name the broker:
+ * conn_failure lists it after the broker's name. */
+static void retry (conn_t *self, const char *cause, uint64_t now)
+{
+    leader_failed (self->leader, cause, true);
+    plan (self, now);
+}
+
+/* Records an error of the current broker and retries. FMT continues a sentence whose
+ * subject is the broker. */
+__attribute__ ((format (printf, 4, 5))) static void
+broker_failed (conn_t *self, int code, uint64_t now, const char *fmt, ...)
+{
+    char cause[400];
+    va_list args;
+
+    va_start (args, fmt);
+    vsnprintf (cause, sizeof cause, fmt, args);
+    va_end (args);
+    fail (&self->why, code, "broker %s at %s:%u %s", self->at.name, self->at.host,
+          self->at.port, cause);
+    retry (self, cause, now);
+}
+
+/* The broker does not lead; LEADER does, as far as it knows (NULL: it does not). */
+static void redirect (conn_t *self, const Dfs__Status *status, uint64_t now)
+{
+    fail (&self->why, DFS_EUNAVAIL, "broker %s: %.200s", self->at.name,
+          status->text ? status->text : dfs_error_text (status->code));
+    leader_failed (self->leader,
+                   status->text ? status->text : dfs_error_text (status->code), false);
+    if (status->leader && status->leader[0])
+        leader_hint (self->leader, status->leader);
+    plan (self, now);
+}
+
+static int greet (conn_t *self)
+{
+    const hello_t who = {self->cluster, self->id, self->user, self->as, self->stale};
+    self->resumes =
+        self->facts.session && !(self->fresh && self->fresh (self->fresh_arg));
+    return hello_send (self->sock, &who, self->resumes ? self->facts.session : 0);
+}
+
+static void start (conn_t *self, uint64_t now)
+{
+    dfs_error_t err = {0};
+    int rc = leader_pick (self->leader, &self->at, &err);
+
+    if (rc == DFS_EUNAVAIL)
+        self->absent = true;
+    if (rc == 0) {
+        self->sock = sock_new (self->ctx, SOCK_CLIENT, self->id, NULL, &err);
+        if (!self->sock)
+            rc = err.code;
+    }
+    if (rc == 0) {
+        self->monitor = sock_monitor (
+            self->ctx, self->sock,
+            ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED |
+                ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
+                ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_SUCCEEDED,
+            &err);
+        if (!self->monitor)
+            rc = err.code;
+    }
+    if (rc == 0)
+        rc = sock_connect (self->sock, self->id, self->at.host, self->at.port,
+                           self->id->secure ? self->at.key : NULL, &err);
+    if (rc < 0) {
+        if (err.code < 0)
+            self->why = err;
+        if (err.code == DFS_ECONFIG || err.code == DFS_EAUTH)
+            self->failed = true;
+        retry (self, *self->at.cause ? self->at.cause : self->why.text, now);
+        return;
+    }
+    self->retry_at = now + self->hello_wait;
+}
+
+/* A broker that hangs up in the middle of a handshake looks like one with another key:
+ * several in a row are believed, of brokers that never had the right one. */
+static void handshake_failed (conn_t *self, const sock_event_t *event, uint64_t now)
+{
+    self->absent = false;
+    if (event->event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
+        self->failed = leader_key (self->leader, LEADER_KEY_REFUSED);
+        broker_failed (self, DFS_EAUTH, now, "rejects the key of user %s", self->user);
+    } else if (leader_key (self->leader, LEADER_KEY_DOUBTFUL)) {
+        self->failed = true;
+        if (event->event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
+            broker_failed (self, DFS_EAUTH, now,
+                           "uses a different 'security' setting than %s",
+                           self->cluster->path);
+        else
+            broker_failed (self, DFS_EAUTH, now, "does not match its public key in %s",
+                           self->cluster->keys_dir);
+    } else
+        broker_failed (self, DFS_EUNAVAIL, now, "did not complete the handshake");
+}
+
+static enum conn_news watch (conn_t *self, uint64_t now)
+{
+    sock_event_t event;
+    bool was_up = self->up;
+
+    while (self->monitor && sock_monitor_read (self->monitor, &event) == 1)
+        switch (event.event) {
+        case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
+            leader_key (self->leader, LEADER_KEY_RIGHT);
+            self->absent = false;
+            break;
+        case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
+        case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
+        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
+            handshake_failed (self, &event, now);
+            return self->failed ? CONN_FAILED : was_up ? CONN_DOWN : CONN_NOTHING;
+        default: /* closed, refused, disconnected */
+            leader_key (self->leader, LEADER_KEY_NOTHING);
+            self->absent = event.event != ZMQ_EVENT_DISCONNECTED;
+            broker_failed (self, DFS_EUNAVAIL, now,
+                           self->absent ? "refuses connections"
+                                        : "closed the connection");
+            return was_up ? CONN_DOWN : CONN_NOTHING;
+        }
+    return CONN_NOTHING;
+}
+
+/* A broker that stopped, or whose network ended, hangs nothing up. With others to ask
+ * it is not waited for. */
+static enum conn_news listen_for (conn_t *self, uint64_t now)
+{
+    unsigned doublings = self->silences < QUIET_LONGER ? self->silences : QUIET_LONGER;
+
+    if (!several (self) || !self->up || now < self->heard_at + QUIET)
+        return CONN_NOTHING;
+    if (self->pinged_at == 0) {
+        Dfs__Envelope env = DFS__ENVELOPE__INIT;
+        Dfs__Ping body = DFS__PING__INIT;
+
+        env.body_case = DFS__ENVELOPE__BODY_PING;
+        env.ping = &body;
+        envelope_send (self->sock, NULL, 0, &env);
+        self->pinged_at = now;
+    } else if (now >= self->pinged_at + (QUIET_WAIT << doublings)) {
+        self->silences++;
+        self->silent = self->at.name;
+        broker_failed (self, DFS_EUNAVAIL, now, "does not respond");
+        return CONN_DOWN;
+    }
+    return CONN_NOTHING;
+}
+
+enum conn_news conn_tick (conn_t *self, uint64_t now)
+{
+    enum conn_news news = CONN_NOTHING;
+
+    if (self->failed)
+        return CONN_FAILED;
+    if (self->renew) {
+        self->renew = false;
+        self->facts.session = 0;
+        fail (&self->why, DFS_EEXPIRED, "session has expired");
+        news = self->up ? CONN_DOWN : CONN_NOTHING;
+        retry (self, self->why.text, now);
+    } else if (self->sock)
+        news = watch (self, now);
+    if (self->sock && !self->greeted)
+        self->greeted = greet (self) == 0;
+    if (self->sock && !self->up && now >= self->retry_at) {
+        self->absent = false;
+        broker_failed (self, DFS_EUNAVAIL, now, "does not respond");
+    }
+    if (news == CONN_NOTHING)
+        news = listen_for (self, now);
+    if (!self->failed && !self->sock && now >= self->retry_at)
+        start (self, now);
+    return self->failed ? CONN_FAILED : news;
+}
+
+uint64_t conn_next (const conn_t *self)
+{
+    return self->up || self->failed ? UINT64_MAX : self->retry_at;
+}
+
+int conn_poll (conn_t *self, zmq_pollitem_t *items)
+{
+    if (!self->sock)
+        return 0;
+    short events = self->greeted ? ZMQ_POLLIN : ZMQ_POLLIN | ZMQ_POLLOUT;
+    items[0] = (zmq_pollitem_t){.socket = self->sock, .events = events};
+    items[1] = sock_monitor_item (self->monitor);
+    return 2;
+}
+
+bool conn_begin (conn_t *self)
+{
+    bool anew = self->failed;
+
+    self->used = false;
+    if (anew) {
+        drop (self);
+        self->failed = false;
+        self->facts.session = 0;
+        self->retry_at = 0;
+    }
+    return anew;
+}
+
+bool conn_used (const conn_t *self)
+{
+    return self->used;
+}
+
+uint64_t conn_welcomes (const conn_t *self)
+{
+    return self->welcomes;
+}
+
+void conn_renew (conn_t *self)
+{
+    self->renew = true;
+}
+
+int conn_send (conn_t *self, zmq_msg_t *msg)
+{
+    if (!self->up || zmq_msg_send (msg, self->sock, ZMQ_DONTWAIT) < 0)
+        return DFS_EAGAIN;
+    self->used = true;
+    return 0;
+}
+
+static enum conn_news welcome (conn_t *self, const Dfs__Envelope *env)
+{
+    uint64_t now = clock_mono ();
+
+    if (env->status && env->status->code < 0) {
+        int code = env->status->code;
+        if (code == DFS_ENOTLEADER) {
+            redirect (self, env->status, now);
+            return CONN_NOTHING;
+        }
+        const char *text =
+            env->status->text ? env->status->text : dfs_error_text (code);
+        fail (&self->why, code, "broker %s: %.200s", self->at.name, text);
+        if (code != DFS_EAGAIN && code != DFS_EUNAVAIL)
+            self->failed = true;
+        retry (self, text, now);
+        return self->failed ? CONN_FAILED : CONN_NOTHING;
+    }
+    const Dfs__Welcome *body = env->welcome;
+    if (body->version != ENVELOPE_VERSION || body->session == 0) {
+        self->failed = true;
+        broker_failed (self, DFS_EVERSION, now, "uses unsupported protocol version %u",
+                       body->version);
+        return CONN_FAILED;
+    }
+    /* It passed over whom this is about, and would take the gateway itself for them. */
+    if (self->as && !body->speaks) {
+        self->failed = true;
+        broker_failed (self, DFS_EVERSION, now,
+                       "is too old to support gateways: install dfs %s on that broker",
+                       PACKAGE_VERSION);
+        return CONN_FAILED;
+    }
+    if (self->resumes && self->facts.session != body->session && self->unsure &&
+        self->unsure (self->fresh_arg)) {
+        fail (&self->why, DFS_ESTALE,
+              "the session expired: the request may or may not have been applied");
+        self->failed = true;
+        drop (self);
+        return CONN_FAILED;
+    }
+    self->facts.session = body->session;
+    self->facts.level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
+    if (body->policy) {
+        self->facts.policy = body->policy->id;
+        self->facts.chunk_size = body->policy->chunk_size;
+        self->facts.replicas = body->policy->replicas;
+    }
+    self->facts.inline_max = body->has_inline_max ? body->inline_max : 0;
+    self->facts.policies = body->has_policies && body->policies;
+    self->facts.quotas = body->has_quotas && body->quotas;
+    self->facts.leads = body->has_leads && body->leads;
+    self->facts.max_place =
+        body->max_place > 0 && body->max_place < 256 ? (uint32_t)body->max_place : 256;
+    self->heard_at = now;
+    self->pinged_at = 0;
+    /* Another one leads: it was silent indeed. */
+    if (self->silent && strcmp (self->silent, self->at.name) != 0)
+        self->silences = 0;
+    self->silent = NULL;
+    self->up = true;
+    self->welcomes++;
+    self->tries = 0;
+    self->backoff = RETRY_MIN;
+    self->hello_wait = several (self) ? HELLO_FIRST : HELLO_WAIT;
+    return CONN_UP;
+}
+
+int conn_recv (conn_t *self, arena_t *arena, Dfs__Envelope **env, enum conn_news *news)
+{
+    envelope_from_t from;
+
+    *news = CONN_NOTHING;
+    if (!self->sock)
+        return 0;
+    int rc = envelope_recv (self->sock, false, false, arena, &from, env, NULL);
+    if (rc != 1)
+        return rc;
+    if (!self->up) {
+        if ((*env)->body_case == DFS__ENVELOPE__BODY_WELCOME ||
+            ((*env)->status && (*env)->status->code < 0))
+            *news = welcome (self, *env);
+        *env = NULL;
+        return 1;
+    }
+    self->heard_at = clock_mono ();
+    self->pinged_at = 0;
+    /* Alone, it will lead soon: what was asked is asked again. */
+    if ((*env)->status && (*env)->status->code == DFS_ENOTLEADER && several (self)) {
+        redirect (self, (*env)->status, self->heard_at);
+        *env = NULL;
+        *news = CONN_DOWN;
+    } else if ((*env)->body_case == DFS__ENVELOPE__BODY_PING)
+        *env = NULL;
+    return 1;
+}

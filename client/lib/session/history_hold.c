@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/session/history_hold.h"
+
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define AGAIN (20 * 60 * SEC) /* a broker keeps it for an hour */
+#define SOON  (60 * SEC)      /* where that failed */
+
+static void build (change_t *change, arena_t *arena, Dfs__Op *op)
+{
+    const hold_t *self = (const hold_t *)change;
+    Dfs__OpSnapshot *body = arena_alloc (arena, sizeof *body);
+
+    if (!body)
+        return;
+    dfs__op_snapshot__init (body);
+    body->name = (char *)(uintptr_t) "";
+    body->has_reader = body->reader = true;
+    body->has_at = self->at != 0;
+    body->at = self->at;
+    op->op_case = DFS__OP__OP_SNAPSHOT;
+    op->snapshot = body;
+}
+
+/* What is gone, or older brokers do not keep, is read for as long as history has it. Any
+ * other reason passes: no broker leads, or too many read. */
+static void done (change_t *change, int code, const Dfs__OpResult *result,
+                  const dfs_error_t *err)
+{
+    hold_t *self = (hold_t *)change;
+
+    (void)err;
+    if (code == DFS_EPRUNED || code == DFS_EVERSION)
+        self->due = 0;
+    else if (code < 0)
+        self->due = clock_mono () + SOON;
+    else if (result)
+        self->at = result->version;
+}
+
+void hold_begin (hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due)
+{
+    hold_end (self);
+    self->op.dfs = dfs;
+    self->at = at;
+    self->due = dfs->stale ? 0 : due; /* then there may be no majority */
+}
+
+void hold_turn (hold_t *self, uint64_t now)
+{
+    if (!self->due || now < self->due || self->change.id)
+        return;
+    self->due = now + AGAIN;
+    self->change.build = build;
+    self->change.done = done;
+    changes_add (self->op.dfs->changes, &self->op, &self->change);
+}
+
+void hold_end (hold_t *self)
+{
+    if (self->change.id)
+        changes_drop (self->op.dfs->changes, &self->change);
+    self->due = 0;
+}

@@ -1,0 +1,482 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The I/O thread of a handle: owns the connection, streams and uplinks, and turns as
+ * long as an operation is under way; then it sleeps until the next one comes. */
+#include <assert.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "client/lib/get/get.h"
+#include "client/lib/session/client.h"
+#include "client/lib/session/lookup_batch.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/thread/thread.h"
+#include "common/units.h"
+
+#define DRAIN        64
+#define POLL_ITEMS   1024
+#define SLICE_BUDGET (64 * MIB)
+#define TICK         (100 * MS) /* the longest sleep: progress, late pieces */
+#define STEPS_WAIT   (2 * SEC)
+
+static void went_down (dfs_t *dfs)
+{
+    dfs_error_t why;
+
+    conn_failure (dfs->conn, &why);
+    client_log (dfs, LOG_INFO, "disconnected why=\"%s\"", why.text);
+}
+
+/* --- jobs --- */
+
+int loop_jobs (dfs_t *dfs, dfs_error_t *err)
+{
+    if (!dfs->pool)
+        dfs->pool = pool_new (dfs->cpus > 4 ? 4 : dfs->cpus, err);
+    if (dfs->pool && !dfs->slices) {
+        dfs->slices = slice_pool_new (SLICE_BUDGET);
+        if (!dfs->slices)
+            return fail (err, DFS_ESYS, "eventfd");
+    }
+    return dfs->pool ? 0 : err ? err->code : DFS_ESYS;
+}
+
+/* While bytes only come in, this thread needs a core for itself: unless hashing them is
+ * most of the work, as it is in many lanes. */
+void loop_share (dfs_t *dfs)
+{
+    if (!dfs->pool)
+        return;
+    bool all = dfs->puts > 0 || pool_lanes (dfs->pool) > 2;
+    pool_limit (dfs->pool, all ? 0 : dfs->cpus > 2 ? dfs->cpus - 1 : 1);
+}
+
+/* --- what comes in --- */
+
+static void came_up (dfs_t *dfs)
+{
+    const conn_facts_t *facts = conn_facts (dfs->conn);
+    bool other = dfs->session != facts->session;
+    op_t *op;
+
+    client_log (dfs, LOG_DEBUG, "connected session=%016llx",
+                (unsigned long long)facts->session);
+    if (other)
+        locks_lose (dfs);
+    dfs->session = facts->session;
+    pthread_mutex_lock (&dfs->lock);
+    dfs->facts = *facts;
+    pthread_mutex_unlock (&dfs->lock);
+    TAILQ_FOREACH (op, &dfs->ops, link)
+    if (op->kind->reconnected && !op->aborting)
+        op->kind->reconnected (op, other);
+    changes_resend (dfs->changes);
+    requests_resend (dfs->requests);
+}
+
+/* What a worker says about a chunk: it does not know of which call, so the last one
+ * that wants to know gets it. */
+static void take_steps (dfs_t *dfs, const Dfs__Traced *body)
+{
+    static const char *const names[] = {"?",       "receive", "store",
+                                        "forward", "wait",    "send"};
+    trace_t *hops = NULL;
+    const op_t *op;
+
+    if (body->session != dfs->session)
+        return;
+    TAILQ_FOREACH (op, &dfs->ops, link)
+    if (op_hops (op))
+        hops = op_hops (op);
+    for (size_t i = 0; i < body->n_steps; i++) {
+        const Dfs__TracedStep *s = body->steps[i];
+        size_t step = (size_t)s->step;
+        trace_add (hops, body->node ? body->node : "worker",
+                   names[step < sizeof names / sizeof *names ? step : 0], s->us * 1000,
+                   s->has_bytes ? s->bytes : 0);
+    }
+}
+
+static void dispatch (dfs_t *dfs, const Dfs__Envelope *env, uint64_t now)
+{
+    dfs_error_t err = {0};
+    op_t *op;
+
+    if (env->body_case == DFS__ENVELOPE__BODY_STREAM_READY) {
+        if (env->stream_ready->session == dfs->session &&
+            streams_open (dfs->streams, env->stream_ready, &err) < 0)
+            client_log (dfs, LOG_WARN, "stream_refused err=\"%s\"", err.text);
+        return;
+    }
+    if (env->body_case == DFS__ENVELOPE__BODY_TRACED_STEPS) {
+        take_steps (dfs, env->traced_steps);
+        return;
+    }
+    if (changes_answer (dfs->changes, env, now) ||
+        requests_answer (dfs->requests, env, now))
+        return;
+    TAILQ_FOREACH (op, &dfs->ops, link)
+    if (op->kind->message && !op->aborting)
+        op->kind->message (op, env);
+}
+
+/* False when the broker refused us for good. */
+static bool drain_control (dfs_t *dfs, uint64_t now)
+{
+    for (int i = 0; i < DRAIN; i++) {
+        enum conn_news news;
+        Dfs__Envelope *env;
+        arena_reset (dfs->arena);
+        int rc = conn_recv (dfs->conn, dfs->arena, &env, &news);
+        if (rc == 0)
+            return true;
+        if (rc < 0) {
+            client_log (dfs, LOG_WARN, "bad_message code=%s", dfs_error_name (rc));
+            if (rc != DFS_EPROTO)
+                return true;
+            continue;
+        }
+        if (news == CONN_FAILED)
+            return false;
+        if (news == CONN_UP)
+            came_up (dfs);
+        if (news == CONN_DOWN)
+            went_down (dfs);
+        if (env)
+            dispatch (dfs, env, now);
+    }
+    return true;
+}
+
+static void watch_workers (dfs_t *dfs)
+{
+    char why[128];
+    uint32_t worker;
+    op_t *op;
+
+    while ((worker = streams_ended (dfs->streams)) != 0)
+        TAILQ_FOREACH (op, &dfs->ops, link)
+    if (op->kind->stream_ended && !op->aborting)
+        op->kind->stream_ended (op, worker);
+    while ((worker = uplinks_broken (dfs->uplinks, why, sizeof why)) != 0) {
+        client_log (dfs, LOG_WARN, "worker_gone worker=%s why=\"%s\"",
+                    uplinks_name (dfs->uplinks, worker), why);
+        TAILQ_FOREACH (op, &dfs->ops, link)
+        if (op->kind->uplink_broken && !op->aborting)
+            op->kind->uplink_broken (op, worker, why);
+    }
+}
+
+/* --- one turn --- */
+
+static void sleep_until (dfs_t *dfs, uint64_t deadline)
+{
+    zmq_pollitem_t items[POLL_ITEMS];
+    int n = conn_poll (dfs->conn, items), slices = -1;
+
+    items[n++] = (zmq_pollitem_t){.fd = mailbox_fd (dfs->mail), .events = ZMQ_POLLIN};
+    n += streams_poll (dfs->streams, get_receives (dfs), items + n);
+    if (dfs->pool)
+        items[n++] = (zmq_pollitem_t){.fd = pool_fd (dfs->pool), .events = ZMQ_POLLIN};
+    if (dfs->slices) {
+        slices = n;
+        items[n++] =
+            (zmq_pollitem_t){.fd = slice_pool_fd (dfs->slices), .events = ZMQ_POLLIN};
+    }
+    n += (int)uplinks_poll (dfs->uplinks, items + n, POLL_ITEMS - (size_t)n);
+    uint64_t now = clock_mono ();
+    uint64_t longest = now + uplinks_patience (dfs->uplinks, TICK);
+    if (deadline > longest)
+        deadline = longest;
+    int64_t wait = deadline > now ? (int64_t)(deadline - now) : 0;
+    if (sock_poll_ns (items, n, wait) > 0 && slices >= 0 && items[slices].revents)
+        eventfd_read (slice_pool_fd (dfs->slices), &(eventfd_t){0});
+}
+
+static void abort_op (op_t *op, int code, const char *text)
+{
+    op->aborting = true;
+    op->kind->abort (op, code, text);
+}
+
+static void abort_all (dfs_t *dfs)
+{
+    dfs_error_t why;
+    op_t *op, *next;
+
+    conn_failure (dfs->conn, &why);
+    for (op = TAILQ_FIRST (&dfs->ops); op; op = next) {
+        next = TAILQ_NEXT (op, link);
+        if (!op->aborting)
+            abort_op (op, why.code, why.text);
+    }
+}
+
+/* Sends what is due, waits for something to happen, and deals with it. */
+static void step (dfs_t *dfs)
+{
+    uint64_t now = clock_mono ();
+    uint64_t deadline = conn_next (dfs->conn);
+    uint64_t next = requests_tick (dfs->requests, now);
+
+    deadline = next < deadline ? next : deadline;
+    next = changes_flush (dfs->changes, now);
+    deadline = next < deadline ? next : deadline;
+    next = looks_flush (dfs, now);
+    deadline = next < deadline ? next : deadline;
+    next = job_batch_turn (&dfs->checks, dfs->pool, now);
+    deadline = next < deadline ? next : deadline;
+    next = job_batch_turn (&dfs->reads, dfs->pool, now);
+    deadline = next < deadline ? next : deadline;
+    uplinks_flush (dfs->uplinks);
+    sleep_until (dfs, dfs->hurry ? 0 : deadline);
+    dfs->hurry = false;
+
+    now = clock_mono ();
+    enum conn_news news =
+        drain_control (dfs, now) ? conn_tick (dfs->conn, now) : CONN_FAILED;
+    if (news == CONN_DOWN)
+        went_down (dfs);
+    get_receive (dfs);
+    watch_workers (dfs);
+    if (dfs->pool)
+        pool_collect (dfs->pool);
+    if (news == CONN_FAILED)
+        abort_all (dfs);
+}
+
+/* Why OP cannot go on; 0: it can. */
+static int stalled (const op_t *op, uint64_t now, dfs_error_t *why)
+{
+    dfs_t *dfs = op->dfs;
+    uint64_t patience = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
+    dfs_error_t first;
+
+    if (now < op->progress_at + patience)
+        return 0;
+    if (!conn_up (dfs->conn))
+        conn_failure (dfs->conn, &first);
+    else
+        fail (&first, DFS_ETIMEOUT, "no progress for %llu s",
+              (unsigned long long)(patience / SEC));
+    return fail (
+        why, first.code, "%.400s%s", first.text,
+        changes_unsure (dfs->changes, op) ? "; the request may still be applied" : "");
+}
+
+static bool is_canceled (op_t *op)
+{
+    pthread_mutex_lock (&op->dfs->lock);
+    bool canceled = op->canceled;
+    pthread_mutex_unlock (&op->dfs->lock);
+    return canceled;
+}
+
+/* --- operations --- */
+
+void op_start (op_t *op, const op_kind_t *kind, dfs_t *dfs, call_t *call)
+{
+    op->kind = kind;
+    op->dfs = dfs;
+    op->call = call;
+    mailbox_push (dfs->mail, op);
+}
+
+void op_cancel (op_t *op)
+{
+    pthread_mutex_lock (&op->dfs->lock);
+    op->canceled = true;
+    pthread_mutex_unlock (&op->dfs->lock);
+    mailbox_push (op->dfs->mail, op->dfs);
+}
+
+void op_progress (op_t *op)
+{
+    op->progress_at = clock_mono ();
+}
+
+trace_t *op_hops (const op_t *op)
+{
+    return op->call ? op->call->hops : NULL;
+}
+
+void op_report (op_t *op, const dfs_progress_t *progress, bool always)
+{
+    uint64_t now = clock_mono ();
+
+    if (!op->progress || !op->call || (!always && now - op->shown_at < 100 * MS))
+        return;
+    op->shown_at = now;
+    pthread_mutex_lock (&op->dfs->lock);
+    op->shown = *progress;
+    op->news = true;
+    pthread_cond_signal (&op->call->wake);
+    pthread_mutex_unlock (&op->dfs->lock);
+}
+
+static void finish (op_t *op)
+{
+    dfs_t *dfs = op->dfs;
+
+    TAILQ_REMOVE (&dfs->ops, op, link);
+    if (!op->call) {
+        op->ended = true;
+        if (op->kind->ended)
+            op->kind->ended (op);
+        return;
+    }
+    pthread_mutex_lock (&dfs->lock);
+    op->ended = true;
+    pthread_cond_signal (&op->call->wake);
+    pthread_mutex_unlock (&dfs->lock);
+}
+
+void op_end (op_t *op, int code, const char *text, const char *linger, uint64_t n)
+{
+    op->code = code < 0 ? fail (&op->err, code, "%s", text ? text : "") : 0;
+    if (linger && code == 0 && op_hops (op)) {
+        op->linger = linger;
+        op->linger_n = n;
+        op->linger_until = clock_mono () + STEPS_WAIT;
+        return;
+    }
+    finish (op);
+}
+
+static bool lingers (op_t *op, uint64_t now)
+{
+    if (!op->linger)
+        return false;
+    if (now >= op->linger_until ||
+        trace_times (op_hops (op), op->linger) >= op->linger_n)
+        finish (op);
+    return true;
+}
+
+static void turn (dfs_t *dfs, bool look)
+{
+    uint64_t now = clock_mono ();
+    op_t *op, *next;
+    dfs_error_t why = {0};
+
+    for (op = TAILQ_FIRST (&dfs->ops); op; op = next) {
+        next = TAILQ_NEXT (op, link);
+        if (lingers (op, now))
+            continue;
+        if (!op->aborting && look && is_canceled (op))
+            abort_op (op, DFS_ECANCELED, "canceled");
+        else if (!op->aborting && stalled (op, now, &why) < 0)
+            abort_op (op, why.code, why.text);
+        else if (op->kind->turn)
+            op->kind->turn (op, now);
+    }
+    get_flush (dfs);
+}
+
+static void begin (dfs_t *dfs, op_t *op)
+{
+    op->progress_at = clock_mono ();
+    /* What happened since the last call: nothing is sent on a connection that is gone.
+     */
+    if (TAILQ_EMPTY (&dfs->ops)) {
+        if (conn_begin (dfs->conn))
+            changes_expire (dfs->changes);
+        if (conn_tick (dfs->conn, op->progress_at) == CONN_DOWN)
+            went_down (dfs);
+    }
+    TAILQ_INSERT_TAIL (&dfs->ops, op, link);
+    op->kind->begin (op);
+}
+
+/* Begins what came; true when somebody wants his operation to be looked at. */
+static bool take_mail (dfs_t *dfs)
+{
+    bool look = false;
+    void *item;
+
+    while ((item = mailbox_pop (dfs->mail)))
+        if (item == dfs)
+            look = true;
+        else
+            begin (dfs, item);
+    return look;
+}
+
+static void *serve (void *arg)
+{
+    dfs_t *dfs = arg;
+
+    for (;;) {
+        if (atomic_load (&dfs->holds))
+            locks_watch (dfs);
+        bool look = take_mail (dfs);
+        /* Looked at after the mail: what woke us for it may have been taken there. */
+        if (atomic_load (&dfs->stop))
+            break;
+        turn (dfs, look);
+        if (!TAILQ_EMPTY (&dfs->ops) || atomic_load (&dfs->holds)) {
+            step (dfs);
+            continue;
+        }
+        struct pollfd item = {.fd = mailbox_fd (dfs->mail), .events = POLLIN};
+        poll (&item, 1, -1);
+    }
+    /* Sockets end where they were used. */
+    streams_destroy (&dfs->streams);
+    uplinks_destroy (&dfs->uplinks);
+    conn_destroy (&dfs->conn);
+    return NULL;
+}
+
+/* --- its life --- */
+
+static bool nothing_under_way (void *arg)
+{
+    const dfs_t *dfs = arg;
+
+    return !(dfs->puts + dfs->gets > 0 && conn_used (dfs->conn)) &&
+           !atomic_load (&dfs->holds) && !changes_unsure (dfs->changes, NULL);
+}
+
+static bool something_unsure (void *arg)
+{
+    return changes_unsure (((const dfs_t *)arg)->changes, NULL);
+}
+
+int loop_start (dfs_t *dfs, dfs_error_t *err)
+{
+    long cpus = sysconf (_SC_NPROCESSORS_ONLN); /* it reads a file */
+
+    dfs->cpus = cpus < 1 ? 1 : (size_t)cpus;
+    dfs->conn =
+        conn_new (dfs->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as, dfs->stale);
+    dfs->requests = requests_new (dfs->conn);
+    dfs->changes = changes_new (dfs->conn, dfs->requests);
+    dfs->looks = looks_new ();
+    conn_set_fresh (dfs->conn, nothing_under_way, something_unsure, dfs);
+    dfs->streams = streams_new (dfs->ctx, &dfs->id);
+    dfs->uplinks = uplinks_new (dfs->ctx, &dfs->id);
+    if (thread_start (&dfs->thread, 0, serve, dfs) != 0)
+        return fail (err, DFS_ESYS, "cannot start a thread");
+    dfs->threaded = true;
+    return 0;
+}
+
+void loop_stop (dfs_t *dfs)
+{
+    if (dfs->threaded) {
+        atomic_store (&dfs->stop, true);
+        mailbox_push (dfs->mail, dfs);
+        pthread_join (dfs->thread, NULL);
+    }
+    pool_destroy (&dfs->pool);
+    requests_destroy (&dfs->requests);
+    changes_destroy (&dfs->changes);
+    looks_destroy (&dfs->looks);
+    streams_destroy (&dfs->streams);
+    uplinks_destroy (&dfs->uplinks);
+    conn_destroy (&dfs->conn);
+}

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/lib/session/request.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/history/point_in_time.h"
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "common/units.h"
+#include "msgs/level.h"
+#include "msgs/transport/envelope.h"
+
+#define RETRY_DEFAULT (5 * SEC)
+#define BUSY_MIN      (20 * MS) /* after "busy, try again" */
+#define BUSY_MAX      (1 * SEC)
+#define KEEP_AFTER    (1 * SEC)
+
+typedef struct request {
+    struct request *next;
+    uint64_t seq;
+    uint64_t session; /* packed in */
+    uint64_t retry_ns;
+    uint64_t due; /* send (again) at */
+    uint64_t busy;
+    uint64_t asked_at;
+    uint64_t at;      /* version that it is about; 0: now */
+    const char *kind; /* static */
+    op_t *op;
+    request_done_f *done;
+    void *arg;
+    dfs_error_t *early; /* owned: its broker is too old for it; NULL: it is not */
+    zmq_msg_t msg;      /* packed; sent as copies that share its bytes */
+} request_t;
+
+struct requests {
+    conn_t *conn;
+    uint64_t seq;
+    request_t *head; /* oldest first */
+    request_t **tail;
+};
+
+requests_t *requests_new (conn_t *conn)
+{
+    requests_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->conn = conn;
+    self->tail = &self->head;
+    return self;
+}
+
+static request_t *unlink_at (requests_t *self, request_t **at)
+{
+    request_t *request = *at;
+
+    *at = request->next;
+    if (self->tail == &request->next)
+        self->tail = at;
+    return request;
+}
+
+static void request_free (request_t *request)
+{
+    zmq_msg_close (&request->msg);
+    free (request->early);
+    free (request);
+}
+
+void requests_destroy (requests_t **self_p)
+{
+    requests_t *self = *self_p;
+
+    if (!self)
+        return;
+    requests_forget (self, NULL);
+    free (self);
+    *self_p = NULL;
+}
+
+void requests_forget (requests_t *self, const void *arg)
+{
+    request_t **at = &self->head;
+
+    while (*at)
+        if (!arg || (*at)->arg == arg)
+            request_free (unlink_at (self, at));
+        else
+            at = &(*at)->next;
+}
+
+void requests_cancel (requests_t *self, const op_t *op, void (*release) (void *arg))
+{
+    request_t **at = &self->head;
+
+    while (*at)
+        if ((*at)->op == op) {
+            release ((*at)->arg);
+            request_free (unlink_at (self, at));
+        } else
+            at = &(*at)->next;
+}
+
+uint64_t requests_seq (requests_t *self)
+{
+    return ++self->seq;
+}
+
+static int pack (zmq_msg_t *msg, Dfs__Envelope *env)
+{
+    env->version = ENVELOPE_VERSION;
+    size_t len = dfs__envelope__get_packed_size (env);
+    if (len > ENVELOPE_MAX || zmq_msg_init_size (msg, len) != 0)
+        return DFS_ETOOBIG;
+    dfs__envelope__pack (env, zmq_msg_data (msg));
+    return 0;
+}
+
+/* The session changed (the old one had left no trace): the same question under it. */
+static void repack (request_t *request, uint64_t session)
+{
+    Dfs__Envelope *env = dfs__envelope__unpack (NULL, zmq_msg_size (&request->msg),
+                                                zmq_msg_data (&request->msg));
+    assert (env); /* we packed it */
+    env->has_session = true;
+    env->session = session;
+    zmq_msg_t msg;
+    if (pack (&msg, env) == 0) {
+        zmq_msg_close (&request->msg);
+        request->msg = msg;
+        request->session = session;
+    }
+    dfs__envelope__free_unpacked (env, NULL);
+}
+
+/* Whether the broker's program knows all that REQUEST asks: an older one would pass
+ * over the rest. Else it is answered at the next tick. */
+static bool is_known (const requests_t *self, request_t *request)
+{
+    uint32_t level = conn_facts (self->conn)->level_max;
+    dfs_error_t err = {0};
+
+    if (level >= LEVEL_MAX)
+        return true;
+    Dfs__Envelope *env = dfs__envelope__unpack (NULL, zmq_msg_size (&request->msg),
+                                                zmq_msg_data (&request->msg));
+    assert (env); /* we packed it */
+    bool known = level_check_program (level, &env->base, &err) == DFS_OK;
+    dfs__envelope__free_unpacked (env, NULL);
+    free (request->early);
+    request->early = known ? NULL : malloc (sizeof err);
+    assert (known || request->early);
+    if (!known)
+        *request->early = err;
+    return known;
+}
+
+static void send_now (requests_t *self, request_t *request, uint64_t now)
+{
+    uint64_t session = conn_facts (self->conn)->session;
+    zmq_msg_t copy;
+
+    if (!conn_up (self->conn)) {
+        request->due = UINT64_MAX; /* requests_resend does it */
+        return;
+    }
+    if (!is_known (self, request)) {
+        request->due = now;
+        return;
+    }
+    if (request->session != session)
+        repack (request, session);
+    zmq_msg_init (&copy);
+    zmq_msg_copy (&copy, &request->msg);
+    if (conn_send (self->conn, &copy) == 0)
+        request->due = now + request->retry_ns;
+    else {
+        zmq_msg_close (&copy);
+        request->due = now + BUSY_MIN;
+    }
+}
+
+/* Of a reading of the past, from the second question that comes late enough. */
+static void keep_moment (dfs_t *dfs, uint64_t now)
+{
+    uint64_t at = atomic_load (&dfs->at);
+
+    if (at != dfs->hold.at)
+        hold_begin (&dfs->hold, dfs, at, at ? now + KEEP_AFTER : 0);
+    hold_turn (&dfs->hold, now);
+}
+
+uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
+                        uint64_t retry_ns, request_done_f *done, void *arg)
+{
+    request_t *request = calloc (1, sizeof *request);
+    uint64_t patience = op->patience_ns ? op->patience_ns : op->dfs->timeout_ns;
+    assert (request);
+    request->session = conn_facts (self->conn)->session;
+    env->has_session = true;
+    env->session = request->session;
+    env->has_seq = true;
+    env->seq = request->seq = requests_seq (self);
+    env->has_trace = op->call != NULL;
+    env->trace = op->call ? op->call->number : 0;
+    env->has_traced = env->traced = op_hops (op) != NULL;
+    env->has_time_left_ms = true;
+    env->time_left_ms = (uint32_t)(patience / MS);
+    request->at = past_ask (env, atomic_load (&op->dfs->at));
+    keep_moment (op->dfs, clock_mono ());
+    request->op = op;
+    request->kind = envelope_kind (env);
+    request->asked_at = clock_mono ();
+    if (pack (&request->msg, env) < 0) {
+        free (request);
+        return 0;
+    }
+    request->retry_ns = retry_ns ? retry_ns : RETRY_DEFAULT;
+    request->busy = BUSY_MIN;
+    request->done = done;
+    request->arg = arg;
+    *self->tail = request;
+    self->tail = &request->next;
+    send_now (self, request, clock_mono ());
+    return request->seq;
+}
+
+bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
+{
+    request_t **at = &self->head;
+    dfs_error_t err = {0};
+
+    while (*at && (*at)->seq != env->seq)
+        at = &(*at)->next;
+    if (!*at || !env->has_seq)
+        return false;
+    trace_answer (op_hops ((*at)->op), env);
+    int code = env->status ? env->status->code : 0;
+    if (code > 0)
+        code = DFS_EPROTO;
+    if (code == DFS_EAGAIN || code == DFS_ENOTLEADER) {
+        request_t *request = *at;
+        if (code == DFS_EAGAIN) /* others' work is done first: that is no standstill */
+            op_progress (request->op);
+        request->due = now + request->busy;
+        request->busy = request->busy * 2 < BUSY_MAX ? request->busy * 2 : BUSY_MAX;
+        return true;
+    }
+    request_t *request = unlink_at (self, at);
+    trace_since (op_hops (request->op), request->kind, request->asked_at, 0);
+    if (code < 0)
+        fail (&err, code, "%.400s",
+              env->status->text ? env->status->text : dfs_error_text (code));
+    else if (request->at)
+        code = past_check (env, request->at, &err);
+    request->done (request->arg, code, env, &err);
+    request_free (request);
+    return true;
+}
+
+void requests_resend (requests_t *self)
+{
+    uint64_t now = clock_mono ();
+
+    for (request_t *request = self->head; request; request = request->next)
+        send_now (self, request, now);
+}
+
+/* The first question for which its broker is too old is answered; false: there is none.
+ */
+static bool answer_early (requests_t *self)
+{
+    request_t **at = &self->head;
+
+    while (*at && !(*at)->early)
+        at = &(*at)->next;
+    if (!*at)
+        return false;
+    request_t *request = unlink_at (self, at);
+    Dfs__Envelope reply = DFS__ENVELOPE__INIT;
+    reply.has_seq = true;
+    reply.seq = request->seq;
+    request->done (request->arg, request->early->code, &reply, request->early);
+    request_free (request);
+    return true;
+}
+
+uint64_t requests_tick (requests_t *self, uint64_t now)
+{
+    uint64_t next = UINT64_MAX;
+
+    while (answer_early (self))
+        continue;
+    for (request_t *request = self->head; request; request = request->next) {
+        if (request->due <= now)
+            send_now (self, request, now);
+        if (request->due < next)
+            next = request->due;
+    }
+    return next;
+}

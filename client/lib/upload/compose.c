@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Files made of other files: the extents of these are staged, one behind the other, and
+ * become the content by the commit. Staged pages keep what they refer to. */
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/file/file.h"
+#include "client/lib/session/at.h"
+#include "client/lib/upload/upload.h"
+#include "common/io.h"
+#include "common/rng.h"
+
+/* The page that is being filled. */
+typedef struct page {
+    Dfs__Extent extents[PUT_PAGE], *list[PUT_PAGE];
+    uint8_t digests[PUT_PAGE][32];
+    size_t n;
+    uint64_t index; /* all of it is known to be there since then */
+} page_t;
+
+static int stage (dfs_upload_t *self, page_t *page, dfs_error_t *err)
+{
+    composed_t *composed = &self->composed;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpStage body = DFS__OP_STAGE__INIT;
+
+    if (page->n == 0)
+        return 0;
+    while (!composed->id)
+        composed->id = rng_secret_u64 ();
+    body.upload = composed->id;
+    body.page = composed->pages;
+    body.extents = page->list;
+    body.n_extents = page->n;
+    body.has_placed_index = true;
+    body.placed_index = page->index;
+    body.has_policy = composed->target != 0;
+    body.policy = composed->target;
+    op.op_case = DFS__OP__OP_STAGE;
+    op.stage = &body;
+    int rc = at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, err);
+    composed->pages += rc == 0;
+    page->n = 0;
+    return rc;
+}
+
+/* Adds EXTENT at the end of what is there. */
+static int add (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t index,
+                dfs_error_t *err)
+{
+    Dfs__Extent *last = page->n > 0 ? page->list[page->n - 1] : NULL;
+    uint64_t offset = self->composed.size;
+
+    self->composed.size += from->length;
+    if (last && from->kind == EXTENT_HOLE &&
+        last->kind == DFS__EXTENT_KIND__EXTENT_HOLE) {
+        last->length += from->length;
+        return 0;
+    }
+    int rc = page->n == PUT_PAGE ? stage (self, page, err) : 0;
+    if (rc < 0)
+        return rc;
+    if (page->n == 0 || index < page->index)
+        page->index = index;
+    Dfs__Extent *to = page->list[page->n] = &page->extents[page->n];
+    dfs__extent__init (to);
+    to->offset = offset;
+    to->length = from->length;
+    to->kind = (Dfs__ExtentKind)from->kind;
+    if (from->kind != EXTENT_HOLE) {
+        memcpy (page->digests[page->n], from->digest, 32);
+        to->has_digest = to->has_chunk_offset = to->has_chunk_length = true;
+        to->digest.data = page->digests[page->n];
+        to->digest.len = 32;
+        to->has_domain = from->domain != 0;
+        to->domain = from->domain;
+        to->chunk_offset = from->chunk_offset;
+        to->chunk_length = from->chunk_length;
+    }
+    page->n++;
+    return 0;
+}
+
+static int add_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_t *err)
+{
+    dfs_file_t *file = dfs_file_open_at (self->dfs, part, O_RDONLY, NULL, err);
+    put_policy_t policy, *weakest = &self->composed.weakest;
+    file_version_t version;
+    uint64_t at = 0;
+    int rc = file ? 0 : err->code;
+
+    if (rc == 0) {
+        pthread_mutex_lock (&file->lock);
+        file_version (file, &version);
+        policy = (put_policy_t){file->attr.policy, file->attr.replicas};
+        pthread_mutex_unlock (&file->lock);
+    }
+    while (rc == 0 && at < version.size) {
+        extents_t extents = {0};
+        rc = file_extents (self->dfs, &version, at, &extents, err);
+        for (size_t i = 0; rc == 0 && i < extents.n; i++) {
+            rc = add (self, page, &extents.list[i], version.number, err);
+            at += extents.list[i].length;
+            if (extents.list[i].kind == EXTENT_CHUNK &&
+                (!weakest->id || policy.replicas < weakest->replicas))
+                *weakest = policy;
+        }
+        if (rc == 0 && extents.n == 0)
+            rc = fail (err, DFS_EPROTO,
+                       "the broker's extent list ends before the end of the file");
+        extents_clear (&extents);
+    }
+    dfs_file_close (&file);
+    return rc;
+}
+
+static int find_target_policy (dfs_upload_t *self, dfs_error_t *err)
+{
+    put_policy_t *policy;
+    int rc =
+        put_policies (self->dfs, &self->item, 1, false, &self->options, &policy, err);
+
+    self->composed.target = policy->id;
+    free (policy);
+    return rc;
+}
+
+int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_t *err)
+{
+    dfs_error_t local = {0};
+    int rc = at_check (self->dfs, err);
+
+    if (rc == 0 && (self->feed || self->n_gathered > 0))
+        rc = fail (err, DFS_EINVAL,
+                   "cannot compose an upload that already contains written data");
+    if (rc < 0)
+        return rc;
+    page_t *page = calloc (1, sizeof *page);
+    assert (page);
+    if (!self->compose)
+        rc = find_target_policy (self, &local);
+    self->compose = true;
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        rc = add_file (self, page, parts[i], &local);
+    if (rc == 0)
+        rc = stage (self, page, &local);
+    free (page);
+    if (rc < 0 && self->item.code == 0) /* half of it is no file */
+        self->item.code = fail (&self->item.error, rc, "%s", local.text);
+    return rc < 0 ? fail (err, rc, "%s", local.text) : 0;
+}
+
+int compose_commit (dfs_upload_t *self, dfs_error_t *err)
+{
+    dfs_put_item_t *item = &self->item;
+    int flags =
+        self->options.flags ? self->options.flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpCommit body = DFS__OP_COMMIT__INIT;
+    dfs_at_t at = {0, item->dest};
+    dfs_attr_t attr;
+
+    if (item->code < 0)
+        return item->code;
+    AT_PUT (body, path, at);
+    body.has_create = body.has_replace = body.has_append = body.has_make_parents = true;
+    body.create = (flags & DFS_PUT_CREATE) != 0;
+    body.replace = (flags & DFS_PUT_REPLACE) != 0;
+    body.append = (flags & DFS_PUT_APPEND) != 0;
+    body.make_parents = (flags & DFS_PUT_PARENTS) != 0;
+    body.has_object = body.object = (flags & DFS_PUT_OBJECT) != 0;
+    body.has_expected_version = item->if_version != 0;
+    body.expected_version = item->if_version;
+    body.size = self->composed.size;
+    body.has_upload = self->composed.id != 0;
+    body.upload = self->composed.id;
+    put_commit_mode (item, (0666 & ~io_umask ()) | DFS_MODE_IF_NEW, &body);
+    body.has_mtime_ns = item->mtime_ns != UINT64_MAX;
+    body.mtime_ns = item->mtime_ns;
+    body.has_policy = self->options.policy != 0;
+    body.policy = self->options.policy;
+    body.has_placed_policy = true;
+    body.placed_policy =
+        self->composed.weakest.id ? self->composed.weakest.id : self->composed.target;
+    body.set = self->set.n_xattrs > 0 ? &self->set : NULL;
+    op.op_case = DFS__OP__OP_COMMIT;
+    op.commit = &body;
+    int rc = at_change (self->dfs, &op, at, &attr, err);
+    if (rc == DFS_EQUOTA)
+        client_ask_quotas (self->dfs);
+    if (rc < 0)
+        return rc;
+    self->composed.id = 0;
+    item->version = attr.version;
+    item->size = attr.size;
+    item->wanted = item->copies = attr.replicas;
+    return 0;
+}
+
+void compose_drop (dfs_upload_t *self)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpUploadDrop body = DFS__OP_UPLOAD_DROP__INIT;
+
+    if (self->composed.id == 0)
+        return;
+    body.upload = self->composed.id;
+    self->composed.id = 0;
+    op.op_case = DFS__OP__OP_UPLOAD_DROP;
+    op.upload_drop = &body;
+    at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, NULL); /* else it expires */
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Uploads. Short ones are gathered in memory and stored by their commit. Of longer ones
+ * a thread stores what comes, so that hashing and sending go on while the program has
+ * more. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/session/at.h"
+#include "client/lib/upload/upload.h"
+#include "common/thread/thread.h"
+
+#define GATHER FEED_BLOCK /* stored by the commit up to here */
+
+dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
+                                const dfs_put_options_t *options, dfs_error_t *err)
+{
+    if (client_check (dfs, err) < 0)
+        return NULL;
+    dfs_upload_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->dfs = dfs;
+    self->item = *item;
+    self->item.source = NULL;
+    self->item.dest = strdup (item->dest);
+    assert (self->item.dest);
+    self->item.code = 0;
+    if (options)
+        self->options = *options;
+    self->options.progress = NULL;
+    dfs__op_setattr__init (&self->set);
+    return self;
+}
+
+static void *store (void *arg)
+{
+    dfs_upload_t *self = arg;
+    put_extra_t extra = {.feed = self->feed, .set = &self->set};
+    dfs_error_t err = {0};
+    int rc = put_until (self->dfs, &self->item, &extra, 1, &self->options, &err);
+
+    if (rc < 0 && self->item.code == 0)
+        self->item.code = fail (&self->item.error, rc, "%s", err.text);
+    feed_refuse (self->feed);
+    return NULL;
+}
+
+static int start_thread (dfs_upload_t *self, dfs_error_t *err)
+{
+    self->feed = feed_new (self->gathered, self->n_gathered);
+    self->gathered = NULL;
+    if (thread_start (&self->thread, 0, store, self) != 0) {
+        feed_destroy (&self->feed);
+        self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
+        return fail (err, DFS_ESYS, "%s", self->item.error.text);
+    }
+    return 0;
+}
+
+/* Waits for the thread, after which the item has the result. */
+static void stop_thread (dfs_upload_t *self, bool whole)
+{
+    if (!self->feed)
+        return;
+    feed_end (self->feed, whole);
+    pthread_join (self->thread, NULL);
+    feed_destroy (&self->feed);
+}
+
+int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
+                      dfs_error_t *err)
+{
+    if (self->compose)
+        return fail (err, DFS_EINVAL,
+                     "cannot write to an upload that is composed from other files");
+    if (!self->feed && self->item.code < 0)
+        return fail (err, self->item.code, "%s", self->item.error.text);
+    if (!self->feed && len <= GATHER - self->n_gathered) {
+        if (!self->gathered)
+            self->gathered = malloc (GATHER);
+        assert (self->gathered);
+        memcpy (self->gathered + self->n_gathered, data, len);
+        self->n_gathered += len;
+        return 0;
+    }
+    int rc = self->feed ? 0 : start_thread (self, err);
+    if (rc < 0 || feed_write (self->feed, data, len))
+        return rc;
+    stop_thread (self, false);
+    return fail (err, self->item.code, "%s", self->item.error.text);
+}
+
+int dfs_upload_xattr (dfs_upload_t *self, const char *name, const void *value,
+                      size_t size, dfs_error_t *err)
+{
+    int rc = at_check (self->dfs, err);
+
+    if (rc < 0)
+        return rc;
+    Dfs__Xattr *xattr = malloc (sizeof *xattr);
+    Dfs__OpSetattr *set = &self->set;
+    set->xattrs = realloc (set->xattrs, (set->n_xattrs + 1) * sizeof *set->xattrs);
+    assert (xattr && set->xattrs);
+    dfs__xattr__init (xattr);
+    xattr->name.len = strlen (name);
+    xattr->name.data = malloc (xattr->name.len + 1);
+    assert (xattr->name.data);
+    memcpy (xattr->name.data, name, xattr->name.len);
+    if (value) {
+        xattr->has_value = true;
+        xattr->value.len = size;
+        xattr->value.data = malloc (size + 1);
+        assert (xattr->value.data);
+        memcpy (xattr->value.data, value, size);
+    }
+    set->xattrs[set->n_xattrs++] = xattr;
+    return 0;
+}
+
+static void upload_free (dfs_upload_t **self_p)
+{
+    dfs_upload_t *self = *self_p;
+
+    compose_drop (self);
+    for (size_t i = 0; i < self->set.n_xattrs; i++) {
+        free (self->set.xattrs[i]->name.data);
+        free (self->set.xattrs[i]->value.data);
+        free (self->set.xattrs[i]);
+    }
+    free (self->set.xattrs);
+    free (self->gathered);
+    free ((char *)(uintptr_t)self->item.dest);
+    free (self);
+    *self_p = NULL;
+}
+
+int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_t *err)
+{
+    dfs_upload_t *self = *self_p;
+
+    if (self->feed)
+        stop_thread (self, true);
+    else if (self->compose)
+        self->item.code = compose_commit (self, &self->item.error);
+    else if (self->item.code == 0) {
+        put_extra_t extra = {.data =
+                                 self->gathered ? self->gathered : (const uint8_t *)"",
+                             .size = self->n_gathered,
+                             .set = &self->set};
+        put_until (self->dfs, &self->item, &extra, 1, &self->options, NULL);
+    }
+    int rc = self->item.code;
+    if (rc < 0)
+        fail (err, rc, "%s", self->item.error.text);
+    if (result) {
+        const char *dest = result->dest;
+        *result = self->item;
+        result->dest = dest;
+    }
+    upload_free (self_p);
+    return rc;
+}
+
+void dfs_upload_discard (dfs_upload_t **self_p)
+{
+    dfs_upload_t *self = self_p ? *self_p : NULL;
+
+    if (!self)
+        return;
+    stop_thread (self, false);
+    upload_free (self_p);
+}
