@@ -4,10 +4,10 @@
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 
-#include "client/gateway/metrics/counts.h"
-#include "client/gateway/metrics/watch.h"
-#include "client/gateway/s3/keyring.h"
-#include "client/gateway/stores.h"
+#include "client/gateway/cluster/backend_pool.h"
+#include "client/gateway/cluster/keyring.h"
+#include "client/gateway/cluster/status_cache.h"
+#include "client/gateway/metrics/request_stats.h"
 #include "msgs/config/cluster.h"
 
 typedef struct gateway {

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/checksum.h"
-#include "client/gateway/s3/md5.h"
+#include "client/gateway/s3/protocol/checksum.h"
+#include "client/gateway/s3/protocol/md5.h"
 #include "common/rng.h"
 
 #include <cmocka.h>

@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/chunked.h"
-#include "client/gateway/s3/content.h"
-#include "client/gateway/s3/failure.h"
-#include "client/gateway/s3/keys.h"
-#include "client/gateway/s3/mime.h"
-#include "client/gateway/s3/sign.h"
-#include "client/gateway/s3/xml.h"
+#include "client/gateway/s3/protocol/content.h"
+#include "client/gateway/s3/protocol/failure.h"
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/protocol/mime.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/chunked.h"
+#include "client/gateway/s3/signature/signature.h"
 #include "common/hash/digest.h"
 #include "common/rng.h"
 

@@ -2,8 +2,8 @@
 #ifndef GATEWAY_SEND_H
 #define GATEWAY_SEND_H
 
+#include "client/gateway/cluster/backend.h"
 #include "client/gateway/http/request.h"
-#include "client/gateway/store.h"
 
 /* Returns the request's Range header. It is NULL if there is none, or if If-Range
  * differs from the ETag or Last-Modified that the reply has by now. */

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/acl.h"
-#include "client/gateway/s3/keys.h"
-#include "client/gateway/s3/place.h"
+#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/storage/acl.h"
+#include "client/gateway/s3/storage/object.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/path.h"

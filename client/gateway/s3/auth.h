@@ -4,7 +4,7 @@
 #ifndef S3_AUTH_H
 #define S3_AUTH_H
 
-#include "client/gateway/s3/context.h"
+#include "client/gateway/s3/request/context.h"
 
 /* Checks the signature in the headers or in the query. A request without one is marked
  * as anonymous. BY_HOST: the host names the bucket. */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "client/gateway/s3/acl.h"
+#include "client/gateway/s3/storage/acl.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

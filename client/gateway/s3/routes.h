@@ -5,7 +5,7 @@
 #ifndef S3_ROUTES_H
 #define S3_ROUTES_H
 
-#include "client/gateway/s3/context.h"
+#include "client/gateway/s3/request/context.h"
 
 enum route_subject { ROUTE_SERVICE, ROUTE_BUCKET, ROUTE_OBJECT };
 

@@ -18,10 +18,10 @@ void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path);
 void files_rename (const gateway_t *gateway, request_t *request, const char *path);
 void files_remove (const gateway_t *gateway, request_t *request, const char *path);
-/* tar.c: a directory and all below it. */
+/* files_tar.c: a directory and all below it. */
 void files_archive (const gateway_t *gateway, request_t *request, const char *path);
 
-/* past.c: what happened to a file, and what was removed from a directory. */
+/* files_history.c: what happened to a file, and what was removed from a directory. */
 void files_history (const gateway_t *gateway, request_t *request, const char *path);
 void files_removed (const gateway_t *gateway, request_t *request, const char *path);
 /* For how long what is removed can come back. */

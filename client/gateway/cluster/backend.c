@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/cluster/backend.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "common/clock.h"
+
+struct store {
+    const char *config, *user, *as;
+    atomic_ullong most_read;
+    pthread_mutex_t lock; /* while it is opened */
+    _Atomic (dfs_t *) dfs;
+    uint64_t failed; /* when it could not be opened */
+    dfs_error_t why;
+};
+
+store_t *store_new (const char *config, const char *user, const char *as)
+{
+    store_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->config = config;
+    self->user = user;
+    self->as = as;
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void store_destroy (store_t **self_p)
+{
+    store_t *self = *self_p;
+    if (!self)
+        return;
+    dfs_t *dfs = self->dfs;
+    *self_p = NULL;
+    dfs_close (&dfs);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+}
+
+dfs_t *store_dfs (store_t *self, dfs_error_t *err)
+{
+    dfs_options_t options = {.config = self->config, .user = self->user};
+    uint64_t began = clock_mono ();
+    pthread_mutex_lock (&self->lock);
+    /* Those who waited for somebody's try that failed do not each try in their turn. */
+    if (!self->dfs && self->failed < began) {
+        self->dfs = dfs_open_as (&options, self->as, &self->why);
+        dfs_confine (self->dfs); /* its users are not known elsewhere */
+        dfs_limit_reads (self->dfs, self->most_read);
+        self->failed = clock_mono ();
+    }
+    if (!self->dfs && err)
+        *err = self->why;
+    dfs_t *dfs = self->dfs;
+    pthread_mutex_unlock (&self->lock);
+    return dfs;
+}
+
+void store_limit_reads (store_t *self, uint64_t bytes)
+{
+    self->most_read = bytes;
+    dfs_limit_reads (self->dfs, bytes);
+}
+
+dfs_t *store_dfs_at (const store_t *self, uint64_t version, dfs_error_t *err)
+{
+    const dfs_options_t options = {.config = self->config, .user = self->user};
+    dfs_t *dfs = dfs_open_as (&options, self->as, err);
+    dfs_confine (dfs);
+    if (dfs)
+        dfs_read_at (dfs, version);
+    return dfs;
+}
+
+dfs_file_t *store_open_file (store_t *self, const char *path, dfs_error_t *err)
+{
+    dfs_t *dfs = store_dfs (self, err);
+    return dfs ? dfs_file_open (dfs, path, err) : NULL;
+}
+
+dfs_upload_t *store_upload (store_t *self, const char *path,
+                            const upload_options_t *options, dfs_error_t *err)
+{
+    const dfs_put_item_t item = {.dest = path,
+                                 .mode = (options->mode ? options->mode : 0644) |
+                                         DFS_MODE_IF_NEW,
+                                 .mtime_ns = options->mtime_ns,
+                                 .if_version = options->if_version};
+    const dfs_put_options_t how = {.flags = options->flags};
+    dfs_t *dfs = store_dfs (self, err);
+    return dfs ? dfs_upload_start (dfs, &item, &how, err) : NULL;
+}

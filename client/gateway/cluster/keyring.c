@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/cluster/keyring.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "common/units.h"
+#include "msgs/auth/token.h"
+
+#define FRESH SEC
+
+typedef struct known_key {
+    dfs_access_t access;
+    uint64_t looked;
+} known_key_t;
+
+struct keyring {
+    store_t *store;
+    const uint8_t *master;
+    pthread_mutex_t lock; /* what follows */
+    access_keys_t keys;   /* of the file */
+    uint64_t looked;      /* when; 0: never yet */
+    known_key_t *known;   /* of the log */
+    size_t n_known;
+};
+
+keyring_t *keyring_new (store_t *store, const uint8_t master[32])
+{
+    keyring_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->store = store;
+    self->master = master;
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void keyring_destroy (keyring_t **self_p)
+{
+    keyring_t *self = *self_p;
+    if (!self)
+        return;
+    *self_p = NULL;
+    access_keys_clear (&self->keys);
+    for (size_t i = 0; i < self->n_known; i++)
+        free (self->known[i].access.dir);
+    free (self->known);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+}
+
+/* Loads the keys unless they are those of VERSION. There are none for a gateway that
+ * may not read the file. */
+static int load (const keyring_t *self, uint64_t version, access_keys_t *keys,
+                 dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    dfs_t *dfs = store_dfs (self->store, err);
+    if (!dfs)
+        return err->code;
+    int rc = dfs_stat (dfs, ACCESS_KEYS_FILE, true, &st, err);
+    bool none = rc == DFS_ENOENT || rc == DFS_EPERM;
+    bool same = rc == 0 ? st.version == version : none && version == 0;
+    dfs_stat_clear (&st);
+    if (!same && rc == 0)
+        rc = access_keys_load_legacy (dfs, keys, err);
+    return same ? 1 : none ? 0 : rc;
+}
+
+/* While one asks, the others go by what was known. */
+static int refresh (keyring_t *self, dfs_error_t *err)
+{
+    access_keys_t keys = {0};
+    uint64_t now = clock_mono ();
+    pthread_mutex_lock (&self->lock);
+    bool known = self->looked != 0;
+    bool old = !known || now - self->looked > FRESH;
+    uint64_t version = known ? self->keys.version : UINT64_MAX;
+    if (known && old)
+        self->looked = now;
+    pthread_mutex_unlock (&self->lock);
+    if (!old)
+        return 0;
+    int rc = load (self, version, &keys, err);
+    if (rc != 0)
+        return known ? 0 : rc;
+    pthread_mutex_lock (&self->lock);
+    if (keys.version == 0 || keys.version > self->keys.version) {
+        access_keys_t before = self->keys;
+        self->keys = keys;
+        keys = before;
+    }
+    self->looked = now;
+    pthread_mutex_unlock (&self->lock);
+    access_keys_clear (&keys);
+    return 0;
+}
+
+static bool find (keyring_t *self, const char *id, keyring_key_t *key)
+{
+    const access_key_t *found = NULL;
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->keys.n && !found; i++)
+        if (strcmp (self->keys.all[i].id, id) == 0)
+            found = &self->keys.all[i];
+    if (found) {
+        key->dir = strdup (found->dir);
+        assert (key->dir);
+        key->read_only = found->most < DFS_RIGHT_WRITE;
+        token_secret (self->master, id, key->secret);
+    }
+    pthread_mutex_unlock (&self->lock);
+    return found;
+}
+
+/* --- those of the log --- */
+
+/* What is known of the key ID, or a new place for it. */
+static known_key_t *place_of (keyring_t *self, const char *id)
+{
+    for (size_t i = 0; i < self->n_known; i++)
+        if (strcmp (self->known[i].access.id, id) == 0)
+            return &self->known[i];
+    self->known = realloc (self->known, (self->n_known + 1) * sizeof *self->known);
+    assert (self->known);
+    self->known[self->n_known] = (known_key_t){0};
+    return &self->known[self->n_known++];
+}
+
+static int ask (keyring_t *self, const char *id, dfs_error_t *err)
+{
+    dfs_access_t access = {0};
+    dfs_t *dfs = store_dfs (self->store, err);
+    int rc = dfs ? dfs_access_find (dfs, id, &access, err) : err->code;
+    if (rc < 0 && rc != DFS_ENOENT)
+        return rc;
+    if (rc == 0 && access.right == DFS_RIGHT_NONE) {
+        free (access.dir);
+        rc = fail (
+            err, DFS_EPERM,
+            "the owner of the access key has no permission on the key's directory");
+    }
+    pthread_mutex_lock (&self->lock);
+    known_key_t *known = place_of (self, id);
+    free (known->access.dir);
+    *known = rc == 0 ? (known_key_t){access, clock_mono ()}
+                     : self->known[--self->n_known]; /* it was taken back */
+    pthread_mutex_unlock (&self->lock);
+    explicit_bzero (access.secret, sizeof access.secret);
+    return rc;
+}
+
+/* What was asked in the second before BEGAN, or since, holds. */
+static bool recall (keyring_t *self, const char *id, uint64_t began, keyring_key_t *key)
+{
+    bool found = false;
+    pthread_mutex_lock (&self->lock);
+    for (size_t i = 0; i < self->n_known && !found; i++) {
+        const known_key_t *known = &self->known[i];
+        found = strcmp (known->access.id, id) == 0 && known->looked + FRESH > began;
+        if (!found)
+            continue;
+        snprintf (key->secret, sizeof key->secret, "%.*s", TOKEN_SECRET - 1,
+                  known->access.secret);
+        key->dir = strdup (known->access.dir);
+        assert (key->dir);
+        key->read_only = known->access.right < DFS_RIGHT_ADD;
+        key->speaks = true;
+    }
+    pthread_mutex_unlock (&self->lock);
+    return found;
+}
+
+int keyring_find (keyring_t *self, const char *id, keyring_key_t *key, dfs_error_t *err)
+{
+    uint64_t began = clock_mono ();
+    if (recall (self, id, began, key))
+        return 0;
+    int rc = refresh (self, err);
+    if (rc < 0 || find (self, id, key))
+        return rc;
+    rc = ask (self, id, err);
+    return rc == 0 && !recall (self, id, began, key)
+               ? fail (err, DFS_EAGAIN,
+                       "the access key changed during the lookup: try again")
+               : rc;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The cluster's state as it was a moment ago, and the speed of the last hour. One
+ * thread asks; who wants to know never waits for a broker. Any thread. */
+#ifndef CLIENT_GATEWAY_CLUSTER_STATUS_CACHE_H
+#define CLIENT_GATEWAY_CLUSTER_STATUS_CACHE_H
+
+#include <stdbool.h>
+
+#include "client/lib/dfs.h"
+#include "client/tool/look.h"
+
+#define WATCH_STEP   10  /* seconds of a sample */
+#define WATCH_SPEEDS 360 /* samples kept: an hour */
+
+typedef struct watch watch_t;
+
+/* Bytes a second that all workers together took in and sent out, mean of WATCH_STEP. */
+typedef struct watch_speed {
+    uint64_t wall; /* its end, ns since 1970; 0: there is no such sample */
+    double in, out;
+} watch_speed_t;
+
+watch_t *watch_new (void);
+/* False when a question is in the air: see look_destroy. */
+bool watch_destroy (watch_t **self_p);
+
+/* Calls USE with what is known. FRESH: the brokers have answered within the last
+ * seconds; else STATUS is what they said last, all zero when they never did, and WHY
+ * says what is wrong. USE must be short: others wait. */
+typedef void (watch_use_f) (const dfs_status_t *status, bool fresh, const char *why,
+                            void *arg);
+void watch_use (watch_t *self, watch_use_f *use, void *arg);
+/* The samples, oldest first; returns how many. */
+size_t watch_speeds (watch_t *self, watch_speed_t speeds[WATCH_SPEEDS]);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#ifndef CLIENT_GATEWAY_METRICS_EXPORTER_H
+#define CLIENT_GATEWAY_METRICS_EXPORTER_H
+
+#include <stdio.h>
+
+#include "client/gateway/cluster/status_cache.h"
+#include "client/gateway/metrics/request_stats.h"
+#include "msgs/config/cluster.h"
+
+/* All that /metrics shows. */
+void page_write (const cluster_t *cluster, watch_t *watch, counts_t *counts,
+                 FILE *file);
+/* Whether a copy can be put on WORKER now. */
+bool page_takes_copies (const dfs_worker_info_t *worker);
+
+#endif

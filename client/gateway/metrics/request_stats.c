@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/metrics/request_stats.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/metrics/histogram.h"
+#include "common/metrics/metrics.h"
+
+#define ROWS 512 /* operations are constants, so there are never as many */
+
+typedef struct row {
+    const char *door, *operation;
+    unsigned status;
+    uint64_t count;
+    histogram_t duration;
+} row_t;
+
+struct counts {
+    pthread_mutex_t lock;
+    row_t rows[ROWS];
+    size_t n;
+};
+
+counts_t *counts_new (void)
+{
+    counts_t *self = calloc (1, sizeof *self);
+    assert (self);
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void counts_destroy (counts_t **self_p)
+{
+    if (!*self_p)
+        return;
+    pthread_mutex_destroy (&(*self_p)->lock);
+    free (*self_p);
+    *self_p = NULL;
+}
+
+static row_t *find_row (counts_t *self, const char *door, const char *operation,
+                        unsigned status)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        row_t *row = &self->rows[i];
+        if (row->status == status && strcmp (row->operation, operation) == 0 &&
+            strcmp (row->door, door) == 0)
+            return row;
+    }
+    if (self->n == ROWS)
+        return &self->rows[ROWS - 1];
+    row_t *row = &self->rows[self->n++];
+    row->door = door;
+    row->operation = operation;
+    row->status = status;
+    return row;
+}
+
+void counts_add (counts_t *self, const char *door, const char *operation,
+                 unsigned status, uint64_t ns)
+{
+    pthread_mutex_lock (&self->lock);
+    row_t *row = find_row (self, door, operation, status);
+    row->count++;
+    histogram_add (&row->duration, ns);
+    pthread_mutex_unlock (&self->lock);
+}
+
+void counts_write (counts_t *self, FILE *file)
+{
+    char code[16];
+    pthread_mutex_lock (&self->lock);
+    metrics_family (file, "dfs_http_requests_total", "counter",
+                    "HTTP requests that the gateway completed, by interface (door), "
+                    "operation and status code.");
+    for (const row_t *row = self->rows; row < self->rows + self->n; row++) {
+        snprintf (code, sizeof code, "%u", row->status);
+        metrics_value (file, "dfs_http_requests_total", (double)row->count, "door",
+                       row->door, "operation", row->operation, "code", code, NULL);
+    }
+    static const char name[] = "dfs_http_request_duration_seconds";
+    metrics_family (
+        file, name, "histogram",
+        "HTTP request latency, from the request line to the end of processing.");
+    for (row_t *row = self->rows; row < self->rows + self->n; row++) {
+        snprintf (code, sizeof code, "%u", row->status);
+        const char *const labels[] = {"door", row->door, "operation", row->operation,
+                                      "code", code,      NULL};
+        histogram_write (&row->duration, file, name, labels);
+    }
+    pthread_mutex_unlock (&self->lock);
+}

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Buckets: directories whose names S3 allows. */
+#include <arpa/inet.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/buckets/key_walk.h"
+#include "client/gateway/s3/protocol/tags.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/acl.h"
+#include "client/gateway/s3/storage/object.h"
+
+#define BODY_MAX     (64 * 1024)
+#define BUCKETS_MOST 10000 /* in one answer */
+#define REGION       "us-east-1"
+
+typedef struct buckets {
+    const s3_t *s3;
+    xml_t *xml;
+    const char *prefix, *after;
+    size_t n, max;
+    char last[64]; /* that was told */
+    bool more;
+} buckets_t;
+
+static int show_bucket (const char *name, const dfs_stat_t *st, void *arg)
+{
+    buckets_t *list = arg;
+    if (st->type != DFS_DIRECTORY || !place_is_bucket (name) ||
+        strncmp (name, list->prefix, strlen (list->prefix)) != 0 ||
+        strcmp (name, list->after) <= 0 || !place_leads (list->s3, name))
+        return 0;
+    if (list->n == list->max) {
+        list->more = true;
+        return 1;
+    }
+    list->n++;
+    snprintf (list->last, sizeof list->last, "%s", name);
+    xml_open (list->xml, "Bucket", NULL);
+    xml_text (list->xml, "Name", name);
+    xml_time (list->xml, "CreationDate", st->mtime_ns);
+    if (list->s3->head->query[0])
+        xml_text (list->xml, "BucketRegion", REGION);
+    xml_close (list->xml, "Bucket");
+    return 0;
+}
+
+const failure_t *s3_list_buckets (s3_t *s3)
+{
+    dfs_error_t err = {0};
+    const char *prefix = s3_query (s3, "prefix");
+    const char *after = s3_query (s3, "continuation-token");
+    long max = s3_number (s3, "max-buckets", BUCKETS_MOST, BUCKETS_MOST);
+    if (max < 1)
+        return &FAILURE_INVALID_ARGUMENT;
+    dfs_t *dfs = s3->dfs;
+    buckets_t list = {.s3 = s3,
+                      .xml = xml_new (),
+                      .prefix = prefix ? prefix : "",
+                      .after = after ? after : "",
+                      .max = (size_t)max};
+    xml_open (list.xml, "ListAllMyBucketsResult", XML_SPACE);
+    xml_owner (list.xml, "Owner");
+    xml_open (list.xml, "Buckets", NULL);
+    int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, show_bucket,
+                       &list, &err);
+    if (rc < 0 && rc != DFS_ENOENT) { /* the root comes with the first bucket */
+        xml_destroy (&list.xml);
+        return failure_of (&err, &FAILURE_INTERNAL);
+    }
+    xml_close (list.xml, "Buckets");
+    if (prefix)
+        xml_text (list.xml, "Prefix", prefix);
+    if (list.more)
+        xml_text (list.xml, "ContinuationToken", list.last);
+    xml_reply (s3->request, 200, &list.xml);
+    return NULL;
+}
+
+/* Names that would be taken for something else in a host's name: an address, or two
+ * labels. Directories may have them. */
+static bool is_misleading (const char *name)
+{
+    struct in_addr address;
+    return inet_pton (AF_INET, name, &address) == 1 || strstr (name, ".-") ||
+           strstr (name, "-.");
+}
+
+/* Every region is accepted. Other kinds of buckets are not. */
+static int check_element (const char *path, const char *text, void *unknown)
+{
+    static const char tags[] = "CreateBucketConfiguration/Tags";
+
+    (void)text;
+    *(bool *)unknown |=
+        strchr (path, '/') && strncmp (path, tags, strlen (tags)) != 0 &&
+        strcmp (path, "CreateBucketConfiguration/LocationConstraint") != 0;
+    return 0;
+}
+
+/* Returns the tags in the request's body, which are owned, or NULL with *FAILURE. */
+static char *read_configuration (s3_t *s3, const failure_t **failure)
+{
+    size_t len;
+    bool unknown = false;
+    char *text = body_slurp (s3, BODY_MAX, &len, failure), *tags = NULL;
+
+    if (!text || len == 0)
+        return text;
+    if (xml_read (text, len, check_element, &unknown) < 0 || unknown)
+        *failure = unknown ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_MALFORMED_XML;
+    else
+        tags = tags_of_document (text, len, "CreateBucketConfiguration/Tags/Tag",
+                                 TAGS_OF_BUCKET, failure);
+    free (text);
+    return tags;
+}
+
+static const failure_t *make_bucket (s3_t *s3, const char *path,
+                                     const attached_t *attached)
+{
+    dfs_error_t err = {0};
+    int rc = dfs_mkdir (s3->dfs, path, 0755, false, &err);
+
+    if (rc == DFS_ENOENT) /* the root */
+        rc = dfs_mkdir (s3->dfs, path, 0755, true, &err);
+    if (rc == DFS_EEXIST) { /* in this region it may be made again */
+        const failure_t *failure = place_bucket (s3, s3->dfs);
+        if (failure)
+            return failure == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : failure;
+    } else if (rc < 0)
+        return failure_of (&err, &FAILURE_INTERNAL);
+    return attached_write (s3->dfs, (dfs_at_t){0, path}, attached, NULL, &err) < 0
+               ? failure_of (&err, &FAILURE_NO_BUCKET)
+               : NULL;
+}
+
+const failure_t *s3_create_bucket (s3_t *s3)
+{
+    const failure_t *failure = &FAILURE_INVALID_BUCKET;
+    char *tags = is_misleading (s3->bucket) ? NULL : read_configuration (s3, &failure);
+
+    if (!tags)
+        return failure;
+    char *path = place_join (s3, s3->bucket, NULL), *grant = acl_take (s3), none[] = "";
+    failure = make_bucket (s3, path,
+                           &(attached_t){{[ATTACHED_HEADERS] = none,
+                                          [ATTACHED_TAGS] = tags,
+                                          [ATTACHED_GRANT] = grant}});
+    free (path);
+    free (grant);
+    free (tags);
+    if (failure)
+        return failure;
+    reply_field (s3->request, "Location", "/%s", s3->bucket);
+    reply_whole (s3->request, 200, NULL, "", 0);
+    return NULL;
+}
+
+const failure_t *s3_head_bucket (s3_t *s3)
+{
+    const failure_t *failure = place_exists (s3);
+    if (failure)
+        return failure;
+    reply_field (s3->request, "x-amz-bucket-region", REGION);
+    reply_whole (s3->request, 200, NULL, "", 0);
+    return NULL;
+}
+
+static void note_key (const walk_object_t *object, void *found)
+{
+    (void)object;
+    *(bool *)found = true;
+}
+
+static const failure_t *why_not_empty (const s3_t *s3)
+{
+    dfs_error_t err = {0};
+    bool found = false, more;
+    const walk_ask_t ask = {s3->bucket, "", "", "", 1, note_key, &found};
+
+    return walk_keys (s3, s3->dfs, &ask, &more, &err) < 0 || found
+               ? &FAILURE_BUCKET_NOT_EMPTY
+               : &FAILURE_BUCKET_HAS_OTHERS;
+}
+
+const failure_t *s3_delete_bucket (s3_t *s3)
+{
+    dfs_error_t err = {0};
+    dfs_t *dfs = s3->dfs;
+    char *path = place_join (s3, s3->bucket, NULL);
+    int rc = dfs_rmdir (dfs, path, &err);
+    free (path);
+    if (rc == DFS_ENOTEMPTY)
+        return why_not_empty (s3);
+    if (rc < 0)
+        return failure_of (&err, &FAILURE_NO_BUCKET);
+    reply_whole (s3->request, 204, NULL, "", 0);
+    return NULL;
+}

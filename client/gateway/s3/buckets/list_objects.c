@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What is in a bucket: ListObjects of both versions, and of versions, of which each key
+ * has one. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/buckets/key_walk.h"
+#include "client/gateway/s3/protocol/key_escape.h"
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/storage/object.h"
+#include "common/hash/digest.h"
+
+#define KEYS_MOST 1000 /* in one answer */
+
+/* Opaque for clients: the last key that was told. */
+#define TOKEN_MAX (2 * KEY_MAX)
+
+typedef struct list {
+    s3_t *s3;
+    bool encode; /* keys as in URLs */
+    bool owner, versions;
+    xml_t *xml;
+    walk_ask_t ask;
+    char last[KEY_MAX + 1]; /* key or common prefix */
+    char **commons;
+    size_t n, n_commons;
+} list_t;
+
+static void put_key (const list_t *self, const char *key)
+{
+    char *text = key_text_encode (key, !self->encode);
+    const char *shown = text ? text : key;
+    char *encoded = self->encode ? url_encode (shown, true) : NULL;
+
+    xml_put_text (self->xml, encoded ? encoded : shown);
+    free (encoded);
+    free (text);
+}
+
+static void write_key (const list_t *self, const char *name, const char *key)
+{
+    xml_open (self->xml, name, NULL);
+    put_key (self, key);
+    xml_close (self->xml, name);
+}
+
+static void write_object (const list_t *self, const walk_object_t *object)
+{
+    xml_t *xml = self->xml;
+    if (self->versions)
+        XML_PUT (xml,
+                 "<Version><VersionId>null</VersionId><IsLatest>true</IsLatest><Key>");
+    else
+        XML_PUT (xml, "<Contents><Key>");
+    put_key (self, object->key);
+    XML_PUT (xml, "</Key><LastModified>");
+    xml_put_time (xml, object->changed_ns);
+    /* Between its quotes are digits and a hyphen alone (content_etag). */
+    XML_PUT (xml, "</LastModified><ETag>&quot;");
+    xml_put (xml, object->etag + 1, strlen (object->etag) - 2);
+    XML_PUT (xml, "&quot;</ETag><Size>");
+    xml_put_number (xml, object->size);
+    XML_PUT (xml, "</Size><StorageClass>STANDARD</StorageClass>");
+    if (self->owner)
+        xml_owner (xml, "Owner");
+    if (self->versions)
+        XML_PUT (xml, "</Version>");
+    else
+        XML_PUT (xml, "</Contents>");
+}
+
+/* Amazon tells of objects first, then of common prefixes. */
+static void take (const walk_object_t *object, void *arg)
+{
+    list_t *self = arg;
+    strcpy (self->last, object->key);
+    self->n++;
+    if (object->common) {
+        self->commons[self->n_commons] = strdup (object->key);
+        assert (self->commons[self->n_commons]);
+        self->n_commons++;
+        return;
+    }
+    write_object (self, object);
+}
+
+/* What all three take from the query. */
+static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
+{
+    const char *encoding = s3_query (s3, "encoding-type");
+    const char *prefix = s3_query (s3, "prefix"),
+               *delimiter = s3_query (s3, "delimiter");
+    long max = s3_number (s3, "max-keys", KEYS_MOST, INT32_MAX);
+    if (max < 0 || (encoding && *encoding && strcasecmp (encoding, "url") != 0))
+        return &FAILURE_INVALID_ARGUMENT;
+    *self = (list_t){.s3 = s3,
+                     .encode = encoding && *encoding,
+                     .ask = {.bucket = s3->bucket,
+                             .prefix = prefix ? prefix : "",
+                             .delimiter = delimiter ? delimiter : "",
+                             .after = "",
+                             .max = max < KEYS_MOST ? (size_t)max : KEYS_MOST,
+                             .each = take}};
+    if (strlen (self->ask.prefix) > KEY_MAX || strlen (self->ask.delimiter) > KEY_MAX)
+        return &FAILURE_INVALID_ARGUMENT;
+    if (!place_reaches_prefix (s3, s3->bucket, self->ask.prefix))
+        return &FAILURE_ACCESS_DENIED;
+    self->commons = calloc (KEYS_MOST, sizeof *self->commons);
+    assert (self->commons);
+    self->xml = xml_new ();
+    xml_open (self->xml, element, XML_SPACE);
+    xml_text (self->xml, "Name", s3->bucket);
+    if (s3_query (s3, "list-type") || s3_query (s3, "versions"))
+        write_key (self, "Prefix", self->ask.prefix);
+    else /* the first version has it as it is */
+        xml_key (self->xml, "Prefix", self->ask.prefix);
+    if (*self->ask.delimiter)
+        write_key (self, "Delimiter", self->ask.delimiter);
+    xml_number (self->xml, "MaxKeys", (uint64_t)max);
+    if (self->encode)
+        xml_text (self->xml, "EncodingType", "url");
+    return NULL;
+}
+
+static const failure_t *run (list_t *self, bool *more)
+{
+    dfs_error_t err = {0};
+    dfs_t *dfs = self->s3->dfs;
+    self->ask.arg = self;
+    int rc = walk_keys (self->s3, dfs, &self->ask, more, &err);
+    xml_text (self->xml, "IsTruncated", *more ? "true" : "false");
+    return rc < 0 ? failure_of (&err, &FAILURE_NO_BUCKET) : NULL;
+}
+
+static const failure_t *end (list_t *self, const failure_t *failure)
+{
+    for (size_t i = 0; i < self->n_commons; i++) {
+        xml_open (self->xml, "CommonPrefixes", NULL);
+        write_key (self, "Prefix", self->commons[i]);
+        xml_close (self->xml, "CommonPrefixes");
+        free (self->commons[i]);
+    }
+    free (self->commons);
+    if (!failure && self->xml)
+        xml_reply (self->s3->request, 200, &self->xml);
+    xml_destroy (&self->xml);
+    return failure;
+}
+
+const failure_t *s3_list_1 (s3_t *s3)
+{
+    list_t list = {0};
+    bool more = false;
+    const char *marker = s3_query (s3, "marker");
+    const failure_t *failure = begin (&list, s3, "ListBucketResult");
+    if (!failure) {
+        list.owner = true;
+        list.ask.after = marker ? marker : "";
+        write_key (&list, "Marker", list.ask.after);
+        failure = run (&list, &more);
+        if (more && *list.ask.delimiter)
+            write_key (&list, "NextMarker", list.last);
+    }
+    return end (&list, failure);
+}
+
+/* The key that a token stands for, into KEY; false when it is none. */
+static bool read_token (const char *token, char key[KEY_MAX + 1])
+{
+    size_t len = strlen (token);
+    if (len > TOKEN_MAX || len % 2 || digest_unhex (token, (uint8_t *)key, len / 2) < 0)
+        return false;
+    key[len / 2] = 0;
+    return true;
+}
+
+const failure_t *s3_list_2 (s3_t *s3)
+{
+    list_t list = {0};
+    bool more = false;
+    char key[KEY_MAX + 1], token[TOKEN_MAX + 1];
+    const char *given = s3_query (s3, "continuation-token");
+    const char *after = s3_query (s3, "start-after"),
+               *owner = s3_query (s3, "fetch-owner");
+    if (given && !read_token (given, key))
+        return &FAILURE_TOKEN;
+    const failure_t *failure = begin (&list, s3, "ListBucketResult");
+    if (!failure) {
+        list.owner = owner && strcmp (owner, "true") == 0;
+        list.ask.after = given ? key : after ? after : "";
+        if (after)
+            write_key (&list, "StartAfter", after);
+        if (given)
+            xml_text (list.xml, "ContinuationToken", given);
+        failure = run (&list, &more);
+        xml_number (list.xml, "KeyCount", list.n);
+        if (more) {
+            digest_hex ((const uint8_t *)list.last, strlen (list.last), token);
+            xml_text (list.xml, "NextContinuationToken", token);
+        }
+    }
+    return end (&list, failure);
+}
+
+const failure_t *s3_list_versions (s3_t *s3)
+{
+    list_t list = {0};
+    bool more = false;
+    const char *marker = s3_query (s3, "key-marker");
+    const failure_t *failure = begin (&list, s3, "ListVersionsResult");
+    if (!failure) {
+        list.owner = list.versions = true;
+        list.ask.after = marker ? marker : "";
+        write_key (&list, "KeyMarker", list.ask.after);
+        failure = run (&list, &more);
+        if (more) {
+            write_key (&list, "NextKeyMarker", list.last);
+            xml_text (list.xml, "NextVersionIdMarker", "null");
+        }
+    }
+    return end (&list, failure);
+}

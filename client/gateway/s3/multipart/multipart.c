@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/multipart/multipart.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/gateway/s3/objects/copy.h"
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/headers.h"
+#include "client/gateway/s3/storage/ingest.h"
+#include "client/gateway/s3/storage/metadata.h"
+#include "common/clock.h"
+#include "common/hash/digest.h"
+#include "common/log.h"
+#include "common/rng.h"
+#include "common/units.h"
+
+#define BODY_MAX    (64 * 1024)
+#define WEEK        (7 * 24 * 3600 * SEC)
+#define SWEEP_EVERY (3600 * SEC)
+
+/* --- what an upload is for --- */
+
+#define GOAL_FIELDS 8
+
+static char *write_goal (const s3_t *s3, const parts_goal_t *goal)
+{
+    char *key = url_encode (s3->key, false), *text = NULL;
+    const char *checksum = checksum_element (goal->kind);
+    if (asprintf (&text, "bucket=%s&key=%s&mtime=%" PRIu64 "%s%s%s", s3->bucket, key,
+                  goal->mtime_ns, checksum ? "&checksum=" : "",
+                  checksum ? checksum + strlen ("Checksum") : "",
+                  goal->composite ? "&composite" : "") < 0)
+        abort ();
+    free (key);
+    return text;
+}
+
+bool parts_read_goal (const char *target, parts_goal_t *goal)
+{
+    field_t *fields;
+    int n = url_query (target, GOAL_FIELDS, false, &fields);
+    const char *bucket = n > 0 ? field_find (fields, (size_t)n, "bucket") : NULL;
+    const char *key = n > 0 ? field_find (fields, (size_t)n, "key") : NULL;
+    const char *mtime = n > 0 ? field_find (fields, (size_t)n, "mtime") : NULL;
+    const char *checksum = n > 0 ? field_find (fields, (size_t)n, "checksum") : NULL;
+    bool good = bucket && key && mtime;
+    if (good) {
+        *goal = (parts_goal_t){
+            .bucket = strdup (bucket),
+            .key = strdup (key),
+            .mtime_ns = strtoull (mtime, NULL, 10),
+            .kind = checksum ? checksum_of_algorithm (checksum) : CHECKSUM_NONE,
+            .composite = field_find (fields, (size_t)n, "composite")};
+        assert (goal->bucket && goal->key);
+    }
+    if (n >= 0)
+        fields_free (fields, (size_t)n);
+    return good;
+}
+
+void parts_clear_goal (parts_goal_t *goal)
+{
+    free (goal->bucket);
+    free (goal->key);
+    *goal = (parts_goal_t){0};
+}
+
+static char *path_of (const char *id, const char *name)
+{
+    char *path = NULL;
+    if (asprintf (&path, PARTS_DIR "/%s%s%s", id, name ? "/" : "", name ? name : "") <
+        0)
+        abort ();
+    return path;
+}
+
+char *parts_find (const s3_t *s3, dfs_t *dfs, parts_goal_t *out,
+                  const failure_t **failure)
+{
+    const char *id = s3_query (s3, "uploadId");
+    parts_goal_t goal = {0};
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    *failure = &FAILURE_NO_UPLOAD;
+    if (!id || strlen (id) != PARTS_ID - 1 ||
+        strspn (id, "0123456789abcdef") != PARTS_ID - 1)
+        return NULL;
+    char *to = path_of (id, PARTS_TO);
+    int rc = dfs_stat (dfs, to, false, &st, &err);
+    free (to);
+    if (rc < 0)
+        *failure = failure_of (&err, &FAILURE_NO_UPLOAD);
+    else if (st.target && parts_read_goal (st.target, &goal) &&
+             strcmp (goal.bucket, s3->bucket) == 0 && strcmp (goal.key, s3->key) == 0)
+        *failure = NULL;
+    if (out)
+        *out = (parts_goal_t){
+            .mtime_ns = goal.mtime_ns, .kind = goal.kind, .composite = goal.composite};
+    parts_clear_goal (&goal);
+    dfs_stat_clear (&st);
+    return *failure ? NULL : path_of (id, NULL);
+}
+
+int parts_each (dfs_t *dfs, const char *dir, unsigned after, parts_each_f *each,
+                void *arg, dfs_error_t *err)
+{
+    char behind[8];
+    const dfs_entry_t *entry;
+    const dfs_dir_options_t options = {.after = behind, .xattrs = true};
+    snprintf (behind, sizeof behind, "%05u", after < PARTS_MAX ? after : PARTS_MAX);
+    dfs_dir_t *list = dfs_dir_open (dfs, (dfs_at_t){0, dir}, &options, err);
+    int rc = list ? 1 : err->code;
+    while (rc > 0 && (rc = dfs_dir_read (list, &entry, err)) > 0) {
+        size_t len = 0;
+        unsigned number = (unsigned)strtoul (entry->path, NULL, 10);
+        const char *text = dfs_dir_xattr (list, CONTENT_XATTR, &len);
+        if (strlen (entry->path) != 5 || strspn (entry->path, "0123456789") != 5 ||
+            number < 1 || number > PARTS_MAX || !S_ISREG (entry->attr.mode))
+            continue;
+        char *copy = strndup (text ? text : "", len);
+        content_t content;
+        assert (copy);
+        content_read (copy, entry->attr.size, entry->attr.version, &content);
+        rc = each (number, &entry->attr, &content, arg) == 0;
+        content_clear (&content);
+        free (copy);
+    }
+    dfs_dir_close (&list);
+    return rc;
+}
+
+/* --- what nobody ended --- */
+
+typedef struct old {
+    char **paths;
+    size_t n;
+} old_t;
+
+static int note_old (const char *name, const dfs_stat_t *st, void *arg)
+{
+    old_t *old = arg;
+    if (st->type != DFS_DIRECTORY || st->ctime_ns + WEEK > clock_wall ())
+        return 0;
+    old->paths = realloc (old->paths, (old->n + 1) * sizeof *old->paths);
+    assert (old->paths);
+    old->paths[old->n++] = path_of (name, NULL);
+    return 0;
+}
+
+/* Once an hour, by whoever begins an upload. */
+static void sweep (dfs_t *dfs)
+{
+    static atomic_uint_fast64_t last;
+    uint64_t now = clock_mono (), before = atomic_load (&last);
+    old_t old = {0};
+    if ((before && now - before < SWEEP_EVERY) ||
+        !atomic_compare_exchange_strong (&last, &before, now))
+        return;
+    dfs_list (dfs, PARTS_DIR, NULL, note_old, &old, NULL);
+    for (size_t i = 0; i < old.n; i++) {
+        if (dfs_unlink (dfs, old.paths[i], true, NULL) == 0)
+            log_info ("upload",
+                      "removed=%s why=\"the multipart upload was idle for a week\"",
+                      old.paths[i]);
+        free (old.paths[i]);
+    }
+    free (old.paths);
+}
+
+/* --- operations --- */
+
+/* Which checksum the object is to get; that of CRCs may be one of all bytes. */
+static const failure_t *read_checksum (const head_t *head, parts_goal_t *goal)
+{
+    const char *algorithm = head_field (head, "x-amz-checksum-algorithm");
+    const char *type = head_field (head, "x-amz-checksum-type");
+    if (!algorithm)
+        return type ? &FAILURE_INVALID_REQUEST : NULL;
+    goal->kind = checksum_of_algorithm (algorithm);
+    goal->composite =
+        type ? strcasecmp (type, "COMPOSITE") == 0 : goal->kind != CHECKSUM_CRC64NVME;
+    bool possible = goal->composite ? goal->kind != CHECKSUM_CRC64NVME
+                                    : checksum_joins (goal->kind);
+    return goal->kind == CHECKSUM_NONE ? &FAILURE_CHECKSUM_KIND
+           : !possible                 ? &FAILURE_INVALID_REQUEST
+                                       : NULL;
+}
+
+/* No key of access reaches what is above, but each may make that. */
+static int make_dir (dfs_t *dfs, const char *dir, dfs_error_t *err)
+{
+    int rc = dfs_mkdir (dfs, dir, 0755, false, err);
+    if (rc != DFS_ENOENT && rc != DFS_EPERM)
+        return rc;
+    rc = dfs_mkdir (dfs, PARTS_DIR, 0755, true, err);
+    return rc < 0 ? rc : dfs_mkdir (dfs, dir, 0755, false, err);
+}
+
+const failure_t *s3_begin_parts (s3_t *s3)
+{
+    uint8_t raw[(PARTS_ID - 1) / 2];
+    char id[PARTS_ID];
+    size_t len;
+    dfs_error_t err = {0};
+    upload_options_t options = {0};
+    parts_goal_t goal = {0};
+    attached_t attached = {0};
+    dfs_t *dfs = s3->dfs;
+    const failure_t *failure = read_checksum (s3->head, &goal);
+    if (!failure && !(failure = attached_take (s3, &attached)))
+        free (body_slurp (s3, BODY_MAX, &len, &failure));
+    if (failure || (failure = place_bucket (s3, dfs))) {
+        attached_clear (&attached);
+        return failure;
+    }
+    sweep (dfs);
+    rng_secret (raw, sizeof raw);
+    digest_hex (raw, sizeof raw, id);
+    meta_take (s3->head, &options);
+    char *dir = path_of (id, NULL);
+    goal.mtime_ns = options.mtime_ns;
+    char *to = path_of (id, PARTS_TO), *target = write_goal (s3, &goal);
+    int rc = make_dir (dfs, dir, &err);
+    if (rc == 0)
+        rc = dfs_symlink (dfs, target, to, false, &err);
+    if (rc == 0)
+        rc = attached_write (dfs, (dfs_at_t){0, dir}, &attached, NULL, &err);
+    attached_clear (&attached);
+    free (dir);
+    free (to);
+    free (target);
+    if (rc < 0)
+        return failure_of (&err, &FAILURE_NO_BUCKET);
+    if (goal.kind != CHECKSUM_NONE) {
+        reply_field (s3->request, "x-amz-checksum-algorithm", "%s",
+                     checksum_element (goal.kind) + strlen ("Checksum"));
+        reply_field (s3->request, "x-amz-checksum-type", "%s",
+                     goal.composite ? "COMPOSITE" : "FULL_OBJECT");
+    }
+    xml_t *xml = xml_new ();
+    xml_open (xml, "InitiateMultipartUploadResult", XML_SPACE);
+    xml_text (xml, "Bucket", s3->bucket);
+    xml_key (xml, "Key", s3->key);
+    xml_text (xml, "UploadId", id);
+    xml_reply (s3->request, 200, &xml);
+    return NULL;
+}
+
+/* The file, and object, of the part that the query names; NULL with *FAILURE. */
+static char *find_part (s3_t *s3, parts_goal_t *goal, const failure_t **failure)
+{
+    char *path = NULL;
+    long number = s3_number (s3, "partNumber", -1, PARTS_MAX);
+    *failure = number < 1 ? &FAILURE_PART_NUMBER : NULL;
+    char *dir = *failure ? NULL : parts_find (s3, s3->dfs, goal, failure);
+    if (dir && asprintf (&path, "%s//%05ld", dir, number) < 0)
+        abort ();
+    free (dir);
+    return path;
+}
+
+const failure_t *s3_put_part (s3_t *s3)
+{
+    const failure_t *failure;
+    parts_goal_t goal;
+    store_options_t options = {
+        .upload = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE, .mtime_ns = UINT64_MAX},
+        .attached = &(attached_t){{0}}};
+    content_t content;
+    char *path = find_part (s3, &goal, &failure);
+    if (path) {
+        options.kind = goal.kind;
+        failure = store_object (s3, path, &options, &content);
+    }
+    if (!failure) {
+        store_describe (s3, &content);
+        reply_whole (s3->request, 200, NULL, "", 0);
+    }
+    free (path);
+    return failure == &FAILURE_NO_BUCKET ? &FAILURE_NO_UPLOAD : failure;
+}
+
+/* "bytes=0-99": both ends must be there, and within the source. */
+static const failure_t *read_range (const char *text, uint64_t size, uint64_t *offset,
+                                    uint64_t *length)
+{
+    uint64_t last;
+    int end = 0;
+    if (sscanf (text, "bytes=%" SCNu64 "-%" SCNu64 "%n", offset, &last, &end) != 2 ||
+        text[end])
+        return &FAILURE_INVALID_ARGUMENT;
+    if (last < *offset || last >= size)
+        return &FAILURE_INVALID_RANGE;
+    *length = last - *offset + 1;
+    return NULL;
+}
+
+/* LENGTH bytes of FROM at OFFSET become the file TO. */
+static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t length,
+                       const char *to, dfs_error_t *err)
+{
+    dfs_file_t *source = dfs_file_open_at (dfs, from, O_RDONLY, NULL, err);
+    dfs_file_t *file = source
+                           ? dfs_file_open_at (dfs, (dfs_at_t){0, to},
+                                               O_WRONLY | O_CREAT | O_TRUNC, NULL, err)
+                           : NULL;
+    int64_t n = file ? 1 : err->code;
+    for (uint64_t done = 0; n > 0 && done<length; done += n> 0 ? (uint64_t)n : 0)
+        n = dfs_file_copy (source, offset + done, file, done, length - done, err);
+    if (file && n == 0)
+        n = fail (err, DFS_EIO,
+                  "unexpected end of the source object while copying to %s", to);
+    if (n > 0)
+        n = dfs_file_finish (&file, err);
+    dfs_file_close (&file);
+    dfs_file_close (&source);
+    return n < 0 ? (int)n : 0;
+}
+
+/* The file PATH gets RANGE of FROM. DFS_ESTALE: that has another version now than the
+ * one that was looked at, and PATH might have had bytes of both. */
+static const failure_t *copy_some (dfs_t *dfs, const place_t *from, const char *range,
+                                   const char *path, int *rc, dfs_error_t *err)
+{
+    const dfs_at_t source = {from->st.inode, ""};
+    dfs_attr_t attr;
+    uint64_t offset, length;
+    const failure_t *failure = read_range (range, from->st.size, &offset, &length);
+    if (failure)
+        return failure;
+    *rc = copy_range (dfs, source, offset, length, path, err);
+    if (dfs_at_stat (dfs, source, false, &attr, NULL) < 0 ||
+        attr.version != from->st.version) {
+        *rc = fail (err, DFS_ESTALE, "the source object was replaced during the copy");
+        dfs_unlink (dfs, path, false, NULL);
+    }
+    return NULL;
+}
+
+/* Makes the file PATH of what the request names. Others may replace that meanwhile: it
+ * is looked at again then, and may not be what was asked for any more. */
+static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
+{
+    const char *range = head_field (s3->head, "x-amz-copy-source-range");
+    const failure_t *failure;
+    dfs_error_t err;
+    int rc, tries = 0;
+    do {
+        place_t from = {0};
+        rc = 0;
+        if (!(failure = copy_source (s3, dfs, &from))) {
+            uint64_t version = copy_version (s3, &from);
+            if (range)
+                failure = copy_some (dfs, &from, range, path, &rc, &err);
+            else
+                rc = dfs_object_clone (dfs, (dfs_at_t){from.st.inode, ""}, version,
+                                       path, NULL, &err);
+            if (rc == DFS_ESTALE && ++tries == COPY_TRIES)
+                failure = version ? &FAILURE_PRECONDITION : &FAILURE_SLOW_DOWN;
+        }
+        place_clear (&from);
+    } while (!failure && rc == DFS_ESTALE);
+    return !failure && rc < 0 ? failure_of (&err, &FAILURE_NO_UPLOAD) : failure;
+}
+
+const failure_t *s3_copy_part (s3_t *s3)
+{
+    place_t part = {0};
+    dfs_error_t err;
+    const failure_t *failure;
+    char *path = find_part (s3, NULL, &failure);
+    dfs_t *dfs = s3->dfs;
+    if (!path)
+        return failure;
+    part.bytes = path;
+    failure = copy_part (s3, dfs, path);
+    if (!failure && dfs_stat (dfs, path, true, &part.st, &err) < 0)
+        failure = failure_of (&err, &FAILURE_NO_UPLOAD);
+    if (!failure)
+        failure = place_look (dfs, &part, NULL);
+    if (!failure)
+        copy_answer (s3, "CopyPartResult", &part);
+    place_clear (&part);
+    return failure;
+}
+
+const failure_t *s3_abort_parts (s3_t *s3)
+{
+    const failure_t *failure;
+    dfs_error_t err = {0};
+    dfs_t *dfs = s3->dfs;
+    char *dir = parts_find (s3, dfs, NULL, &failure);
+    int rc = dir ? dfs_unlink (dfs, dir, true, &err) : 0;
+    free (dir);
+    if (failure || rc < 0)
+        return failure ? failure : failure_of (&err, &FAILURE_NO_UPLOAD);
+    reply_whole (s3->request, 204, NULL, "", 0);
+    return NULL;
+}

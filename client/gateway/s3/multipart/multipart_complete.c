@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* CompleteMultipartUpload: the parts become the object, without moving their bytes. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/gateway/s3/multipart/multipart.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/assemble.h"
+#include "client/gateway/s3/storage/headers.h"
+#include "client/gateway/s3/storage/object.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define BODY_MAX  (4 * 1024 * 1024)
+#define PART_MIN  (5 * 1024 * 1024) /* but for the last one */
+#define PATIENCE  (10 * SEC)        /* clients that hear nothing for a minute give up */
+#define ROOM_WAIT (60 * SEC)        /* for that of parts which were removed */
+
+typedef struct part {
+    unsigned number;
+    char etag[ETAG_ROOM]; /* without quotes */
+    enum checksum_kind kind;
+    char checksum[CHECKSUM_TEXT];
+} part_t;
+
+typedef struct found {
+    bool there;
+    char etag[ETAG_ROOM];
+    enum checksum_kind kind; /* of the checksum in PART */
+    content_part_t part;
+} found_t;
+
+typedef struct finish {
+    s3_t *s3;
+    part_t *parts; /* that are asked for, in order */
+    size_t n;
+    found_t *found; /* by number */
+    char *dir;
+    const char *path; /* of the object */
+    parts_goal_t goal;
+    content_t content; /* of the object */
+    uint64_t said;     /* when the client heard something last */
+} finish_t;
+
+/* --- what is asked for --- */
+
+static int read_part (const char *path, const char *text, void *arg)
+{
+    finish_t *self = arg;
+    part_t *part = &self->parts[self->n];
+    if (self->n == PARTS_MAX && strcmp (path, "CompleteMultipartUpload") != 0)
+        return -1;
+    if (strcmp (path, "CompleteMultipartUpload/Part") == 0) {
+        bool bad = part->number == 0 || !*part->etag;
+        if (self->n > 0 && part->number == part[-1].number) /* the last one counts */
+            part[-1] = *part;
+        else
+            self->n++;
+        self->parts[self->n] = (part_t){0};
+        return bad;
+    }
+    if (!text)
+        return 0;
+    if (strcmp (path, "CompleteMultipartUpload/Part/PartNumber") == 0) {
+        unsigned long number = strtoul (text, NULL, 10);
+        part->number = number <= PARTS_MAX ? (unsigned)number : 0;
+    } else if (strcmp (path, "CompleteMultipartUpload/Part/ETag") == 0) {
+        text += strspn (text, "\" ");
+        snprintf (part->etag, sizeof part->etag, "%.*s", (int)strcspn (text, "\" "),
+                  text);
+    } else if (strncmp (path, "CompleteMultipartUpload/Part/Checksum", 37) == 0 &&
+               *text) {
+        if (*part->checksum)
+            return -1;
+        part->kind = checksum_of_algorithm (path + 37);
+        snprintf (part->checksum, sizeof part->checksum, "%s", text);
+    }
+    return 0;
+}
+
+static const failure_t *read_wish (finish_t *self)
+{
+    size_t len;
+    const failure_t *failure;
+    char *text = body_slurp (self->s3, BODY_MAX, &len, &failure);
+    if (!text)
+        return failure;
+    /* Behind the last there is room for one that begins. */
+    self->parts = calloc (PARTS_MAX + 1, sizeof *self->parts);
+    assert (self->parts);
+    int rc = xml_read (text, len, read_part, self);
+    free (text);
+    if (rc < 0 || self->n == 0 || self->n > PARTS_MAX)
+        return &FAILURE_MALFORMED_XML;
+    for (size_t i = 1; i < self->n; i++)
+        if (self->parts[i].number <= self->parts[i - 1].number)
+            return &FAILURE_INVALID_PART_ORDER;
+    return NULL;
+}
+
+/* --- what is there --- */
+
+static int note_part (unsigned number, const dfs_attr_t *attr, const content_t *content,
+                      void *arg)
+{
+    finish_t *self = arg;
+    found_t *found = &self->found[number];
+    found->there = true;
+    found->part.size = attr->size;
+    strcpy (found->etag, content->etag);
+    found->kind = content->composite ? CHECKSUM_NONE : content->kind;
+    if (found->kind != CHECKSUM_NONE)
+        snprintf (found->part.checksum, sizeof found->part.checksum, "%.*s",
+                  CHECKSUM_TEXT - 1, content->checksum);
+    return 0;
+}
+
+static const failure_t *check_part (const finish_t *self, size_t i)
+{
+    const part_t *part = &self->parts[i];
+    const found_t *found = &self->found[part->number];
+    if (!found->there ||
+        strncmp (found->etag + 1, part->etag, strlen (found->etag) - 2) != 0 ||
+        (*part->checksum && (part->kind != found->kind ||
+                             strcmp (part->checksum, found->part.checksum) != 0)))
+        return &FAILURE_INVALID_PART;
+    return i + 1 < self->n && found->part.size < PART_MIN ? &FAILURE_ENTITY_TOO_SMALL
+                                                          : NULL;
+}
+
+static uint64_t size_of (const content_t *content)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < content->n_parts; i++)
+        sum += content->parts[i].size;
+    return sum;
+}
+
+/* Whether the whole is what the client says that it is. */
+static const failure_t *check_whole (const finish_t *self)
+{
+    const head_t *head = self->s3->head;
+    const content_t *content = &self->content;
+    const char *name = checksum_header (content->kind);
+    const char *checksum = name ? head_field (head, name) : NULL;
+    const char *size = head_field (head, "x-amz-mp-object-size");
+    for (int kind = 0; kind < CHECKSUM_KINDS; kind++) {
+        const char *other = checksum_header ((enum checksum_kind)kind);
+        if (other && other != name && head_field (head, other))
+            return &FAILURE_CHECKSUM_UNKNOWN;
+    }
+    /* Some leave the number of parts away. */
+    if (checksum && strcmp (checksum, content->checksum) != 0 &&
+        (strlen (checksum) < 8 ||
+         strncmp (checksum, content->checksum, strcspn (content->checksum, "-")) != 0))
+        return &FAILURE_BAD_DIGEST;
+    return size && strtoull (size, NULL, 10) != size_of (content)
+               ? &FAILURE_INVALID_REQUEST
+               : NULL;
+}
+
+/* The CRC of the object follows from those of its parts, even if the upload named none.
+ */
+static enum checksum_kind announced_crc (const head_t *head)
+{
+    for (size_t i = 0; i < head->n_fields; i++) {
+        const enum checksum_kind kind = checksum_of_header (head->fields[i].name);
+        if (checksum_joins (kind))
+            return kind;
+    }
+    return CHECKSUM_NONE;
+}
+
+static const failure_t *check_parts (finish_t *self, dfs_t *dfs)
+{
+    dfs_error_t err = {0};
+    const failure_t *failure = NULL;
+    self->found = calloc (PARTS_MAX + 1, sizeof *self->found);
+    assert (self->found);
+    if (parts_each (dfs, self->dir, 0, note_part, self, &err) < 0)
+        return failure_of (&err, &FAILURE_NO_UPLOAD);
+    self->content.kind = self->goal.kind;
+    self->content.composite = self->goal.composite;
+    if (self->goal.kind == CHECKSUM_NONE)
+        self->content.kind = announced_crc (self->s3->head);
+    content_join_t *join = content_join_new (&self->content);
+    for (size_t i = 0; i < self->n && !failure; i++) {
+        found_t *found = &self->found[self->parts[i].number];
+        failure = check_part (self, i);
+        if (found->kind != self->content.kind)
+            *found->part.checksum = 0;
+        if (!failure)
+            content_join_add (join, found->etag, &found->part);
+    }
+    content_join_finish (&join);
+    snprintf (self->content.upload, sizeof self->content.upload, "%s",
+              s3_query (self->s3, "uploadId"));
+    return failure ? failure : check_whole (self);
+}
+
+/* --- making it --- */
+
+/* The answer has begun with a line that says nothing: what follows stands in its body.
+ */
+static void keep_waiting (void *arg)
+{
+    finish_t *self = arg;
+    request_t *request = self->s3->request;
+    if (clock_mono () - self->said < PATIENCE)
+        return;
+    if (!reply_status (request)) {
+        reply_field (request, "Content-Type", "application/xml");
+        reply_begin (request, 200, REPLY_UNKNOWN);
+        reply_write (request, XML_FIRST, strlen (XML_FIRST));
+    }
+    reply_write (request, " ", 1);
+    self->said = clock_mono ();
+}
+
+/* Removes the parts, whose bytes the upload holds, and waits until their quota is free.
+ */
+static int drop_parts (void *arg, dfs_error_t *err)
+{
+    finish_t *self = arg;
+    dfs_error_t why = {0};
+    uint64_t size = size_of (&self->content), end = clock_mono () + ROOM_WAIT;
+    int rc = dfs_unlink (self->s3->dfs, self->dir, true, err);
+    while (rc == 0 && clock_mono () < end &&
+           dfs_quota_fits (self->s3->dfs, self->path, size, false, &why) ==
+               DFS_EQUOTA) {
+        keep_waiting (self);
+        usleep (50 * 1000);
+    }
+    return rc;
+}
+
+/* Until the object is there its parts count for who owns both. Where only that is in
+ * the way, they go first: an end that is cut off then has to begin anew. */
+static int store (finish_t *self, assembly_t *assembly, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    int rc = assemble (self->s3->gateway->store, assembly, err);
+    if (rc != DFS_EQUOTA || dfs_quota_fits (self->s3->dfs, self->path,
+                                            size_of (&self->content), true, &why) < 0)
+        return rc;
+    assembly->before_commit = drop_parts;
+    return assemble (self->s3->gateway->store, assembly, err);
+}
+
+static int join_parts (finish_t *self, const upload_options_t *options,
+                       dfs_error_t *err)
+{
+    char (*paths)[sizeof PARTS_DIR + PARTS_ID + 8] = calloc (self->n, sizeof *paths);
+    dfs_at_t *sources = calloc (self->n, sizeof *sources);
+    attached_t attached;
+    dfs_attr_t attr;
+    assembly_t assembly = {self->path,
+                           *options,
+                           &attached,
+                           &self->content,
+                           sources,
+                           self->n,
+                           .progress = keep_waiting,
+                           .arg = self};
+
+    assert (paths && sources);
+    for (size_t i = 0; i < self->n; i++) {
+        snprintf (paths[i], sizeof *paths, "%s/%05u", self->dir, self->parts[i].number);
+        sources[i] = (dfs_at_t){0, paths[i]};
+    }
+    int rc = attached_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &attached, NULL,
+                            &attr, err);
+    if (rc == 0)
+        rc = store (self, &assembly, err);
+    attached_clear (&attached);
+    free (sources);
+    free (paths);
+    return rc;
+}
+
+static const failure_t *make (finish_t *self, dfs_t *dfs)
+{
+    place_t place = {0};
+    dfs_error_t err = {0};
+    upload_options_t options = {.mtime_ns = self->goal.mtime_ns};
+    const failure_t *failure = meta_find_target (self->s3, dfs, &place, &options);
+
+    self->path = place.bytes;
+    const int rc = failure ? 0 : join_parts (self, &options, &err);
+    if (rc < 0)
+        failure = rc == DFS_EEXIST ? &FAILURE_PRECONDITION
+                                   : failure_of (&err, &FAILURE_NO_BUCKET);
+    place_clear (&place);
+    return failure;
+}
+
+static void answer (s3_t *s3, const content_t *content)
+{
+    char *path = url_encode (s3->key, true), *location = NULL;
+    if (asprintf (&location, "/%s/%s", s3->bucket, path) < 0)
+        abort ();
+    xml_t *xml = xml_new ();
+    xml_open (xml, "CompleteMultipartUploadResult", XML_SPACE);
+    xml_text (xml, "Location", location);
+    xml_text (xml, "Bucket", s3->bucket);
+    xml_key (xml, "Key", s3->key);
+    xml_text (xml, "ETag", content->etag);
+    if (content->kind != CHECKSUM_NONE) {
+        xml_text (xml, checksum_element (content->kind), content->checksum);
+        xml_text (xml, "ChecksumType",
+                  content->composite ? "COMPOSITE" : "FULL_OBJECT");
+    }
+    xml_reply (s3->request, 200, &xml);
+    free (path);
+    free (location);
+}
+
+/* A client that did not hear the answer asks again: the object says which upload made
+ * it. */
+static const failure_t *answer_again (s3_t *s3, dfs_t *dfs)
+{
+    place_t place = {0};
+    const failure_t *failure = place_read (s3, dfs, &place, NULL);
+    bool same = !failure && *place.content.upload &&
+                strcmp (place.content.upload, s3_query (s3, "uploadId")) == 0;
+    if (same)
+        answer (s3, &place.content);
+    place_clear (&place);
+    return same ? NULL : failure == &FAILURE_NO_BUCKET ? failure : &FAILURE_NO_UPLOAD;
+}
+
+static const failure_t *finish (finish_t *self)
+{
+    const failure_t *failure = read_wish (self);
+    dfs_t *dfs = self->s3->dfs;
+    if (failure)
+        return failure;
+    self->dir = parts_find (self->s3, dfs, &self->goal, &failure);
+    if (failure == &FAILURE_NO_UPLOAD)
+        return answer_again (self->s3, dfs);
+    if (self->dir)
+        failure = check_parts (self, dfs);
+    if (failure)
+        return failure;
+    failure = make (self, dfs);
+    if (!failure) {
+        dfs_unlink (dfs, self->dir, true, NULL); /* else it goes within a week */
+        answer (self->s3, &self->content);
+    }
+    return failure;
+}
+
+const failure_t *s3_finish_parts (s3_t *s3)
+{
+    finish_t self = {.s3 = s3, .said = clock_mono ()};
+    const failure_t *failure = finish (&self);
+    content_clear (&self.content);
+    free (self.parts);
+    free (self.found);
+    free (self.dir);
+    return failure;
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Uploads in parts that have not ended, and the parts of one. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/multipart/multipart.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/storage/object.h"
+
+#define MOST 1000 /* in one answer */
+
+/* --- the parts of an upload --- */
+
+typedef struct parts_list {
+    xml_t *xml;
+    unsigned last;
+    size_t n, max;
+    bool more;
+} parts_list_t;
+
+static int show_part (unsigned number, const dfs_attr_t *attr, const content_t *content,
+                      void *arg)
+{
+    parts_list_t *self = arg;
+    if (self->n == self->max) {
+        self->more = true;
+        return 1;
+    }
+    xml_open (self->xml, "Part", NULL);
+    xml_number (self->xml, "PartNumber", number);
+    xml_time (self->xml, "LastModified", (uint64_t)attr->ctime_ns);
+    xml_text (self->xml, "ETag", content->etag);
+    xml_number (self->xml, "Size", attr->size);
+    if (content->kind != CHECKSUM_NONE)
+        xml_text (self->xml, checksum_element (content->kind), content->checksum);
+    xml_close (self->xml, "Part");
+    self->last = number;
+    self->n++;
+    return 0;
+}
+
+const failure_t *s3_list_parts (s3_t *s3)
+{
+    const failure_t *failure;
+    dfs_error_t err = {0};
+    long max = s3_number (s3, "max-parts", MOST, INT32_MAX);
+    long after = s3_number (s3, "part-number-marker", 0, INT32_MAX);
+    if (max < 0 || after < 0)
+        return &FAILURE_INVALID_ARGUMENT;
+    dfs_t *dfs = s3->dfs;
+    parts_list_t list = {.max = max < MOST ? (size_t)max : MOST};
+    parts_goal_t goal;
+    char *dir = parts_find (s3, dfs, &goal, &failure);
+    if (dir) {
+        list.xml = xml_new ();
+        xml_open (list.xml, "ListPartsResult", XML_SPACE);
+        xml_text (list.xml, "Bucket", s3->bucket);
+        xml_key (list.xml, "Key", s3->key);
+        xml_text (list.xml, "UploadId", s3_query (s3, "uploadId"));
+        xml_owner (list.xml, "Initiator");
+        xml_owner (list.xml, "Owner");
+        xml_text (list.xml, "StorageClass", "STANDARD");
+        xml_number (list.xml, "PartNumberMarker", (uint64_t)after);
+        xml_number (list.xml, "MaxParts", (uint64_t)max);
+        if (goal.kind != CHECKSUM_NONE) {
+            xml_text (list.xml, "ChecksumAlgorithm",
+                      checksum_element (goal.kind) + strlen ("Checksum"));
+            xml_text (list.xml, "ChecksumType",
+                      goal.composite ? "COMPOSITE" : "FULL_OBJECT");
+        }
+        if (parts_each (dfs, dir, (unsigned)after, show_part, &list, &err) < 0)
+            failure = failure_of (&err, &FAILURE_NO_UPLOAD);
+        if (list.more)
+            xml_number (list.xml, "NextPartNumberMarker", list.last);
+        xml_text (list.xml, "IsTruncated", list.more ? "true" : "false");
+    }
+    free (dir);
+    if (!failure)
+        xml_reply (s3->request, 200, &list.xml);
+    xml_destroy (&list.xml);
+    return failure;
+}
+
+/* --- the uploads of a bucket --- */
+
+typedef struct unfinished {
+    char *key;
+    char id[PARTS_ID];
+    uint64_t begun_ns;
+} unfinished_t;
+
+typedef struct uploads {
+    const s3_t *s3;
+    const char *prefix;
+    unfinished_t *all;
+    size_t n;
+} uploads_t;
+
+static int note_upload (const char *path, const dfs_stat_t *st, void *arg)
+{
+    uploads_t *self = arg;
+    parts_goal_t goal;
+    if (st->type != DFS_SYMLINK || !st->target || strlen (path) < PARTS_ID ||
+        strcmp (path + PARTS_ID, PARTS_TO) != 0 || !parts_read_goal (st->target, &goal))
+        return 0;
+    if (strcmp (goal.bucket, self->s3->bucket) != 0 ||
+        strncmp (goal.key, self->prefix, strlen (self->prefix)) != 0) {
+        parts_clear_goal (&goal);
+        return 0;
+    }
+    self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
+    assert (self->all);
+    unfinished_t *upload = &self->all[self->n++];
+    *upload = (unfinished_t){.key = goal.key, .begun_ns = st->ctime_ns};
+    snprintf (upload->id, sizeof upload->id, "%.*s", PARTS_ID - 1, path);
+    free (goal.bucket);
+    return 0;
+}
+
+static int compare (const char *key, const char *id, const unfinished_t *with)
+{
+    int order = strcmp (key, with->key);
+    return order ? order : strcmp (id, with->id);
+}
+
+static int by_key (const void *a, const void *b)
+{
+    const unfinished_t *x = a;
+    return compare (x->key, x->id, b);
+}
+
+static void show_uploads (const uploads_t *self, xml_t *xml, size_t max)
+{
+    const char *key = s3_query (self->s3, "key-marker");
+    const char *id = s3_query (self->s3, "upload-id-marker");
+    const unfinished_t *last = NULL;
+    size_t n = 0;
+    for (size_t i = 0; i < self->n; i++) {
+        const unfinished_t *upload = &self->all[i];
+        /* Without an id all uploads of that key are behind. */
+        if (key && compare (key, id && *id ? id : "g", upload) >= 0)
+            continue;
+        if (n == max) {
+            xml_key (xml, "NextKeyMarker", last ? last->key : "");
+            xml_text (xml, "NextUploadIdMarker", last ? last->id : "");
+            xml_text (xml, "IsTruncated", "true");
+            return;
+        }
+        xml_open (xml, "Upload", NULL);
+        xml_key (xml, "Key", upload->key);
+        xml_text (xml, "UploadId", upload->id);
+        xml_owner (xml, "Initiator");
+        xml_owner (xml, "Owner");
+        xml_text (xml, "StorageClass", "STANDARD");
+        xml_time (xml, "Initiated", upload->begun_ns);
+        xml_close (xml, "Upload");
+        last = upload;
+        n++;
+    }
+    xml_text (xml, "IsTruncated", "false");
+}
+
+const failure_t *s3_list_uploads (s3_t *s3)
+{
+    static const dfs_list_options_t options = {.recursive = true, .pattern = PARTS_TO};
+    const char *prefix = s3_query (s3, "prefix"),
+               *delimiter = s3_query (s3, "delimiter");
+    long max = s3_number (s3, "max-uploads", MOST, INT32_MAX);
+    uploads_t uploads = {.s3 = s3, .prefix = prefix ? prefix : ""};
+    dfs_error_t err = {0};
+    if (max < 0)
+        return &FAILURE_INVALID_ARGUMENT;
+    if (delimiter && *delimiter)
+        return &FAILURE_NOT_IMPLEMENTED;
+    if (!place_reaches_prefix (s3, s3->bucket, uploads.prefix))
+        return &FAILURE_ACCESS_DENIED;
+    dfs_t *dfs = s3->dfs;
+    int rc = dfs_list (dfs, PARTS_DIR, &options, note_upload, &uploads, &err);
+    if (rc == 0 || rc == DFS_ENOENT) {
+        xml_t *xml = xml_new ();
+        if (uploads.n > 0)
+            qsort (uploads.all, uploads.n, sizeof *uploads.all, by_key);
+        xml_open (xml, "ListMultipartUploadsResult", XML_SPACE);
+        xml_text (xml, "Bucket", s3->bucket);
+        xml_key (xml, "Prefix", uploads.prefix);
+        xml_number (xml, "MaxUploads", (uint64_t)max);
+        show_uploads (&uploads, xml, max < MOST ? (size_t)max : MOST);
+        xml_reply (s3->request, 200, &xml);
+    }
+    for (size_t i = 0; i < uploads.n; i++)
+        free (uploads.all[i].key);
+    free (uploads.all);
+    return rc == 0 || rc == DFS_ENOENT ? NULL : failure_of (&err, &FAILURE_INTERNAL);
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* GetObjectAttributes. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/storage/headers.h"
+
+#define PARTS_MOST 1000 /* in one answer */
+
+static void show_checksum (xml_t *xml, const content_t *content)
+{
+    if (content->kind == CHECKSUM_NONE)
+        return;
+    xml_open (xml, "Checksum", NULL);
+    xml_text (xml, checksum_element (content->kind), content->checksum);
+    xml_text (xml, "ChecksumType", content->composite ? "COMPOSITE" : "FULL_OBJECT");
+    xml_close (xml, "Checksum");
+}
+
+static void show_parts (xml_t *xml, const content_t *content, size_t after, size_t max)
+{
+    size_t n = content->n_parts;
+    if (n == 0)
+        return;
+    after = after < n ? after : n;
+    size_t last = n - after < max ? n : after + max;
+    xml_open (xml, "ObjectParts", NULL);
+    xml_number (xml, "PartsCount", n);
+    xml_number (xml, "PartNumberMarker", after);
+    xml_number (xml, "NextPartNumberMarker", last);
+    xml_number (xml, "MaxParts", max);
+    xml_text (xml, "IsTruncated", last < n ? "true" : "false");
+    for (size_t i = after; i < last; i++) {
+        const content_part_t *part = &content->parts[i];
+        xml_open (xml, "Part", NULL);
+        xml_number (xml, "PartNumber", i + 1);
+        xml_number (xml, "Size", part->size);
+        if (*part->checksum)
+            xml_text (xml, checksum_element (content->kind), part->checksum);
+        xml_close (xml, "Part");
+    }
+    xml_close (xml, "ObjectParts");
+}
+
+/* A number in the header NAME, at most MAX; -1: it is none. */
+static long read_number (const head_t *head, const char *name, long standard, long max)
+{
+    const char *text = head_field (head, name);
+    char *end;
+    if (!text)
+        return standard;
+    long number = strtol (text, &end, 10);
+    return *text < '0' || *text > '9' || *end ? -1 : number < max ? number : max;
+}
+
+static void answer (s3_t *s3, const place_t *place, size_t after, size_t max)
+{
+    const char *wanted = head_field (s3->head, "x-amz-object-attributes");
+    const content_t *content = &place->content;
+    char when[40], etag[ETAG_ROOM];
+    meta_http_time (place->st.ctime_ns, when);
+    reply_field (s3->request, "Last-Modified", "%s", when);
+    xml_t *xml = xml_new ();
+    xml_open (xml, "GetObjectAttributesResponse", XML_SPACE);
+    if (strcasestr (wanted, "ETag")) { /* here it has no quotes */
+        snprintf (etag, sizeof etag, "%.*s", (int)strlen (content->etag) - 2,
+                  content->etag + 1);
+        xml_text (xml, "ETag", etag);
+    }
+    if (strcasestr (wanted, "Checksum"))
+        show_checksum (xml, content);
+    if (strcasestr (wanted, "ObjectParts"))
+        show_parts (xml, content, after, max);
+    if (strcasestr (wanted, "StorageClass"))
+        xml_text (xml, "StorageClass", "STANDARD");
+    if (strcasestr (wanted, "ObjectSize"))
+        xml_number (xml, "ObjectSize", place->st.type == DFS_FILE ? place->st.size : 0);
+    xml_reply (s3->request, 200, &xml);
+}
+
+const failure_t *s3_attributes (s3_t *s3)
+{
+    place_t place = {0};
+    long max = read_number (s3->head, "x-amz-max-parts", PARTS_MOST, PARTS_MOST);
+    long after = read_number (s3->head, "x-amz-part-number-marker", 0, PARTS_MAX);
+    if (max < 0 || after < 0 || !head_field (s3->head, "x-amz-object-attributes"))
+        return &FAILURE_INVALID_ARGUMENT;
+    dfs_t *dfs = s3->dfs;
+    const failure_t *failure = place_read (s3, dfs, &place, NULL);
+    if (!failure)
+        answer (s3, &place, (size_t)after, (size_t)max);
+    place_clear (&place);
+    return failure;
+}

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* CopyObject, and the source of a copied part. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/objects/copy.h"
+#include "client/gateway/s3/protocol/key_escape.h"
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/storage/assemble.h"
+#include "client/gateway/s3/storage/headers.h"
+#include "client/gateway/s3/storage/ingest.h"
+#include "client/gateway/s3/storage/object.h"
+
+/* "/bucket/key", percent-encoded. */
+static bool read_source (const s3_t *s3, char **bucket, char **key)
+{
+    const char *text = head_field (s3->head, "x-amz-copy-source");
+    char *path = url_decode (text, strcspn (text, "?"), false);
+    key_text_decode (path);
+    const char *from = path && *path == '/' ? path + 1 : path;
+    const char *slash = from ? strchr (from, '/') : NULL;
+    bool good = slash && slash > from && slash[1] && strlen (slash + 1) <= KEY_MAX;
+    if (good) {
+        *bucket = strndup (from, (size_t)(slash - from));
+        *key = strdup (slash + 1);
+        assert (*bucket && *key);
+    }
+    free (path);
+    return good;
+}
+
+const failure_t *copy_source (s3_t *s3, dfs_t *dfs, place_t *from)
+{
+    char *bucket = NULL, *key = NULL;
+    dfs_error_t err = {0};
+    bool unchanged;
+    const char *query = strchr (head_field (s3->head, "x-amz-copy-source"), '?');
+    if (query && strcmp (query, "?versionId=null") != 0)
+        return strncmp (query, "?versionId=", 11) == 0 ? &FAILURE_NO_VERSION
+                                                       : &FAILURE_INVALID_ARGUMENT;
+    if (!read_source (s3, &bucket, &key))
+        return &FAILURE_INVALID_ARGUMENT;
+    const failure_t *failure = NULL;
+    if (!place_is_bucket (bucket))
+        failure = &FAILURE_NO_BUCKET;
+    else if (!place_reaches_key (s3, bucket, key))
+        failure = &FAILURE_ACCESS_DENIED;
+    else if (place_find (s3, dfs, bucket, key, from, &err) < 0)
+        failure = failure_of (&err, &FAILURE_NO_KEY);
+    else if (!(failure = place_look (dfs, from, NULL)) &&
+             !(failure =
+                   meta_check (s3->head, "x-amz-copy-source-", from, &unchanged)) &&
+             unchanged)
+        failure = &FAILURE_PRECONDITION;
+    free (bucket);
+    free (key);
+    return failure;
+}
+
+void copy_answer (s3_t *s3, const char *element, const place_t *place)
+{
+    const content_t *content = &place->content;
+    xml_t *xml = xml_new ();
+    xml_open (xml, element, XML_SPACE);
+    xml_time (xml, "LastModified", place->st.ctime_ns);
+    xml_text (xml, "ETag", content->etag);
+    if (content->kind != CHECKSUM_NONE)
+        xml_text (xml, checksum_element (content->kind), content->checksum);
+    xml_reply (s3->request, 200, &xml);
+}
+
+uint64_t copy_version (const s3_t *s3, const place_t *from)
+{
+    static const char *const conditions[] = {
+        "x-amz-copy-source-if-match", "x-amz-copy-source-if-none-match",
+        "x-amz-copy-source-if-modified-since", "x-amz-copy-source-if-unmodified-since"};
+
+    for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++)
+        if (head_field (s3->head, conditions[i]))
+            return from->st.version;
+    return 0;
+}
+
+/* --- CopyObject --- */
+
+typedef struct object_copy {
+    s3_t *s3;
+    place_t from, to;
+    attached_t given; /* by the request */
+    bool new_headers, new_tags;
+    enum checksum_kind kind; /* the checksum that the request asks for */
+} object_copy_t;
+
+static const failure_t *read_directive (const s3_t *s3, const char *name, bool *replace)
+{
+    const char *value = head_field (s3->head, name);
+
+    *replace = value && strcasecmp (value, "REPLACE") == 0;
+    return !value || *replace || strcasecmp (value, "COPY") == 0
+               ? NULL
+               : &FAILURE_INVALID_ARGUMENT;
+}
+
+static const failure_t *read_request (object_copy_t *self)
+{
+    const char *algorithm = head_field (self->s3->head, "x-amz-checksum-algorithm");
+    const failure_t *failure =
+        read_directive (self->s3, "x-amz-metadata-directive", &self->new_headers);
+
+    if (!failure)
+        failure = read_directive (self->s3, "x-amz-tagging-directive", &self->new_tags);
+    if (algorithm && (self->kind = checksum_of_algorithm (algorithm)) == CHECKSUM_NONE)
+        return &FAILURE_CHECKSUM_KIND;
+    return failure ? failure : attached_take (self->s3, &self->given);
+}
+
+static int add_to_checksum (const void *data, size_t len, void *checksum,
+                            dfs_error_t *err)
+{
+    (void)err;
+    checksum_update (checksum, data, len);
+    return 0;
+}
+
+/* Gives the copy a checksum of the kind that the request asks for. */
+static int make_checksum (object_copy_t *self, dfs_error_t *err)
+{
+    content_t *content = &self->from.content;
+    uint8_t raw[CHECKSUM_MAX];
+
+    if (self->kind == CHECKSUM_NONE ||
+        (content->kind == self->kind && !content->composite))
+        return 0;
+    checksum_t *checksum = checksum_new (self->kind);
+    int rc = self->from.st.type == DFS_FILE
+                 ? assemble_read (self->s3->dfs, (dfs_at_t){self->from.st.inode, ""},
+                                  add_to_checksum, checksum, err)
+                 : 0;
+    checksum_text (raw, checksum_finish (checksum, raw), content->checksum);
+    checksum_destroy (&checksum);
+    for (size_t i = 0; i < content->n_parts; i++)
+        *content->parts[i].checksum = 0;
+    content->kind = self->kind;
+    content->composite = false;
+    content->known = true;
+    return rc;
+}
+
+/* The conditions and the ETag belong to the version that copy_source has seen. */
+static int check_source (void *arg, dfs_error_t *err)
+{
+    const object_copy_t *self = arg;
+    dfs_attr_t attr;
+    int rc = dfs_at_stat (self->s3->dfs, (dfs_at_t){self->from.st.inode, ""}, false,
+                          &attr, err);
+
+    return rc == 0 && attr.version != self->from.st.version
+               ? fail (err, DFS_ESTALE,
+                       "the source object was replaced during the copy")
+               : rc;
+}
+
+static int store_copy (object_copy_t *self, upload_options_t options, dfs_error_t *err)
+{
+    const place_t *from = &self->from;
+    const dfs_at_t source = {from->st.inode, ""};
+    const bool has_bytes = from->st.type == DFS_FILE;
+    attached_t attached = self->given;
+
+    if (!self->new_headers)
+        attached.text[ATTACHED_HEADERS] = from->attached.text[ATTACHED_HEADERS];
+    if (!self->new_tags)
+        attached.text[ATTACHED_TAGS] = from->attached.text[ATTACHED_TAGS];
+    if (!has_bytes && self->to.folder && self->to.st.type != DFS_FILE)
+        return store_folder (self->s3->dfs, self->to.object, &attached, err);
+    meta_take (self->s3->head, &options);
+    if (!self->new_headers || options.mtime_ns == UINT64_MAX)
+        options.mtime_ns = from->st.mtime_ns;
+    options.mode = has_bytes ? from->st.mode & 0777 : 0;
+    if (from->st.inode == self->to.st.inode) /* it must not undo a newer upload */
+        options.if_version = from->st.version;
+    int rc = make_checksum (self, err);
+    assembly_t assembly = {.path = self->to.bytes,
+                           .options = options,
+                           .attached = &attached,
+                           .content = from->content.known ? &from->content : NULL,
+                           .sources = &source,
+                           .n = has_bytes,
+                           .before_commit = has_bytes ? check_source : NULL,
+                           .arg = self};
+    return rc < 0 ? rc : assemble (self->s3->gateway->store, &assembly, err);
+}
+
+/* Returns FAILURE_CHANGED if the source or the target has changed since it was read. */
+static const failure_t *copy_once (object_copy_t *self)
+{
+    s3_t *s3 = self->s3;
+    upload_options_t options = {0};
+    dfs_error_t err = {0};
+    const failure_t *failure = copy_source (s3, s3->dfs, &self->from);
+
+    place_name (s3, s3->bucket, s3->key, &self->to);
+    if (failure || (failure = meta_find_target (s3, s3->dfs, &self->to, &options)))
+        return failure;
+    if (strcmp (self->from.object, self->to.object) == 0 && !self->new_headers &&
+        self->kind == CHECKSUM_NONE)
+        return &FAILURE_COPY_TO_ITSELF;
+    const int rc = store_copy (self, options, &err);
+    return rc == 0 ? NULL
+           : rc == DFS_EEXIST || rc == DFS_ECONFLICT
+               ? &FAILURE_CHANGED
+               : failure_of (&err, &FAILURE_NO_BUCKET);
+}
+
+const failure_t *s3_copy (s3_t *s3)
+{
+    object_copy_t copy = {.s3 = s3};
+    const failure_t *failure = read_request (&copy);
+
+    for (int i = 0; i == 0 ? !failure : failure == &FAILURE_CHANGED && i < COPY_TRIES;
+         i++) {
+        failure = copy_once (&copy);
+        place_clear (&copy.from);
+        place_clear (&copy.to);
+    }
+    if (!failure && !(failure = place_read (s3, s3->dfs, &copy.to, NULL)))
+        copy_answer (s3, "CopyObjectResult", &copy.to);
+    place_clear (&copy.to);
+    attached_clear (&copy.given);
+    return failure;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* File names are bytes, but S3 clients need keys in UTF-8, and XML cannot hold most
+ * control characters. In the text of a key, such a byte B appears as the private-use
+ * character U+EF00 + B. A name that already looks like such a text is escaped the same
+ * way, so each text stands for one name. All other names are their own text. */
+#ifndef CLIENT_GATEWAY_S3_PROTOCOL_KEY_ESCAPE_H
+#define CLIENT_GATEWAY_S3_PROTOCOL_KEY_ESCAPE_H
+
+#include <stdbool.h>
+
+/* Returns the text of KEY, which is owned, or NULL for plain ASCII. FOR_XML: it
+ * goes into XML without URL encoding. */
+char *key_text_encode (const char *key, bool for_xml);
+/* Replaces TEXT, in place, by the key that it stands for. TEXT may be NULL. */
+void key_text_decode (char *text);
+
+#endif

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/protocol/key_path.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_MAX_LEN 255
+#define LONG_PART    (NAME_MAX_LEN - 2)
+
+/* Whether a part needs %~ in front to be a name that is its own. */
+static bool is_special (const char *part, size_t len)
+{
+    return len == 0 || (len == 1 && *part == '.') ||
+           (len == 2 && !memcmp (part, "..", 2)) ||
+           (len >= 2 && *part == '%' && strchr ("~+=", part[1]));
+}
+
+char *keys_path (const char *key, bool *directory)
+{
+    size_t len = strlen (key);
+    /* Each part grows by two bytes, and by a slash for each 253 bytes of a long one. */
+    char *path = malloc (3 * len + 8), *to = path;
+    assert (path);
+    *to = 0;
+    *directory = len > 0 && key[len - 1] == '/';
+    if (len == 0)
+        return path;
+    if (*directory)
+        len--;
+    for (const char *p = key, *end = key + len; p <= end;) {
+        const char *slash = memchr (p, '/', (size_t)(end - p));
+        size_t n = (size_t)((slash ? slash : end) - p);
+        bool special = is_special (p, n);
+        while (n + (special ? 2 : 0) > NAME_MAX_LEN) {
+            to = stpcpy (to, "%+");
+            to = mempcpy (to, p, LONG_PART);
+            *to++ = '/';
+            p += LONG_PART;
+            n -= LONG_PART;
+            special = is_special (p, n);
+        }
+        if (special)
+            to = stpcpy (to, "%~");
+        to = mempcpy (to, p, n);
+        p += n + 1;
+        if (slash)
+            *to++ = '/';
+    }
+    *to = 0;
+    return path;
+}
+
+const char *keys_part (const char *name, bool *goes_on)
+{
+    size_t len = strlen (name);
+    *goes_on = false;
+    if (strncmp (name, "%+", 2) == 0) {
+        *goes_on = true;
+        return len == NAME_MAX_LEN ? name + 2 : NULL;
+    }
+    if (strncmp (name, "%=", 2) == 0)
+        return NULL;
+    if (strncmp (name, "%~", 2) == 0)
+        return is_special (name + 2, len - 2) ? name + 2 : NULL;
+    return name;
+}
+
+char *keys_join (const char *a, const char *b, const char *c)
+{
+    size_t n = strlen (a), m = strlen (b);
+    char *text = malloc (n + m + strlen (c) + 1);
+    assert (text);
+    memcpy (text, a, n);
+    memcpy (text + n, b, m);
+    strcpy (text + n + m, c);
+    return text;
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/protocol/mime.h"
+
+#include <assert.h>
+#include <openssl/evp.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LATIN "ISO-8859-1" /* what is no UTF-8 counts as this */
+
+static bool is_utf8 (const char *text)
+{
+    for (const unsigned char *p = (const unsigned char *)text; *p;) {
+        size_t more = *p < 0x80                 ? 0
+                      : *p >= 0xc2 && *p < 0xe0 ? 1
+                      : *p >= 0xe0 && *p < 0xf0 ? 2
+                      : *p >= 0xf0 && *p < 0xf5 ? 3
+                                                : SIZE_MAX;
+        if (more == SIZE_MAX)
+            return false;
+        for (p++; more > 0; more--, p++)
+            if ((*p & 0xc0) != 0x80)
+                return false;
+    }
+    return true;
+}
+
+/* Base64. Returns false when TEXT is none. */
+static bool decode_b (const char *text, size_t len, char *out)
+{
+    size_t padding = len > 1 && text[len - 1] == '=' ? 1 + (text[len - 2] == '=') : 0;
+    int n = len % 4 == 0 ? EVP_DecodeBlock ((unsigned char *)out,
+                                            (const unsigned char *)text, (int)len)
+                         : -1;
+    if (n >= (int)padding)
+        out[(size_t)n - padding] = 0;
+    return n >= (int)padding;
+}
+
+/* Bytes as "=C3", spaces as '_'. */
+static bool decode_q (const char *text, size_t len, char *out)
+{
+    for (size_t i = 0; i < len; i++) {
+        char hex[3] = "";
+        if (text[i] == '=') {
+            memcpy (hex, text + i + 1, 2); /* "?=" is behind the text */
+            if (strspn (hex, "0123456789abcdefABCDEF") != 2 || i + 2 >= len)
+                return false;
+            i += 2;
+        }
+        *out++ = *hex ? (char)strtoul (hex, NULL, 16) : text[i] == '_' ? ' ' : text[i];
+    }
+    *out = 0;
+    return true;
+}
+
+/* What the encoded word at TEXT says; owned, NULL when there is none. *END is behind
+ * it. */
+static char *decode_word (const char *text, const char **end)
+{
+    static const char *const charsets[] = {"=?UTF-8?", "=?US-ASCII?", "=?" LATIN "?"};
+    size_t way = 0;
+    for (size_t i = 0; i < sizeof charsets / sizeof *charsets; i++)
+        if (strncasecmp (text, charsets[i], strlen (charsets[i])) == 0)
+            way = strlen (charsets[i]);
+    if (!way || !text[way] || !strchr ("BbQq", text[way]) || text[way + 1] != '?')
+        return NULL;
+    const char *body = text + way + 2;
+    if (!(*end = strstr (body, "?=")))
+        return NULL;
+    size_t len = (size_t)(*end - body);
+    char *out = malloc (len + 4);
+    assert (out);
+    bool good = strchr ("Bb", text[way]) ? decode_b (body, len, out)
+                                         : decode_q (body, len, out);
+    *end += 2;
+    if (good)
+        return out;
+    free (out);
+    return NULL;
+}
+
+char *mime_decode (const char *text)
+{
+    char *decoded = malloc (strlen (text) + 1), *out = decoded;
+    char *behind = NULL; /* the last word: nothing but spaces came since */
+    assert (decoded);
+    while (*text) {
+        const char *end;
+        char *word = decode_word (text, &end);
+        if (word) { /* spaces between two words are none */
+            out = behind = stpcpy (behind ? behind : out, word);
+            text = end;
+        } else {
+            behind = *text == ' ' || *text == '\t' ? behind : NULL;
+            *out++ = *text++;
+        }
+        free (word);
+    }
+    *out = 0;
+    return decoded;
+}
+
+char *mime_encode (const char *text)
+{
+    size_t len = strlen (text), plain = 0;
+    while (text[plain] >= ' ' && text[plain] <= '~')
+        plain++;
+    char *out = malloc (4 * (len / 3 + 1) + 32);
+    assert (out);
+    if (plain == len)
+        return strcpy (out, text);
+    int start = sprintf (out, "=?%s?B?", is_utf8 (text) ? "UTF-8" : LATIN);
+    int n = EVP_EncodeBlock ((unsigned char *)out + start, (const unsigned char *)text,
+                             (int)len);
+    strcpy (out + start + n, "?=");
+    return out;
+}

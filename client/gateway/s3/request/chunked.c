@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/request/chunked.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/hash/digest.h"
+
+#define LINE_MAX_LEN 1024
+#define HEADERS_MAX  4096
+
+enum place {
+    IN_SIZE,    /* the line before a piece */
+    IN_PIECE,   /* its bytes */
+    BEHIND,     /* the end of the line that they are */
+    IN_TRAILER, /* headers, a line each */
+    AT_END,     /* an empty line may follow */
+    OVER
+};
+
+struct chunked {
+    sign_chain_t *chain;
+    bool trailer;
+    enum place place;
+    char line[LINE_MAX_LEN];
+    size_t line_len;
+    uint64_t left; /* of the piece */
+    char signature[SIGN_HEX];
+    digest_t *digest;          /* of the piece, when it is signed */
+    char headers[HEADERS_MAX]; /* as they are signed: "name:value\n" */
+    size_t headers_len;
+    enum checksum_kind kind;
+    char checksum[CHECKSUM_TEXT];
+};
+
+chunked_t *chunked_new (sign_chain_t *chain, bool trailer)
+{
+    chunked_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->chain = chain;
+    self->trailer = trailer;
+    if (chain) {
+        self->digest = digest_new ();
+        digest_start (self->digest);
+    }
+    return self;
+}
+
+void chunked_destroy (chunked_t **self_p)
+{
+    if (!*self_p)
+        return;
+    digest_destroy (&(*self_p)->digest);
+    free (*self_p);
+    *self_p = NULL;
+}
+
+/* A piece has come whole. */
+static const failure_t *end_piece (chunked_t *self)
+{
+    uint8_t hash[DIGEST_LEN];
+    if (!self->chain)
+        return NULL;
+    digest_finish (self->digest, hash);
+    digest_start (self->digest);
+    return sign_next (self->chain, hash, false, self->signature) ? NULL
+                                                                 : &FAILURE_SIGNATURE;
+}
+
+/* "10000;chunk-signature=…" */
+static const failure_t *take_size (chunked_t *self)
+{
+    char *end;
+    const char *signature = strstr (self->line, ";chunk-signature=");
+    errno = 0;
+    self->left = strtoull (self->line, &end, 16);
+    if (end == self->line || errno || strchr ("-+ \t", *self->line) ||
+        (*end && *end != ';') || self->left > INT64_MAX)
+        return &FAILURE_INCOMPLETE_BODY;
+    if (self->chain) {
+        if (!signature || strlen (signature + 17) != SIGN_HEX - 1)
+            return &FAILURE_SIGNATURE;
+        strcpy (self->signature, signature + 17);
+    }
+    self->place = IN_PIECE;
+    if (self->left > 0)
+        return NULL;
+    self->place = self->trailer ? IN_TRAILER : AT_END;
+    return end_piece (self);
+}
+
+/* "x-amz-checksum-crc32:base64", the signature of all before it, or the empty end. */
+static const failure_t *take_header (chunked_t *self)
+{
+    char *value = strchr (self->line, ':');
+    if (!*self->line) {
+        self->place = OVER;
+        return self->chain ? &FAILURE_SIGNATURE : NULL;
+    }
+    if (!value)
+        return &FAILURE_MALFORMED_XML;
+    *value++ = 0;
+    value += strspn (value, " ");
+    if (strcasecmp (self->line, "x-amz-trailer-signature") == 0) {
+        uint8_t hash[DIGEST_LEN];
+        digest_sha256 (self->headers, self->headers_len, hash);
+        if (self->chain && !sign_next (self->chain, hash, true, value))
+            return &FAILURE_SIGNATURE;
+        self->chain = NULL;
+        return NULL;
+    }
+    enum checksum_kind kind = checksum_of_header (self->line);
+    if (kind == CHECKSUM_NONE)
+        return &FAILURE_CHECKSUM_KIND;
+    if (self->kind != CHECKSUM_NONE || strlen (value) >= sizeof self->checksum)
+        return &FAILURE_INVALID_DIGEST;
+    self->kind = kind;
+    strcpy (self->checksum, value);
+    int len = snprintf (self->headers + self->headers_len,
+                        sizeof self->headers - self->headers_len, "%s:%s\n", self->line,
+                        value);
+    if ((size_t)len >= sizeof self->headers - self->headers_len)
+        return &FAILURE_INVALID_REQUEST;
+    self->headers_len += (size_t)len;
+    return NULL;
+}
+
+/* A line has come whole. */
+static const failure_t *take_line (chunked_t *self)
+{
+    while (self->line_len && self->line[self->line_len - 1] == '\r')
+        self->line_len--;
+    self->line[self->line_len] = 0;
+    self->line_len = 0;
+    if (self->place == IN_SIZE)
+        return take_size (self);
+    if (self->place == IN_TRAILER)
+        return take_header (self);
+    self->place = self->place == BEHIND ? IN_SIZE : OVER;
+    return *self->line ? &FAILURE_INCOMPLETE_BODY : NULL;
+}
+
+ssize_t chunked_take (chunked_t *self, uint8_t *buf, size_t len,
+                      const failure_t **failure)
+{
+    size_t out = 0;
+    *failure = NULL;
+    for (size_t at = 0; at < len && !*failure && self->place != OVER;) {
+        if (self->place == IN_PIECE) {
+            size_t n = len - at < self->left ? len - at : (size_t)self->left;
+            if (self->chain)
+                digest_update (self->digest, buf + at, n);
+            memmove (buf + out, buf + at, n);
+            out += n;
+            at += n;
+            self->left -= n;
+            if (self->left == 0) {
+                *failure = end_piece (self);
+                self->place = BEHIND;
+            }
+            continue;
+        }
+        char c = (char)buf[at++];
+        if (c != '\n') {
+            if (self->line_len == sizeof self->line - 1 || c == 0)
+                *failure = &FAILURE_INCOMPLETE_BODY;
+            else
+                self->line[self->line_len++] = c;
+            continue;
+        }
+        *failure = take_line (self);
+    }
+    return *failure ? -1 : (ssize_t)out;
+}
+
+bool chunked_is_over (const chunked_t *self)
+{
+    return self->place == OVER || self->place == AT_END;
+}
+
+enum checksum_kind chunked_checksum (const chunked_t *self, const char **text)
+{
+    *text = self->checksum;
+    return self->kind;
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/request/context.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+const char *s3_query (const s3_t *self, const char *name)
+{
+    return field_find (self->query, self->n_query, name);
+}
+
+long s3_number (const s3_t *self, const char *name, long standard, long max)
+{
+    const char *text = s3_query (self, name);
+    char *end;
+    if (!text)
+        return standard;
+    if (*text < '0' || *text > '9')
+        return -1;
+    unsigned long long number = strtoull (text, &end, 10);
+    return *end || number > (unsigned long long)max ? -1 : (long)number;
+}
+
+bool s3_reads (const s3_t *self)
+{
+    return strcmp (self->head->method, "GET") == 0 ||
+           strcmp (self->head->method, "HEAD") == 0;
+}
+
+void s3_add_header (s3_t *self, const char *name, const char *value)
+{
+    field_t field = {strdup (name), NULL};
+
+    assert (field.name);
+    for (char *p = field.name; *p; p++)
+        *p = (char)tolower ((unsigned char)*p);
+    if (head_field (self->head, field.name)) {
+        free (field.name);
+        return;
+    }
+    field.value = strdup (value);
+    assert (field.value);
+    self->head->fields[self->head->n_fields++] = field;
+}
+
+void s3_drop_headers (s3_t *self)
+{
+    static char none[] = "";
+
+    for (size_t i = 0; i < request_head (self->request)->n_fields; i++)
+        self->head->fields[i].name = none; /* these are borrowed */
+}

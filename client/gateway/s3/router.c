@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The path of an S3 request: parse its URL, authenticate it, find its route, check its
+ * permission, and run the operation. */
+#include "client/gateway/s3/router.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/objects/post.h"
+#include "client/gateway/s3/protocol/key_escape.h"
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/subresources/cors.h"
+
+#define QUERY_MAX 64
+
+/* The bucket that the host names, as in photos.s3.example.org; NULL: it names none. */
+static char *bucket_of_host (const s3_t *s3)
+{
+    const char *domain = s3->gateway->node->gateway.s3_domain;
+    const char *host = head_field (s3->head, "host");
+    size_t len = host ? strcspn (host, ":") : 0, tail = domain ? strlen (domain) : 0;
+    if (!tail || len < tail + 2 || host[len - tail - 1] != '.' ||
+        strncasecmp (host + len - tail, domain, tail) != 0)
+        return NULL;
+    return strndup (host, len - tail - 1);
+}
+
+/* "/bucket/key", or "/key" if s3->bucket is set already. */
+static const failure_t *read_names (s3_t *s3)
+{
+    const char *path = s3->head->path;
+    if (*path != '/')
+        return &FAILURE_INVALID_ARGUMENT;
+    path++;
+    if (!s3->bucket && *path) {
+        size_t len = strcspn (path, "/");
+        s3->bucket = url_decode (path, len, false);
+        path += len + (path[len] == '/');
+        if (!s3->bucket)
+            return &FAILURE_INVALID_BUCKET;
+    }
+    if (s3->bucket && !place_is_bucket (s3->bucket))
+        return strcmp (s3->head->method, "PUT") == 0 ? &FAILURE_INVALID_BUCKET
+                                                     : &FAILURE_NO_BUCKET;
+    s3->key = s3->bucket && *path ? url_decode (path, strlen (path), false) : NULL;
+    if (*path && !s3->key)
+        return &FAILURE_INVALID_ARGUMENT;
+    key_text_decode (s3->key);
+    return s3->key && strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : NULL;
+}
+
+/* SDKs move the headers of a presigned request into its query. */
+static void read_query (s3_t *s3)
+{
+    static const char *const keys[] = {"prefix", "marker", "start-after", "key-marker"};
+
+    for (size_t i = 0; i < s3->n_query; i++) {
+        field_t *field = &s3->query[i];
+        if (sign_is_header (field))
+            s3_add_header (s3, field->name, field->value);
+        for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
+            if (strcmp (field->name, keys[k]) == 0)
+                key_text_decode (field->value);
+    }
+}
+
+/* Operations that read a bucket, and DeleteObjects, check each key themselves. */
+static const failure_t *check_permission (const s3_t *s3)
+{
+    if (!s3_reads (s3) && s3->access.read_only)
+        return &FAILURE_ACCESS_DENIED;
+    if (!s3->bucket || (s3_reads (s3) && !s3->key) || s3->route->run == s3_delete_many)
+        return NULL;
+    return place_reaches_key (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
+}
+
+static const failure_t *serve (s3_t *s3)
+{
+    int n = url_query (s3->head->query, QUERY_MAX, true, &s3->query);
+    if (n < 0)
+        return &FAILURE_INVALID_ARGUMENT;
+    s3->n_query = (size_t)n;
+    read_query (s3);
+    s3->bucket = bucket_of_host (s3);
+    const bool by_host = s3->bucket != NULL;
+    const failure_t *bad_name = read_names (s3);
+    if (strcmp (s3->head->method, "OPTIONS") == 0)
+        return bad_name ? bad_name : cors_preflight (s3);
+    if (s3->bucket && !bad_name)
+        cors_allow (s3);
+    const failure_t *failure = !post_is_form (s3->head) ? auth_request (s3, by_host)
+                               : bad_name               ? bad_name
+                                                        : post_open (s3);
+    if (!failure)
+        failure = bad_name ? bad_name : route_find (s3);
+    if (s3->anonymous)
+        failure = failure ? &FAILURE_ACCESS_DENIED : auth_anonymous (s3);
+    if (!failure)
+        failure = route_check (s3);
+    if (!failure)
+        failure = check_permission (s3);
+    if (failure)
+        return failure;
+    request_operation (s3->request, s3->route->operation);
+    dfs_error_t err = {0};
+    s3->dfs = store_dfs (s3->gateway->store, &err);
+    return s3->dfs ? s3->route->run (s3) : failure_of (&err, &FAILURE_INTERNAL);
+}
+
+size_t s3_prefetch (const head_t *head)
+{
+    return post_is_form (head) ? FORM_FIELDS_BYTES : 0;
+}
+
+void s3_serve (void *arg, request_t *request)
+{
+    const gateway_t *gateway = arg;
+    const head_t *sent = request_head (request);
+    gateway_t own = *gateway;
+    head_t head = *sent;
+    s3_t s3 = {.gateway = &own, .request = request, .head = &head};
+
+    head.fields =
+        calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);
+    assert (head.fields);
+    memcpy (head.fields, sent->fields, sent->n_fields * sizeof *head.fields);
+    reply_field (request, "x-amz-request-id", "%s", request_id (request));
+    const failure_t *failure = serve (&s3);
+    if (failure)
+        failure_reply (request, failure);
+    if (own.store != gateway->store)
+        stores_give (own.stores, &own.store);
+    for (size_t i = sent->n_fields; i < head.n_fields; i++) {
+        free (head.fields[i].name);
+        free (head.fields[i].value);
+    }
+    free (head.fields);
+    form_destroy (&s3.form);
+    fields_free (s3.query, s3.n_query);
+    free (s3.bucket);
+    free (s3.key);
+    free (s3.access.dir);
+    free (s3.grant);
+    explicit_bzero (&s3, sizeof s3);
+}

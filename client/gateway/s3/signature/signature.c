@@ -1,0 +1,429 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/signature/signature.h"
+
+#include <assert.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/gateway/s3/protocol/xml.h"
+#include "common/hash/digest.h"
+
+#define METHOD     "AWS4-HMAC-SHA256"
+#define SKEW       (15 * 60)
+#define WEEK       (7 * 24 * 3600)
+#define FIELDS_MAX 256
+
+/* Copies what stands between FROM and the first of END into OUT; NULL when it is empty
+ * or too long, else what is behind it. */
+static const char *cut (const char *from, const char *end, char *out, size_t cap)
+{
+    size_t len = strcspn (from, end);
+    if (len == 0 || len >= cap)
+        return NULL;
+    memcpy (out, from, len);
+    out[len] = 0;
+    return from + len;
+}
+
+/* "ID/20261219/region/s3/aws4_request", behind which one of END stands. An id may hold
+ * slashes itself. */
+static const char *read_credential (const char *text, const char *end,
+                                    sign_claim_t *claim)
+{
+    char whole[256];
+    const char *rest = cut (text, end, whole, sizeof whole);
+    char *parts[4];
+    for (int i = 3; rest && i >= 0; i--) {
+        parts[i] = strrchr (whole, '/');
+        if (!parts[i])
+            return NULL;
+        *parts[i]++ = 0;
+    }
+    if (!rest || strcmp (parts[3], "aws4_request") || strcmp (parts[2], "s3") ||
+        strncmp (parts[0], claim->date, 8) || strlen (parts[0]) != 8 ||
+        !cut (parts[1], "", claim->region, sizeof claim->region) ||
+        !cut (whole, "", claim->id, sizeof claim->id))
+        return NULL;
+    return rest;
+}
+
+static const failure_t *read_header (const char *text, sign_claim_t *claim)
+{
+    const char *at = strstr (text, "Credential=");
+    if (!at || !read_credential (at + 11, ", ", claim))
+        return &FAILURE_BAD_AUTH;
+    at = strstr (text, "SignedHeaders=");
+    if (!at || !cut (at + 14, ", ", claim->headers, sizeof claim->headers))
+        return &FAILURE_BAD_AUTH;
+    at = strstr (text, "Signature=");
+    if (!at || !cut (at + 10, ", ", claim->signature, sizeof claim->signature))
+        return &FAILURE_BAD_AUTH;
+    return NULL;
+}
+
+static const failure_t *read_url (const field_t *fields, size_t n, sign_claim_t *claim)
+{
+    const char *credential = field_find (fields, n, "X-Amz-Credential");
+    const char *headers = field_find (fields, n, "X-Amz-SignedHeaders");
+    const char *signature = field_find (fields, n, "X-Amz-Signature");
+    const char *expires = field_find (fields, n, "X-Amz-Expires");
+    char *end = NULL;
+    claim->in_url = true;
+    claim->expires = expires ? strtoull (expires, &end, 10) : 0;
+    if (!credential || !headers || !signature || !end || *end || claim->expires < 1 ||
+        claim->expires > WEEK || !read_credential (credential, "", claim) ||
+        !cut (headers, "", claim->headers, sizeof claim->headers) ||
+        !cut (signature, "", claim->signature, sizeof claim->signature))
+        return &FAILURE_BAD_AUTH_QUERY;
+    return NULL;
+}
+
+/* Whether the header NAME is among those that are signed. */
+static bool is_signed (const sign_claim_t *claim, const char *name)
+{
+    size_t len = strlen (name);
+    for (const char *p = claim->headers; p; p = strchr (p, ';')) {
+        p += *p == ';';
+        if (strncmp (p, name, len) == 0 && (p[len] == ';' || p[len] == 0))
+            return true;
+    }
+    return false;
+}
+
+/* Who has a signed URL must not give it another meaning. (The hash of the body is
+ * signed in any case.) */
+static bool all_signed (const head_t *head, const sign_claim_t *claim)
+{
+    for (size_t i = 0; i < head->n_fields; i++) {
+        const char *name = head->fields[i].name;
+        if (strncmp (name, "x-amz-", 6) == 0 &&
+            strcmp (name, "x-amz-content-sha256") != 0 && !is_signed (claim, name))
+            return false;
+    }
+    return is_signed (claim, "host");
+}
+
+/* Seconds since 1970 of "20261219T180000Z"; 0 when it is not of that form. */
+static uint64_t read_date (const char *text)
+{
+    struct tm tm = {0};
+    const char *end = strptime (text, "%Y%m%dT%H%M%SZ", &tm);
+    time_t seconds = end && !*end ? timegm (&tm) : 0;
+    return seconds > 0 ? (uint64_t)seconds : 0;
+}
+
+/* Converts the HTTP date DATE, which may be NULL, to that form. Returns OUT or NULL. */
+static const char *plain_date (const char *date, char out[17])
+{
+    struct tm tm = {0};
+    const char *zone = date ? strptime (date, "%a, %d %b %Y %H:%M:%S ", &tm) : NULL;
+    bool good = zone && (strcmp (zone, "GMT") == 0 || strcmp (zone, "-0000") == 0 ||
+                         strcmp (zone, "+0000") == 0);
+    return good && strftime (out, 17, "%Y%m%dT%H%M%SZ", &tm) == 16 ? out : NULL;
+}
+
+static const failure_t *read_url_2 (const field_t *fields, size_t n, uint64_t now,
+                                    sign_claim_t *claim)
+{
+    const char *id = field_find (fields, n, "AWSAccessKeyId"),
+               *expires = field_find (fields, n, "Expires");
+
+    claim->version_2 = claim->in_url = true;
+    if (!id || !expires || !*expires || expires[strspn (expires, "0123456789")] ||
+        !cut (id, "", claim->id, sizeof claim->id) ||
+        !cut (field_find (fields, n, "Signature"), "", claim->signature,
+              sizeof claim->signature))
+        return &FAILURE_BAD_AUTH_QUERY;
+    claim->expires = strtoull (expires, NULL, 10);
+    return now > claim->expires ? &FAILURE_EXPIRED : NULL;
+}
+
+/* TEXT is "ID:SIGNATURE". */
+static const failure_t *read_header_2 (const head_t *head, const char *text,
+                                       uint64_t now, sign_claim_t *claim)
+{
+    const char *own = head_field (head, "x-amz-date");
+    const char *rest = cut (text, ":", claim->id, sizeof claim->id);
+
+    claim->version_2 = true;
+    if (!rest || !*rest ||
+        !cut (rest + 1, "", claim->signature, sizeof claim->signature) ||
+        !plain_date (own ? own : head_field (head, "date"), claim->date))
+        return &FAILURE_BAD_AUTH;
+    const uint64_t then = read_date (claim->date);
+    return then > now + SKEW || now > then + SKEW ? &FAILURE_SKEWED : NULL;
+}
+
+const failure_t *sign_read (const head_t *head, uint64_t now, sign_claim_t *claim)
+{
+    char plain[17];
+    const char *text = head_field (head, "authorization");
+    const failure_t *failure = NULL;
+    field_t *fields = NULL;
+    memset (claim, 0, sizeof *claim);
+    int n = url_query (head->query, FIELDS_MAX, true, &fields);
+    const char *method =
+        n > 0 ? field_find (fields, (size_t)n, "X-Amz-Algorithm") : NULL;
+    const char *date = method ? field_find (fields, (size_t)n, "X-Amz-Date")
+                              : head_field (head, "x-amz-date");
+    if (!method && !date)
+        date = plain_date (head_field (head, "date"), plain);
+    if (n < 0)
+        failure = &FAILURE_INVALID_ARGUMENT;
+    else if (!text && !method)
+        failure = field_find (fields, (size_t)n, "Signature")
+                      ? read_url_2 (fields, (size_t)n, now, claim)
+                      : &FAILURE_ACCESS_DENIED;
+    else if (!method && strncmp (text, "AWS ", 4) == 0)
+        failure = read_header_2 (head, text + 4, now, claim);
+    else if (strncmp (method ? method : text, METHOD, strlen (METHOD)) != 0)
+        failure = method ? &FAILURE_BAD_AUTH_QUERY : &FAILURE_BAD_AUTH;
+    else if (!date || strlen (date) != sizeof claim->date - 1 || !read_date (date))
+        failure = method ? &FAILURE_BAD_AUTH_QUERY : &FAILURE_BAD_AUTH;
+    else {
+        strcpy (claim->date, date);
+        failure =
+            method ? read_url (fields, (size_t)n, claim) : read_header (text, claim);
+    }
+    if (n >= 0)
+        fields_free (fields, (size_t)n);
+    if (failure || claim->version_2)
+        return failure;
+    if (!all_signed (head, claim))
+        return &FAILURE_NOT_SIGNED;
+    uint64_t then = read_date (claim->date);
+    if (then > now + SKEW || (!claim->in_url && now > then + SKEW))
+        return &FAILURE_SKEWED;
+    return claim->in_url && now > then + claim->expires ? &FAILURE_EXPIRED : NULL;
+}
+
+bool sign_read_form (const char *algorithm, const char *credential, const char *date,
+                     sign_claim_t *claim)
+{
+    if (!algorithm || strcmp (algorithm, METHOD) != 0 || !date ||
+        strlen (date) != sizeof claim->date - 1)
+        return false;
+    strcpy (claim->date, date);
+    return read_credential (credential, "", claim) != NULL;
+}
+
+bool sign_is_header (const field_t *field)
+{
+    static const char *const own[] = {"algorithm", "credential", "date",
+                                      "expires",   "signature",  "signedheaders"};
+
+    if (strncasecmp (field->name, "x-amz-", 6) != 0)
+        return strcmp (field->name, "content-type") == 0 ||
+               strcmp (field->name, "content-md5") == 0;
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+        if (strcasecmp (field->name + 6, own[i]) == 0)
+            return false;
+    /* The JavaScript SDK puts the checksum of no bytes into every presigned PUT. */
+    return strcmp (field->name, "x-amz-checksum-crc32") != 0 ||
+           strcmp (field->value, "AAAAAA==") != 0;
+}
+
+/* --- the canonical request --- */
+
+static int by_name (const void *a, const void *b)
+{
+    const field_t *x = a, *y = b;
+    int order = strcmp (x->name, y->name);
+    return order ? order : strcmp (x->value, y->value);
+}
+
+static void write_query (FILE *file, const head_t *head)
+{
+    field_t *fields;
+    int n = url_query (head->query, FIELDS_MAX, true, &fields);
+    const char *before = "";
+    if (n < 0)
+        return;
+    for (int i = 0; i < n; i++) {
+        char *name = url_encode (fields[i].name, false);
+        char *value = url_encode (fields[i].value, false);
+        free (fields[i].name);
+        free (fields[i].value);
+        fields[i] = (field_t){name, value};
+    }
+    qsort (fields, (size_t)n, sizeof *fields, by_name);
+    for (int i = 0; i < n; i++)
+        if (strcmp (fields[i].name, "X-Amz-Signature") != 0) {
+            fprintf (file, "%s%s=%s", before, fields[i].name, fields[i].value);
+            before = "&";
+        }
+    fields_free (fields, (size_t)n);
+}
+
+/* LEN bytes of TEXT in UTF-8: some clients sign that, and send Latin-1. */
+static void write_utf8 (FILE *file, const char *text, size_t len)
+{
+    for (size_t i = 0; i < len;) {
+        unsigned char c = (unsigned char)text[i];
+        int n = c < 0x80 ? 1 : xml_character (text + i);
+        if (n > 0)
+            fwrite (text + i, 1, (size_t)n, file);
+        else
+            fprintf (file, "%c%c", 0xc0 | c >> 6, 0x80 | (c & 0x3f));
+        i += n > 0 ? (size_t)n : 1;
+    }
+}
+
+/* VALUE without spaces around it, and with one where there are several. */
+static void write_trimmed (FILE *file, const char *value)
+{
+    value += strspn (value, " \t");
+    while (*value) {
+        size_t len = strcspn (value, " \t");
+        write_utf8 (file, value, len);
+        value += len;
+        value += strspn (value, " \t");
+        if (*value)
+            fputc (' ', file);
+    }
+}
+
+static void write_headers (FILE *file, const head_t *head, const char *names)
+{
+    char name[256];
+    for (const char *p = names; (p = cut (p, ";", name, sizeof name)); p += *p == ';') {
+        const char *before = ":";
+        fputs (name, file);
+        for (size_t i = 0; i < head->n_fields; i++)
+            if (strcmp (head->fields[i].name, name) == 0) {
+                fputs (before, file);
+                write_trimmed (file, head->fields[i].value);
+                before = ",";
+            }
+        fputs (*before == ':' ? ":\n" : "\n", file);
+    }
+}
+
+static void hash_request (const head_t *head, const sign_claim_t *claim,
+                          const char *path, char out[SIGN_HEX])
+{
+    const char *content = head_field (head, "x-amz-content-sha256");
+    /* curl before 8.0 says nothing, and signs that of no body. */
+    if (!content)
+        content = claim->in_url ? "UNSIGNED-PAYLOAD" : SIGN_EMPTY;
+    char *text = NULL;
+    size_t len;
+    uint8_t digest[DIGEST_LEN];
+    FILE *file = open_memstream (&text, &len);
+    assert (file);
+    fprintf (file, "%s\n%s\n", head->method, path);
+    write_query (file, head);
+    fputc ('\n', file);
+    write_headers (file, head, claim->headers);
+    fprintf (file, "\n%s\n%s", claim->headers, content);
+    fclose (file);
+    digest_sha256 (text, len, digest);
+    digest_hex (digest, sizeof digest, out);
+    free (text);
+}
+
+/* --- signatures --- */
+
+static void begin_chain (const sign_claim_t *claim, const char *secret,
+                         sign_chain_t *chain)
+{
+    char text[256];
+    uint8_t *key = chain->key;
+    int len = snprintf (text, sizeof text, "AWS4%s", secret);
+    digest_hmac (text, (size_t)len, claim->date, 8, key);
+    digest_hmac (key, 32, claim->region, strlen (claim->region), key);
+    digest_hmac (key, 32, "s3", 2, key);
+    digest_hmac (key, 32, "aws4_request", 12, key);
+    explicit_bzero (text, sizeof text);
+    strcpy (chain->date, claim->date);
+    snprintf (chain->scope, sizeof chain->scope, "%.8s/%s/s3/aws4_request", claim->date,
+              claim->region);
+}
+
+static void seal (const sign_chain_t *chain, const char *kind, const char *what,
+                  char out[SIGN_HEX])
+{
+    char text[512];
+    uint8_t mac[DIGEST_LEN];
+    int len = snprintf (text, sizeof text, METHOD "%s\n%s\n%s\n%s", kind, chain->date,
+                        chain->scope, what);
+    digest_hmac (chain->key, sizeof chain->key, text, (size_t)len, mac);
+    digest_hex (mac, sizeof mac, out);
+}
+
+static bool equal (const char *a, const char *b)
+{
+    return strlen (a) == SIGN_HEX - 1 && strlen (b) == SIGN_HEX - 1 &&
+           CRYPTO_memcmp (a, b, SIGN_HEX - 1) == 0;
+}
+
+/* The path in the one spelling that most clients sign; others sign what they send. */
+static char *usual_path (const head_t *head)
+{
+    char *path = url_decode (head->path, strlen (head->path), false);
+    char *usual = path ? url_encode (path, true) : NULL;
+    free (path);
+    return usual;
+}
+
+static void sign_path (const head_t *head, const sign_claim_t *claim, const char *path,
+                       const sign_chain_t *chain, char out[SIGN_HEX])
+{
+    char hash[SIGN_HEX];
+    hash_request (head, claim, path, hash);
+    seal (chain, "", hash, out);
+}
+
+bool sign_check (const head_t *head, const sign_claim_t *claim, const char *secret,
+                 sign_chain_t *chain)
+{
+    begin_chain (claim, secret, chain);
+    sign_path (head, claim, head->path, chain, chain->last);
+    if (equal (chain->last, claim->signature))
+        return true;
+    char *usual = usual_path (head);
+    if (usual)
+        sign_path (head, claim, usual, chain, chain->last);
+    free (usual);
+    return equal (chain->last, claim->signature);
+}
+
+bool sign_check_text (const sign_claim_t *claim, const char *secret, const char *text,
+                      const char *signature)
+{
+    sign_chain_t chain;
+    uint8_t mac[DIGEST_LEN];
+
+    begin_chain (claim, secret, &chain);
+    digest_hmac (chain.key, sizeof chain.key, text, strlen (text), mac);
+    digest_hex (mac, sizeof mac, chain.last);
+    explicit_bzero (chain.key, sizeof chain.key);
+    return equal (chain.last, signature);
+}
+
+bool sign_next (sign_chain_t *chain, const uint8_t digest[32], bool trailer,
+                const char *signature)
+{
+    char what[3 * SIGN_HEX], hash[SIGN_HEX];
+    digest_hex (digest, 32, hash);
+    if (trailer)
+        snprintf (what, sizeof what, "%s\n%s", chain->last, hash);
+    else
+        snprintf (what, sizeof what, "%s\n%s\n%s", chain->last, SIGN_EMPTY, hash);
+    seal (chain, trailer ? "-TRAILER" : "-PAYLOAD", what, chain->last);
+    return equal (chain->last, signature);
+}
+
+void sign_make (const head_t *head, const sign_claim_t *claim, const char *secret,
+                char signature[SIGN_HEX])
+{
+    sign_chain_t chain;
+    char *usual = usual_path (head);
+    assert (usual);
+    begin_chain (claim, secret, &chain);
+    sign_path (head, claim, usual, &chain, signature);
+    free (usual);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The canned ACLs public-read and public-read-write, on gateways with `s3-public =
+ * yes`. All other access follows the permissions of dfs, so no other ACL is accepted.
+ *
+ * A public ACL is stored as a grant: "LEVEL KEY-ID MAC". Anonymous requests run as that
+ * access key. The MAC is made with the key's secret and covers the path, so a user who
+ * can write the attribute can neither forge a grant nor move it to another file. */
+#ifndef CLIENT_GATEWAY_S3_STORAGE_ACL_H
+#define CLIENT_GATEWAY_S3_STORAGE_ACL_H
+
+#include "client/gateway/s3/request/context.h"
+
+#define ACL_XATTR "setting.s3.acl"
+#define ACL_OWNER "dfs" /* the owner of all buckets and objects */
+
+enum acl_level { ACL_PRIVATE, ACL_READ, ACL_WRITE };
+
+/* Refuses an x-amz-acl header that this gateway or operation would not obey. */
+const failure_t *acl_check (const s3_t *s3);
+/* Returns the grant that x-amz-acl asks for, or "" for a private ACL. It is owned. */
+char *acl_take (const s3_t *s3);
+/* Returns the level of GRANT for SUBJECT, the path of a bucket or an object. Above
+ * ACL_PRIVATE, ID and KEY are its access key. The caller frees key->dir in any case. */
+enum acl_level acl_verify (const s3_t *s3, const char *grant, const char *subject,
+                           char id[SIGN_ID], keyring_key_t *key);
+
+#endif

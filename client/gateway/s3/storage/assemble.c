@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/storage/assemble.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+
+enum { PIECE = 1024 * 1024, AT_ONCE = 64 /* sources between two calls of progress */ };
+
+int assemble_read (dfs_t *dfs, dfs_at_t source,
+                   int (*take) (const void *data, size_t len, void *arg,
+                                dfs_error_t *err),
+                   void *arg, dfs_error_t *err)
+{
+    dfs_file_t *file = dfs_file_open_at (dfs, source, O_RDONLY, NULL, err);
+    char *piece = malloc (PIECE);
+    int rc = file ? 0 : err->code;
+
+    assert (piece);
+    for (uint64_t at = 0; rc == 0;) {
+        const ssize_t n = dfs_file_read (file, piece, PIECE, at, err);
+        rc = n > 0 ? take (piece, (size_t)n, arg, err) : n == 0 ? 1 : (int)n;
+        at += (uint64_t)n;
+    }
+    free (piece);
+    dfs_file_close (&file);
+    return rc < 0 ? rc : 0;
+}
+
+typedef struct rewriter {
+    const assembly_t *assembly;
+    dfs_upload_t *upload;
+} rewriter_t;
+
+static int write_piece (const void *data, size_t len, void *arg, dfs_error_t *err)
+{
+    const rewriter_t *self = arg;
+
+    if (self->assembly->progress)
+        self->assembly->progress (self->assembly->arg);
+    return dfs_upload_write (self->upload, data, len, err);
+}
+
+static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload,
+                        dfs_error_t *err)
+{
+    rewriter_t rewriter = {self, upload};
+    int rc = 0;
+
+    for (size_t i = 0, n; rc == 0 && i < self->n; i += n) {
+        n = self->rewrite ? 1 : self->n - i < AT_ONCE ? self->n - i : AT_ONCE;
+        rc = self->rewrite
+                 ? assemble_read (dfs, self->sources[i], write_piece, &rewriter, err)
+                 : dfs_compose (upload, self->sources + i, n, err);
+        if (self->progress)
+            self->progress (self->arg);
+    }
+    return rc;
+}
+
+static int assemble_once (store_t *store, const assembly_t *self, dfs_error_t *err)
+{
+    dfs_upload_t *upload = store_upload (store, self->path, &self->options, err);
+    int rc =
+        upload ? add_sources (store_dfs (store, NULL), self, upload, err) : err->code;
+
+    if (rc == 0)
+        rc = attached_store (upload, self->attached, self->content, err);
+    if (rc == 0 && self->before_commit)
+        rc = self->before_commit (self->arg, err);
+    if (rc == 0)
+        rc = dfs_upload_commit (&upload, NULL, err);
+    dfs_upload_discard (&upload);
+    return rc;
+}
+
+int assemble (store_t *store, assembly_t *self, dfs_error_t *err)
+{
+    int rc = assemble_once (store, self, err);
+
+    if ((rc != DFS_EPOLICY && rc != DFS_EMISSING) || self->rewrite)
+        return rc;
+    self->rewrite = true;
+    *err = (dfs_error_t){0};
+    return assemble_once (store, self, err);
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/storage/headers.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/gateway/s3/storage/metadata.h"
+#include "common/filetime.h"
+
+void meta_http_time (uint64_t ns, char out[40])
+{
+    time_t seconds = filetime_unpack (ns).tv_sec;
+    struct tm tm;
+    if (!gmtime_r (&seconds, &tm) ||
+        !strftime (out, 40, "%a, %d %b %Y %H:%M:%S GMT", &tm))
+        strcpy (out, "Thu, 01 Jan 1970 00:00:00 GMT");
+}
+
+/* Seconds since 1970, perhaps with a fraction, as rclone and s3fs keep a file's time.
+ */
+static uint64_t read_mtime (const char *text)
+{
+    char *end;
+    struct timespec time = {0};
+    errno = 0;
+    time.tv_sec = strtoll (text, &end, 10);
+    if (errno || end == text)
+        return UINT64_MAX;
+    if (*end == '.')
+        for (long unit = 100000000; *++end >= '0' && *end <= '9'; unit /= 10)
+            time.tv_nsec += unit * (*end - '0');
+    return *end ? UINT64_MAX : filetime_pack (time);
+}
+
+void meta_take (const head_t *head, upload_options_t *options)
+{
+    const char *mtime = head_field (head, "x-amz-meta-mtime");
+    options->mtime_ns = mtime ? read_mtime (mtime) : UINT64_MAX;
+}
+
+/* The time of the file. An object has it as the client said it, or not at all. */
+static void tell_mtime (s3_t *s3, const place_t *place)
+{
+    uint64_t mtime_ns = place->st.mtime_ns;
+    struct timespec mtime = filetime_unpack (mtime_ns);
+    char *said = attached_mtime (&place->attached);
+    uint64_t then = said ? read_mtime (said) : UINT64_MAX;
+    if (said && (then == mtime_ns || then == UINT64_MAX))
+        reply_field (s3->request, "x-amz-meta-mtime", "%s", said);
+    else if (said || !place->content.known)
+        reply_field (s3->request, "x-amz-meta-mtime", "%lld.%09ld",
+                     (long long)mtime.tv_sec, mtime.tv_nsec);
+    free (said);
+}
+
+void meta_tell (s3_t *s3, const place_t *place)
+{
+    char when[40];
+    meta_http_time (place->st.ctime_ns, when);
+    reply_field (s3->request, "ETag", "%s", place->content.etag);
+    reply_field (s3->request, "Last-Modified", "%s", when);
+    tell_mtime (s3, place);
+    attached_tell (s3, &place->attached);
+}
+
+void meta_tell_bytes (s3_t *s3, const place_t *place, unsigned part)
+{
+    const content_t *content = &place->content;
+    const char *mode = head_field (s3->head, "x-amz-checksum-mode");
+    const char *checksum = part == 0 || part > content->n_parts
+                               ? content->checksum
+                               : content->parts[part - 1].checksum;
+    if (part > 0 && content->n_parts > 0)
+        reply_field (s3->request, "x-amz-mp-parts-count", "%zu", content->n_parts);
+    if (content->kind == CHECKSUM_NONE || !*checksum || !mode ||
+        strcasecmp (mode, "ENABLED") != 0 || head_field (s3->head, "range"))
+        return;
+    reply_field (s3->request, checksum_header (content->kind), "%s", checksum);
+    reply_field (s3->request, "x-amz-checksum-type", "%s",
+                 content->composite ? "COMPOSITE" : "FULL_OBJECT");
+}
+
+/* --- conditions --- */
+
+bool meta_names (const char *list, const char *etag)
+{
+    size_t len = strlen (etag) - 2;
+    if (strcmp (list, "*") == 0)
+        return true;
+    for (const char *p = list; *p;) {
+        p += strspn (p, " ,\"");
+        size_t n = strcspn (p, " ,\"");
+        if (n == len && memcmp (p, etag + 1, n) == 0)
+            return true;
+        p += n;
+    }
+    return false;
+}
+
+static const char *condition (const head_t *head, const char *prefix, const char *name)
+{
+    char whole[64];
+    snprintf (whole, sizeof whole, "%s%s", prefix, name);
+    return head_field (head, whole);
+}
+
+/* Whether ST changed after the time in TEXT; a time that is none counts as never. */
+static bool changed_since (const dfs_stat_t *st, const char *text, bool standard)
+{
+    struct tm tm = {0};
+    const char *end = strptime (text, "%a, %d %b %Y %H:%M:%S GMT", &tm);
+    return end ? filetime_unpack (st->ctime_ns).tv_sec > timegm (&tm) : standard;
+}
+
+const failure_t *meta_check (const head_t *head, const char *prefix,
+                             const place_t *place, bool *unchanged)
+{
+    const char *match = condition (head, prefix, "if-match");
+    const char *none = condition (head, prefix, "if-none-match");
+    const char *since = condition (head, prefix, "if-modified-since");
+    const char *before = condition (head, prefix, "if-unmodified-since");
+    *unchanged = false;
+    if (!place)
+        return match ? &FAILURE_PRECONDITION : NULL;
+    const dfs_stat_t *st = &place->st;
+    const char *etag = place->content.etag;
+    if (match && !meta_names (match, etag))
+        return &FAILURE_PRECONDITION;
+    if (!match && before && changed_since (st, before, false))
+        return &FAILURE_PRECONDITION;
+    if (none ? meta_names (none, etag) : since && !changed_since (st, since, true))
+        *unchanged = true;
+    return NULL;
+}
+
+const failure_t *meta_allow (const s3_t *s3, dfs_t *dfs, place_t *place,
+                             upload_options_t *options)
+{
+    const head_t *head = s3->head;
+    bool unchanged;
+    options->flags = DFS_PUT_CREATE | DFS_PUT_REPLACE | DFS_PUT_OBJECT;
+    if (!head_field (head, "if-match") && !head_field (head, "if-none-match"))
+        return NULL;
+    const failure_t *failure = place ? place_look (dfs, place, NULL) : NULL;
+    if (!failure)
+        failure = meta_check (head, "", place, &unchanged);
+    if (failure)
+        return place ? failure : &FAILURE_NO_KEY;
+    if (unchanged)
+        return &FAILURE_PRECONDITION;
+    if (place && place->st.type == DFS_FILE)
+        options->if_version = place->st.version;
+    else
+        options->flags &= ~DFS_PUT_REPLACE;
+    return NULL;
+}
+
+const failure_t *meta_find_target (const s3_t *s3, dfs_t *dfs, place_t *place,
+                                   upload_options_t *options)
+{
+    dfs_error_t err = {0};
+
+    place_clear (place);
+    const int rc = place_find (s3, dfs, s3->bucket, s3->key, place, &err);
+    const failure_t *failure = rc == DFS_ENOENT ? place_bucket (s3, dfs)
+                               : rc < 0         ? failure_of (&err, &FAILURE_NO_BUCKET)
+                                                : NULL;
+    return failure ? failure : meta_allow (s3, dfs, rc == 0 ? place : NULL, options);
+}

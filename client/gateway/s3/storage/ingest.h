@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Stores the body of a request. The file appears atomically, and only if its length and
+ * checksums are those that the client has announced. None of these functions replies.
+ */
+#ifndef CLIENT_GATEWAY_S3_STORAGE_INGEST_H
+#define CLIENT_GATEWAY_S3_STORAGE_INGEST_H
+
+#include "client/gateway/cluster/backend.h"
+#include "client/gateway/s3/storage/metadata.h"
+
+typedef struct store_options {
+    upload_options_t upload;
+    const attached_t *attached;
+    enum checksum_kind kind; /* the checksum to compute if the client sends none */
+} store_options_t;
+
+/* Stores the body as the file PATH, and describes it in CONTENT. */
+const failure_t *store_object (s3_t *s3, const char *path,
+                               const store_options_t *options, content_t *content);
+/* Stores the body as the request's object, with its metadata and under its conditions.
+ */
+const failure_t *store_request (s3_t *s3, content_t *content);
+/* Makes the directory for OBJECT, whose key ends in a slash, and gives it ATTACHED. */
+int store_folder (dfs_t *dfs, const char *object, const attached_t *attached,
+                  dfs_error_t *err);
+/* Adds the ETag and the checksum of a stored body to the reply. */
+void store_describe (s3_t *s3, const content_t *content);
+
+#endif

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/storage/metadata.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/http/url.h"
+#include "client/gateway/s3/protocol/mime.h"
+#include "client/gateway/s3/protocol/tags.h"
+#include "client/gateway/s3/storage/acl.h"
+
+#define COUNT(a)    (sizeof (a) / sizeof (a)[0])
+#define OWN         "x-amz-meta-"
+#define MTIME       OWN "mtime" /* the file has it, too */
+#define FIELDS_MAX  40
+#define BYTES_MAX   (8 * 1024) /* of names and values, as Amazon has it */
+#define READ_MAX    (ATTACHED_KINDS + 1) /* attributes at once */
+
+static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
+                                             CONTENT_XATTR};
+
+/* By name in a request, in a reply, and in a query that asks for something else. */
+static const char *const kept[][3] = {
+    {"content-type", "Content-Type", "response-content-type"},
+    {"content-disposition", "Content-Disposition", "response-content-disposition"},
+    {"content-encoding", "Content-Encoding", "response-content-encoding"},
+    {"content-language", "Content-Language", "response-content-language"},
+    {"cache-control", "Cache-Control", "response-cache-control"},
+    {"expires", "Expires", "response-expires"},
+};
+
+static const char *type_of (const char *key)
+{
+    static const char *const types[][2] = {
+        {".css", "text/css"},          {".csv", "text/csv"},
+        {".gif", "image/gif"},         {".gz", "application/gzip"},
+        {".html", "text/html"},        {".jpeg", "image/jpeg"},
+        {".jpg", "image/jpeg"},        {".js", "text/javascript"},
+        {".json", "application/json"}, {".md", "text/markdown"},
+        {".mp3", "audio/mpeg"},        {".mp4", "video/mp4"},
+        {".pdf", "application/pdf"},   {".png", "image/png"},
+        {".svg", "image/svg+xml"},     {".tar", "application/x-tar"},
+        {".txt", "text/plain"},        {".webp", "image/webp"},
+        {".xml", "application/xml"},   {".zip", "application/zip"},
+    };
+    const char *dot = strrchr (key, '.');
+    for (size_t i = 0; dot && i < COUNT (types); i++)
+        if (strcasecmp (dot, types[i][0]) == 0)
+            return types[i][1];
+    return "binary/octet-stream";
+}
+
+static bool is_own (const char *name)
+{
+    return strncmp (name, OWN, strlen (OWN)) == 0;
+}
+
+/* The encodings of LIST but for `aws-chunked`, which is about the request. Returns
+ * owned. */
+static char *own_encodings (const char *list)
+{
+    char *out = calloc (1, strlen (list) + 1);
+    assert (out);
+    for (const char *p = list; *p;) {
+        p += strspn (p, ", ");
+        size_t n = strcspn (p, ",");
+        if (n > 0 && strncasecmp (p, "aws-chunked", 11) != 0) {
+            strcat (out, *out ? ", " : "");
+            strncat (out, p, n);
+        }
+        p += n;
+    }
+    return out;
+}
+
+/* Whether the field is kept. The type that the name says goes without. */
+static bool is_kept (const field_t *field, const char *key)
+{
+    if (strcmp (field->name, "content-type") == 0)
+        return strcmp (field->value, type_of (key)) != 0;
+    for (size_t i = 0; i < COUNT (kept); i++)
+        if (strcmp (field->name, kept[i][0]) == 0)
+            return true;
+    return is_own (field->name);
+}
+
+static char *take_headers (const s3_t *s3, const failure_t **failure)
+{
+    const char *key = s3->key;
+    size_t len, bytes = 0, n = 0;
+    char *text = NULL;
+    FILE *file = open_memstream (&text, &len);
+    assert (file);
+    for (size_t i = 0; i < s3->head->n_fields; i++) {
+        const field_t *field = &s3->head->fields[i];
+        if (!is_kept (field, key))
+            continue;
+        bool coding = strcmp (field->name, "content-encoding") == 0;
+        char *said = coding                 ? own_encodings (field->value)
+                     : is_own (field->name) ? mime_decode (field->value)
+                                            : strdup (field->value);
+        assert (said);
+        char *name = url_encode (field->name, true), *value = url_encode (said, true);
+        if (*said || !coding)
+            fprintf (file, "%s%s=%s", n++ > 0 ? "&" : "", name, value);
+        bytes += strlen (field->name) + strlen (field->value);
+        free (said);
+        free (name);
+        free (value);
+    }
+    fclose (file);
+    if (bytes <= BYTES_MAX && n <= FIELDS_MAX)
+        return text;
+    free (text);
+    *failure = &FAILURE_METADATA_TOO_LARGE;
+    return NULL;
+}
+
+void attached_clear (attached_t *self)
+{
+    for (int kind = 0; kind < ATTACHED_KINDS; kind++)
+        free (self->text[kind]);
+    *self = (attached_t){0};
+}
+
+const failure_t *attached_take (const s3_t *s3, attached_t *self)
+{
+    const char *tags = head_field (s3->head, "x-amz-tagging");
+    const failure_t *failure;
+
+    self->text[ATTACHED_GRANT] = acl_take (s3);
+    self->text[ATTACHED_TAGS] = tags_of_header (tags ? tags : "", &failure);
+    self->text[ATTACHED_HEADERS] = take_headers (s3, &failure);
+    return failure;
+}
+
+int attached_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
+                         char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err)
+{
+    dfs_xattr_t found[READ_MAX];
+    assert (n <= READ_MAX);
+    for (size_t i = 0; i < n; i++)
+        found[i] = (dfs_xattr_t){.name = names[i]};
+    int rc = dfs_xattr_many (dfs, at, found, n, attr, err);
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        texts[i] = found[i].value ? found[i].value : strdup ("");
+        assert (texts[i]);
+    }
+    return rc;
+}
+
+int attached_read (dfs_t *dfs, dfs_at_t at, attached_t *self, char **content,
+                   dfs_attr_t *attr, dfs_error_t *err)
+{
+    char *texts[READ_MAX] = {0};
+    int rc = attached_read_texts (dfs, at, xattrs, texts,
+                                  ATTACHED_KINDS + (content != NULL), attr, err);
+
+    memcpy (self->text, texts, sizeof self->text);
+    if (content)
+        *content = texts[ATTACHED_KINDS];
+    return rc;
+}
+
+int attached_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,
+                         dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+    int rc = dfs_xattr_set (dfs, at, name, *text ? text : NULL, strlen (text), 0, &why);
+
+    return rc == 0 || rc == DFS_ENOATTR ? 0 : fail (err, rc, "%s", why.text);
+}
+
+int attached_write (dfs_t *dfs, dfs_at_t at, const attached_t *self,
+                    const attached_t *old, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (int kind = 0; rc == 0 && kind < ATTACHED_KINDS; kind++)
+        if (strcmp (self->text[kind], old ? old->text[kind] : "") != 0)
+            rc = attached_write_text (dfs, at, xattrs[kind], self->text[kind], err);
+    return rc;
+}
+
+int attached_store (dfs_upload_t *upload, const attached_t *self,
+                    const content_t *content, dfs_error_t *err)
+{
+    char *described = content ? content_write (content) : NULL;
+    int rc = described ? dfs_upload_xattr (upload, CONTENT_XATTR, described,
+                                           strlen (described), err)
+                       : 0;
+
+    for (int kind = 0; rc == 0 && kind < ATTACHED_KINDS; kind++) {
+        const char *text = self->text[kind] ? self->text[kind] : "";
+        rc = dfs_upload_xattr (upload, xattrs[kind], *text ? text : NULL, strlen (text),
+                               err);
+    }
+    free (described);
+    return rc;
+}
+
+char *attached_mtime (const attached_t *self)
+{
+    const char *text = self->text[ATTACHED_HEADERS];
+    field_t *fields = NULL;
+    int n = url_query (text, FIELDS_MAX, false, &fields);
+    const char *value = n > 0 ? field_find (fields, (size_t)n, MTIME) : NULL;
+    char *copy = value ? strdup (value) : NULL;
+    assert (copy || !value);
+    if (n >= 0)
+        fields_free (fields, (size_t)n);
+    return copy;
+}
+
+/* Browsers share cookies between the ports of a host, so a stored page must not run
+ * with this origin. They refuse to show a PDF in a sandbox. */
+static void confine (s3_t *s3, const char *type)
+{
+    reply_field (s3->request, "X-Content-Type-Options", "nosniff");
+    if (strcasecmp (type, "application/pdf") != 0)
+        reply_field (s3->request, "Content-Security-Policy", "sandbox");
+}
+
+void attached_tell (s3_t *s3, const attached_t *self)
+{
+    const char *key = s3->key, *text = self->text[ATTACHED_HEADERS];
+    const size_t tags = tags_count (self->text[ATTACHED_TAGS]);
+    field_t *fields = NULL;
+    int n = url_query (text, FIELDS_MAX, false, &fields);
+    size_t there = n > 0 ? (size_t)n : 0;
+    for (size_t i = 0; i < COUNT (kept); i++) {
+        const char *value = s3_query (s3, kept[i][2]);
+        if (!value)
+            value = field_find (fields, there, kept[i][0]);
+        if (!value && i == 0)
+            value = type_of (key);
+        if (i == 0)
+            confine (s3, value);
+        if (value)
+            reply_field (s3->request, kept[i][1], "%s", value);
+    }
+    size_t missing = 0;
+    for (size_t i = 0; i < there; i++) {
+        if (!is_own (fields[i].name) || strcmp (fields[i].name, MTIME) == 0)
+            continue;
+        char *value = mime_encode (fields[i].value);
+        /* Others can write the attribute, too: a name has only what names may have. */
+        if (strspn (fields[i].name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
+            strlen (fields[i].name))
+            reply_field (s3->request, fields[i].name, "%s", value);
+        else
+            missing++;
+        free (value);
+    }
+    if (tags > 0)
+        reply_field (s3->request, "x-amz-tagging-count", "%zu", tags);
+    if (missing > 0)
+        reply_field (s3->request, "x-amz-missing-meta", "%zu", missing);
+    if (n >= 0)
+        fields_free (fields, there);
+}

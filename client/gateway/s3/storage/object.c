@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/storage/object.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/gateway/s3/protocol/key_path.h"
+#include "client/lib/dfs_people.h"
+#include "msgs/path.h"
+
+#define LOOK_TRIES 5 /* at a file that is replaced again and again */
+
+char *place_join (const s3_t *self, const char *bucket, const char *name)
+{
+    const char *root = self->gateway->node->gateway.s3_root;
+    char *path = NULL;
+    if (asprintf (&path, "%s%s%s%s%s", root, root[1] ? "/" : "", bucket,
+                  name && *name ? "/" : "", name ? name : "") < 0)
+        abort ();
+    return path;
+}
+
+bool place_is_bucket (const char *name)
+{
+    size_t len = strlen (name);
+    if (len < 3 || len > 63 || !isalnum ((unsigned char)name[len - 1]) ||
+        strstr (name, ".."))
+        return false;
+    for (const char *p = name; *p; p++)
+        if (!islower ((unsigned char)*p) && !isdigit ((unsigned char)*p) &&
+            (p == name || (*p != '.' && *p != '-')))
+            return false;
+    return true;
+}
+
+/* --- what the key of access reaches --- */
+
+/* Whether PATH is DIR, or below it. */
+static bool is_below (const char *path, const char *dir)
+{
+    size_t len = strlen (dir);
+    return len == 1 ||
+           (strncmp (path, dir, len) == 0 && (path[len] == '/' || path[len] == 0));
+}
+
+bool place_reaches (const s3_t *self, const char *path)
+{
+    return is_below (path, self->access.dir);
+}
+
+bool place_reaches_key (const s3_t *self, const char *bucket, const char *key)
+{
+    bool folder;
+    char *name = key ? keys_path (key, &folder) : NULL;
+    char *path = place_join (self, bucket, name);
+    bool reaches = place_reaches (self, path);
+    free (name);
+    free (path);
+    return reaches;
+}
+
+bool place_reaches_prefix (const s3_t *self, const char *bucket, const char *prefix)
+{
+    const char *slash = strrchr (prefix, '/');
+    char *dir = strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
+    assert (dir);
+    bool reaches = place_reaches_key (self, bucket, dir);
+    free (dir);
+    return reaches;
+}
+
+bool place_leads (const s3_t *self, const char *bucket)
+{
+    char *top = place_join (self, bucket, NULL);
+    bool leads = is_below (self->access.dir, top) || place_reaches (self, top);
+    free (top);
+    return leads;
+}
+
+/* --- finding --- */
+
+char *place_object (const s3_t *self, const char *bucket, const char *key)
+{
+    bool folder;
+    char *dir = place_join (self, bucket, NULL), *name = keys_path (key, &folder);
+    char *path = NULL;
+    if (asprintf (&path, "%s//%s%s", dir, name, folder ? "/" : "") < 0)
+        abort ();
+    free (dir);
+    free (name);
+    return path;
+}
+
+static int look_at (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
+{
+    dfs_stat_clear (st);
+    *st = (dfs_stat_t){0};
+    int rc = dfs_stat (dfs, path, true, st, err);
+    return rc == DFS_ENOTDIR ? fail (err, DFS_ENOENT, "no such key") : rc;
+}
+
+/* Returns 1 if the directory PATH is a key of its own: if it is explicit or empty. */
+static int is_key (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    const dfs_dir_options_t options = {.page = 1, .basic = true};
+    dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, path}, &options, err);
+    const dfs_entry_t *entry;
+    dfs_attr_t attr;
+    int rc = dir ? dfs_dir_stat (dir, &attr, err) : err->code;
+
+    if (rc == 0 && attr.implicit)
+        rc = dfs_dir_read (dir, &entry, err);
+    dfs_dir_close (&dir);
+    return rc < 0 ? rc : rc == 0;
+}
+
+int place_seek_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
+{
+    char *inside = keys_join (path, "/", OBJECT_PLAIN);
+    int rc;
+
+    /* DFS_ENOTDIR means that PATH became a file again between the two look-ups. */
+    while ((rc = look_at (dfs, path, st, err)) == 0 && st->type == DFS_DIRECTORY) {
+        dfs_stat_clear (st);
+        *st = (dfs_stat_t){0};
+        if ((rc = dfs_stat (dfs, inside, true, st, err)) != DFS_ENOTDIR)
+            break;
+    }
+    free (inside);
+    return rc;
+}
+
+/* Finds the file with the bytes of the object, else the directory that is one. */
+static int seek (dfs_t *dfs, place_t *place, dfs_error_t *err)
+{
+    int rc = place_seek_file (dfs, place->bytes, &place->st, err);
+    if (rc != DFS_ENOENT || !place->folder)
+        return rc;
+    rc = look_at (dfs, place->object, &place->st, err);
+    if (rc == 0 && place->st.type == DFS_DIRECTORY)
+        rc = is_key (dfs, place->object, err);
+    rc = rc == 0 ? fail (err, DFS_ENOENT, "no such key") : rc < 0 ? rc : 0;
+    if (rc < 0) {
+        dfs_stat_clear (&place->st);
+        place->st = (dfs_stat_t){0};
+    }
+    return rc;
+}
+
+void place_name (const s3_t *self, const char *bucket, const char *key, place_t *place)
+{
+    char *object = place_object (self, bucket, key);
+    *place = (place_t){.object = object, .folder = object[strlen (object) - 1] == '/'};
+    if (asprintf (&place->bytes, "%s%s", object, place->folder ? OBJECT_SLASH : "") < 0)
+        abort ();
+}
+
+int place_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
+                place_t *place, dfs_error_t *err)
+{
+    place_name (self, bucket, key, place);
+    return seek (dfs, place, err);
+}
+
+const failure_t *place_bucket (const s3_t *self, dfs_t *dfs)
+{
+    char *path = place_join (self, self->bucket, NULL);
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    int rc = dfs_stat (dfs, path, true, &st, &err);
+    bool there = rc == 0 && st.type == DFS_DIRECTORY;
+    dfs_stat_clear (&st);
+    free (path);
+    return there     ? NULL
+           : rc == 0 ? &FAILURE_NO_BUCKET
+                     : failure_of (&err, &FAILURE_NO_BUCKET);
+}
+
+const failure_t *place_must (const s3_t *self, dfs_t *dfs, place_t *place)
+{
+    dfs_error_t err = {0};
+    int rc = self->key ? place_find (self, dfs, self->bucket, self->key, place, &err)
+                       : DFS_ENOENT;
+    if (rc != DFS_ENOENT)
+        return rc < 0 ? failure_of (&err, &FAILURE_NO_KEY) : NULL;
+    const failure_t *failure = place_bucket (self, dfs);
+    return failure ? failure : self->key ? &FAILURE_NO_KEY : NULL;
+}
+
+void place_clear (place_t *place)
+{
+    free (place->object);
+    free (place->bytes);
+    attached_clear (&place->attached);
+    content_clear (&place->content);
+    dfs_stat_clear (&place->st);
+    *place = (place_t){0};
+}
+
+static void take_attr (const dfs_attr_t *attr, dfs_stat_t *st)
+{
+    *st = (dfs_stat_t){.type = DFS_FILE,
+                       .mode = attr->mode & 07777,
+                       .inode = attr->inode,
+                       .size = attr->size,
+                       .version = attr->version,
+                       .mtime_ns = (uint64_t)attr->mtime_ns,
+                       .ctime_ns = (uint64_t)attr->ctime_ns};
+}
+
+/* Reads what is attached to the file AT, which PLACE is, and opens it when FILE is not
+ * NULL. *SAME: all is of one version, that which was found before, if it was. */
+static int read_all (dfs_t *dfs, dfs_at_t at, place_t *place, dfs_file_t **file,
+                     bool *same, dfs_error_t *err)
+{
+    attached_t attached;
+    char *content;
+    dfs_attr_t attr, now;
+    int rc = attached_read (dfs, at, &attached, &content, &attr, err);
+    *same = rc == 0 && S_ISREG (attr.mode);
+    if (*same && !place->st.inode)
+        take_attr (&attr, &place->st);
+    *same = *same && attr.version == place->st.version;
+    if (*same && file) {
+        *file = dfs_file_open_at (dfs, (dfs_at_t){attr.inode, ""}, O_RDONLY, NULL, err);
+        rc = *file ? dfs_file_stat (*file, &now, err) : err->code;
+        *same = rc == 0 && now.version == attr.version;
+    }
+    if (*same) {
+        content_read (content, attr.size, attr.version, &place->content);
+        place->attached = attached;
+    } else {
+        attached_clear (&attached);
+        if (file)
+            dfs_file_close (file);
+    }
+    free (content);
+    return rc;
+}
+
+const failure_t *place_look (dfs_t *dfs, place_t *place, dfs_file_t **file)
+{
+    for (int i = 0; i < LOOK_TRIES && place->st.type == DFS_FILE; i++) {
+        dfs_error_t err = {0};
+        bool same;
+        int rc =
+            read_all (dfs, (dfs_at_t){place->st.inode, ""}, place, file, &same, &err);
+        if (same)
+            return NULL;
+        if (rc == 0 || rc == DFS_ESTALE) /* another file has its name */
+            rc = seek (dfs, place, &err);
+        if (rc < 0)
+            return failure_of (&err, &FAILURE_NO_KEY);
+    }
+    if (place->st.type == DFS_FILE)
+        return &FAILURE_SLOW_DOWN;
+    content_read ("", 0, 0, &place->content);
+    dfs_error_t err = {0};
+    dfs_attr_t attr;
+    if (attached_read (dfs, (dfs_at_t){place->st.inode, ""}, &place->attached, NULL,
+                       &attr, &err) < 0)
+        return err.code == DFS_ESTALE ? &FAILURE_NO_KEY
+                                      : failure_of (&err, &FAILURE_NO_KEY);
+    return NULL;
+}
+
+const failure_t *place_read (const s3_t *self, dfs_t *dfs, place_t *place,
+                             dfs_file_t **file)
+{
+    dfs_error_t err = {0};
+    bool same;
+    /* Most are files, and one answer tells of them. */
+    place_name (self, self->bucket, self->key, place);
+    int rc = read_all (dfs, (dfs_at_t){0, place->bytes}, place, file, &same, &err);
+    if (same)
+        return NULL;
+    bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !place->folder;
+    place_clear (place);
+    const failure_t *failure =
+        missing ? place_bucket (self, dfs) : place_must (self, dfs, place);
+    if (missing && !failure)
+        failure = &FAILURE_NO_KEY;
+    return failure ? failure : place_look (dfs, place, file);
+}
+
+/* --- the object or bucket of the request --- */
+
+const failure_t *place_exists (const s3_t *self)
+{
+    place_t place = {0};
+    const failure_t *failure = place_leads (self, self->bucket)
+                                   ? place_must (self, self->dfs, &place)
+                                   : &FAILURE_ACCESS_DENIED;
+
+    place_clear (&place);
+    return failure;
+}
+
+const failure_t *place_subject (const s3_t *self, place_t *place)
+{
+    dfs_error_t err = {0};
+
+    if (self->key)
+        return place_read (self, self->dfs, place, NULL);
+    if (!place_leads (self, self->bucket))
+        return &FAILURE_ACCESS_DENIED;
+    place->object = place_join (self, self->bucket, NULL);
+    if (look_at (self->dfs, place->object, &place->st, &err) < 0)
+        return failure_of (&err, &FAILURE_NO_BUCKET);
+    return place->st.type == DFS_DIRECTORY ? place_look (self->dfs, place, NULL)
+                                           : &FAILURE_NO_BUCKET;
+}
+
+const failure_t *place_set (const s3_t *self, const char *name, const char *text,
+                            unsigned status)
+{
+    place_t place = {0};
+    dfs_error_t err = {0};
+    const failure_t *failure = place_subject (self, &place);
+
+    if (!failure && attached_write_text (self->dfs, (dfs_at_t){place.st.inode, ""},
+                                         name, text, &err) < 0)
+        failure = failure_of (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
+    if (!failure)
+        reply_whole (self->request, status, NULL, "", 0);
+    place_clear (&place);
+    return failure;
+}
+
+const failure_t *place_setting (const s3_t *self, const char *path, const char *name,
+                                char **value)
+{
+    dfs_error_t err = {0};
+    dfs_t *dfs = store_dfs (self->gateway->store, &err);
+
+    *value = NULL;
+    if (dfs && dfs_setting_get (dfs, path, name, value, &err) == 0)
+        return NULL;
+    const failure_t *failure = failure_of (&err, NULL);
+    return failure && failure->status >= 500 ? failure : NULL; /* a bad path has none */
+}

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/s3/subresources/cors.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/object.h"
+
+#define BODY_MAX (64 * 1024)
+enum { RULES_MAX = 100, FIELDS_MAX = 512 };
+
+/* The elements of a rule. They are also the names of its stored fields. */
+enum { ID, HEADER, METHOD, ORIGIN, EXPOSE, MAX_AGE, ELEMENTS };
+static const char *const elements[ELEMENTS] = {
+    "ID",           "AllowedHeader", "AllowedMethod", "AllowedOrigin",
+    "ExposeHeader", "MaxAgeSeconds"};
+
+typedef struct cors_rule {
+    field_t *fields;
+    size_t n;
+} cors_rule_t;
+
+/* Parses the rule at *TEXT, which it changes, and advances. Frees the previous RULE.
+ * Returns false at the end. */
+static bool next_rule (char **text, cors_rule_t *rule)
+{
+    char *line = strsep (text, "\n");
+
+    fields_free (rule->fields, rule->n);
+    *rule = (cors_rule_t){0};
+    const int n =
+        line && *line ? url_query (line, FIELDS_MAX, false, &rule->fields) : -1;
+    rule->n = n > 0 ? (size_t)n : 0;
+    return n >= 0;
+}
+
+/* --- requests from browsers --- */
+
+/* PATTERN may contain one '*'. */
+static bool matches (const char *pattern, const char *text, size_t len)
+{
+    const size_t before = strcspn (pattern, "*");
+    const char *rest = pattern + before + (pattern[before] == '*');
+    const size_t after = strlen (rest);
+
+    return (pattern[before] ? len >= before + after : len == before) &&
+           strncasecmp (pattern, text, before) == 0 &&
+           strncasecmp (rest, text + len - after, after) == 0;
+}
+
+/* Returns the value of ELEMENT in RULE that matches TEXT, or NULL. */
+static const char *find_match (const cors_rule_t *rule, int element, const char *text,
+                               size_t len)
+{
+    for (size_t i = 0; i < rule->n; i++)
+        if (strcmp (rule->fields[i].name, elements[element]) == 0 &&
+            matches (rule->fields[i].value, text, len))
+            return rule->fields[i].value;
+    return NULL;
+}
+
+static bool allows_headers (const cors_rule_t *rule, const char *names)
+{
+    for (const char *p = names; p && *(p += strspn (p, ", \t"));) {
+        const size_t len = strcspn (p, ", \t");
+        if (!find_match (rule, HEADER, p, len))
+            return false;
+        p += len;
+    }
+    return true;
+}
+
+/* Sends all values of ELEMENT as the header NAME, if there are any. */
+static void reply_list (request_t *request, const char *name, const cors_rule_t *rule,
+                        int element)
+{
+    char *text = NULL;
+    size_t len, n = 0;
+    FILE *file = open_memstream (&text, &len);
+
+    assert (file);
+    for (size_t i = 0; i < rule->n; i++)
+        if (strcmp (rule->fields[i].name, elements[element]) == 0)
+            fprintf (file, "%s%s", n++ ? ", " : "", rule->fields[i].value);
+    fclose (file);
+    if (n > 0)
+        reply_field (request, name, "%s", text);
+    free (text);
+}
+
+static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *origin)
+{
+    const char *method = head_field (s3->head, "access-control-request-method");
+    const char *headers = head_field (s3->head, "access-control-request-headers");
+    const char *pattern = find_match (rule, ORIGIN, origin, strlen (origin));
+    request_t *request = s3->request;
+
+    method = method ? method : s3->head->method;
+    if (!pattern || !find_match (rule, METHOD, method, strlen (method)) ||
+        !allows_headers (rule, headers))
+        return false;
+    const bool any = strcmp (pattern, "*") == 0;
+    reply_field (request, "Access-Control-Allow-Origin", "%s", any ? "*" : origin);
+    if (!any)
+        reply_field (request, "Access-Control-Allow-Credentials", "true");
+    if (headers && *headers)
+        reply_field (request, "Access-Control-Allow-Headers", "%s", headers);
+    reply_list (request, "Access-Control-Allow-Methods", rule, METHOD);
+    reply_list (request, "Access-Control-Expose-Headers", rule, EXPOSE);
+    reply_list (request, "Access-Control-Max-Age", rule, MAX_AGE);
+    return true;
+}
+
+static const failure_t *apply_rules (s3_t *s3, const char *origin)
+{
+    char *path = place_join (s3, s3->bucket, NULL), *text;
+    const failure_t *failure = place_setting (s3, path, CORS_XATTR, &text);
+    cors_rule_t rule = {0};
+    bool allowed = false;
+
+    for (char *rest = text; next_rule (&rest, &rule);)
+        allowed = allowed || apply_rule (s3, &rule, origin);
+    free (text);
+    free (path);
+    return failure || allowed ? failure : &FAILURE_CORS_DENIED;
+}
+
+void cors_allow (s3_t *s3)
+{
+    const char *origin = head_field (s3->head, "origin");
+
+    reply_field (s3->request, "Vary",
+                 "Origin"); /* also for a cached reply without one */
+    if (origin)
+        apply_rules (s3, origin);
+}
+
+const failure_t *cors_preflight (s3_t *s3)
+{
+    const char *origin = head_field (s3->head, "origin");
+
+    request_operation (s3->request, "Preflight");
+    if (!origin || !head_field (s3->head, "access-control-request-method"))
+        return &FAILURE_BAD_PREFLIGHT;
+    reply_field (
+        s3->request, "Vary",
+        "Origin, Access-Control-Request-Headers, Access-Control-Request-Method");
+    const failure_t *failure =
+        s3->bucket ? apply_rules (s3, origin) : &FAILURE_CORS_DENIED;
+    if (!failure)
+        reply_whole (s3->request, 200, NULL, "", 0);
+    return failure;
+}
+
+/* --- the configuration --- */
+
+typedef struct cors_reader {
+    FILE *file;
+    size_t rules, fields;
+    bool seen[ELEMENTS], invalid;
+} cors_reader_t;
+
+static bool is_valid (int element, const char *text)
+{
+    static const char *const methods[] = {"GET", "HEAD", "PUT", "POST", "DELETE"};
+    const char *star = strchr (text, '*');
+
+    if (element == MAX_AGE)
+        return *text && strlen (text) < 10 && !text[strspn (text, "0123456789")];
+    if (element != METHOD)
+        return element == ID ||
+               (*text && (!star || (element != EXPOSE && !strchr (star + 1, '*'))));
+    for (size_t i = 0; i < sizeof methods / sizeof *methods; i++)
+        if (strcmp (text, methods[i]) == 0)
+            return true;
+    return false;
+}
+
+static int read_element (const char *path, const char *text, void *arg)
+{
+    static const char rule[] = "CORSConfiguration/CORSRule";
+    cors_reader_t *self = arg;
+
+    if (strncmp (path, rule, strlen (rule)) != 0)
+        return strcmp (path, "CORSConfiguration") != 0;
+    path += strlen (rule);
+    if (!*path) {
+        self->invalid |= ++self->rules > RULES_MAX || self->fields > FIELDS_MAX ||
+                         !self->seen[METHOD] || !self->seen[ORIGIN];
+        memset (self->seen, 0, sizeof self->seen);
+        self->fields = 0;
+        fputc ('\n', self->file);
+        return 0;
+    }
+    for (int i = 0; i < ELEMENTS && text && *path == '/'; i++)
+        if (strcmp (path + 1, elements[i]) == 0) {
+            char *value = url_encode (text, true);
+            self->invalid |=
+                !is_valid (i, text) || (self->seen[i] && (i == ID || i == MAX_AGE));
+            self->seen[i] = true;
+            fprintf (self->file, "%s%s=%s", self->fields++ ? "&" : "", elements[i],
+                     value);
+            free (value);
+            return 0;
+        }
+    return -1;
+}
+
+char *cors_of_document (const char *text, size_t len, const failure_t **failure)
+{
+    char *stored = NULL;
+    size_t size;
+    cors_reader_t reader = {.file = open_memstream (&stored, &size)};
+
+    assert (reader.file);
+    const bool parsed =
+        xml_read (text, len, read_element, &reader) == 0 && reader.rules > 0;
+    fclose (reader.file);
+    *failure = !parsed          ? &FAILURE_MALFORMED_XML
+               : reader.invalid ? &FAILURE_INVALID_CORS
+                                : NULL;
+    if (!*failure)
+        return stored;
+    free (stored);
+    return NULL;
+}
+
+const failure_t *s3_put_cors (s3_t *s3)
+{
+    const failure_t *failure;
+    size_t len;
+    char *text = body_slurp (s3, BODY_MAX, &len, &failure);
+    char *stored = text ? cors_of_document (text, len, &failure) : NULL;
+
+    if (stored)
+        failure = place_set (s3, CORS_XATTR, stored, 200);
+    free (text);
+    free (stored);
+    return failure;
+}
+
+const failure_t *s3_delete_cors (s3_t *s3)
+{
+    return place_set (s3, CORS_XATTR, "", 204);
+}
+
+static void reply_rules (s3_t *s3, char *text)
+{
+    xml_t *xml = xml_new ();
+    cors_rule_t rule = {0};
+
+    xml_open (xml, "CORSConfiguration", XML_SPACE);
+    while (next_rule (&text, &rule)) {
+        xml_open (xml, "CORSRule", NULL);
+        for (int element = 0; element < ELEMENTS; element++)
+            for (size_t i = 0; i < rule.n; i++)
+                if (strcmp (rule.fields[i].name, elements[element]) == 0)
+                    xml_text (xml, elements[element], rule.fields[i].value);
+        xml_close (xml, "CORSRule");
+    }
+    xml_reply (s3->request, 200, &xml);
+}
+
+const failure_t *s3_get_cors (s3_t *s3)
+{
+    static const char *const name = CORS_XATTR;
+    place_t place = {0};
+    dfs_error_t err = {0};
+    dfs_attr_t attr;
+    char *text = NULL;
+    const failure_t *failure = place_subject (s3, &place);
+
+    if (!failure && attached_read_texts (s3->dfs, (dfs_at_t){place.st.inode, ""}, &name,
+                                         &text, 1, &attr, &err) < 0)
+        failure = failure_of (&err, &FAILURE_NO_BUCKET);
+    if (!failure && !*text)
+        failure = &FAILURE_NO_CORS;
+    if (!failure)
+        reply_rules (s3, text);
+    free (text);
+    place_clear (&place);
+    return failure;
+}

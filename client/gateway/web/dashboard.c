@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/web/dashboard.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/metrics/exporter.h"
+#include "client/gateway/web/files.h"
+#include "client/tool/output.h"
+#include "common/units.h"
+
+static void describe (const dfs_status_t *status, bool fresh, const char *why,
+                      void *arg)
+{
+    json_t *o = arg;
+    json_object_set_new (o, "status", fresh ? out_status_json (status) : json_null ());
+    json_object_set_new (o, "reason", fresh ? json_null () : out_text (why));
+}
+
+/* The names of lost files are told to who may read them, whatever the gateway may. */
+static void name_lost (const gateway_t *gateway, json_t *status)
+{
+    json_t *names = json_array ();
+    dfs_status_t own = {0};
+    if (json_integer_value (json_object_get (status, "files_lost")) > 0) {
+        dfs_t *dfs = store_dfs (gateway->store, NULL);
+        if (dfs && dfs_status (dfs, &own, NULL) == 0)
+            for (size_t i = 0; i < own.n_lost_files; i++)
+                json_array_append_new (names, out_text (own.lost_files[i]));
+        dfs_status_clear (&own);
+    }
+    json_object_set_new (status, "lost_files", names);
+}
+
+void state_show (const gateway_t *gateway, request_t *request)
+{
+    json_t *o = json_object ();
+    watch_use (gateway->watch, describe, o);
+    json_t *status = json_object_get (o, "status");
+    if (json_is_object (status))
+        name_lost (gateway, status);
+    files_json (request, 200, o);
+}
+
+void state_speeds (const gateway_t *gateway, request_t *request)
+{
+    watch_speed_t *speeds = calloc (WATCH_SPEEDS, sizeof *speeds);
+    assert (speeds);
+    size_t n = watch_speeds (gateway->watch, speeds);
+    json_t *array = json_array ();
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new (array, json_pack ("{s:I, s:I, s:I}", "at",
+                                                 (json_int_t)(speeds[i].wall / SEC),
+                                                 "written", (json_int_t)speeds[i].in,
+                                                 "read", (json_int_t)speeds[i].out));
+    json_t *o = json_object ();
+    json_object_set_new (o, "seconds", json_integer (WATCH_STEP));
+    json_object_set_new (o, "speeds", array);
+    free (speeds);
+    files_json (request, 200, o);
+}
+
+/* --- what if --- */
+
+typedef struct loss {
+    const char *worker;
+    bool known, fresh;
+    uint64_t copies, bytes, room; /* to be made anew; free on the others */
+    unsigned others;              /* workers that take copies */
+    uint32_t replicas, min_replicas;
+    uint64_t at_risk; /* chunks that have a copy too few already */
+} loss_t;
+
+static void weigh (const dfs_status_t *status, bool fresh, const char *why, void *arg)
+{
+    loss_t *loss = arg;
+    (void)why;
+    loss->fresh = fresh;
+    loss->replicas = status->replicas;
+    loss->min_replicas = status->min_replicas;
+    loss->at_risk = status->chunks_under_replicated;
+    for (size_t i = 0; i < status->n_workers; i++) {
+        const dfs_worker_info_t *w = &status->workers[i];
+        if (strcmp (w->name, loss->worker) == 0) {
+            loss->known = true;
+            loss->copies = w->copies;
+            loss->bytes = w->bytes_live;
+        } else if (page_takes_copies (w)) {
+            loss->others++;
+            loss->room += w->bytes_free;
+        }
+    }
+}
+
+/* Names of the policies under which a file has one copy alone. */
+static json_t *single_copies (const gateway_t *gateway, dfs_error_t *err)
+{
+    dfs_policy_t *policies = NULL;
+    size_t n = 0;
+    dfs_t *dfs = store_dfs (gateway->store, err);
+    int rc = dfs ? dfs_policies (dfs, &policies, &n, err) : err->code;
+    if (rc < 0 && rc != DFS_EPERM) /* only administrators are told */
+        return NULL;
+    json_t *names = json_array ();
+    for (size_t i = 0; i < n; i++)
+        if (policies[i].replicas == 1)
+            json_array_append_new (names, out_text (policies[i].name));
+    free (policies);
+    return names;
+}
+
+void state_what_if (const gateway_t *gateway, request_t *request)
+{
+    dfs_error_t err = {0};
+    char *name = files_query (request, "worker");
+    loss_t loss = {.worker = name};
+    watch_use (gateway->watch, weigh, &loss);
+    json_t *single = NULL;
+    if (!loss.fresh)
+        fail (&err, DFS_EUNAVAIL, "no broker is responding");
+    else if (!loss.known)
+        fail (&err, DFS_ENOENT, "no such worker");
+    else
+        single = single_copies (gateway, &err);
+    free (name);
+    if (!single) {
+        files_failed (request, &err);
+        return;
+    }
+    json_t *o = json_object ();
+    json_object_set_new (o, "copies", out_number (loss.copies));
+    json_object_set_new (o, "bytes", out_number (loss.bytes));
+    json_object_set_new (o, "room", out_number (loss.room));
+    json_object_set_new (o, "others", json_integer (loss.others));
+    json_object_set_new (o, "replicas", json_integer (loss.replicas));
+    json_object_set_new (o, "min_replicas", json_integer (loss.min_replicas));
+    json_object_set_new (o, "at_risk", out_number (loss.at_risk));
+    json_object_set_new (o, "single_copy_policies", single);
+    files_json (request, 200, o);
+}
+
+void state_drain (const gateway_t *gateway, request_t *request)
+{
+    dfs_error_t err = {0};
+    char *name = files_query (request, "worker"),
+         *empty = files_query (request, "empty");
+    dfs_t *dfs = store_dfs (gateway->store, &err);
+    int rc =
+        dfs ? dfs_worker_drain (dfs, name, strcmp (empty, "no") != 0, &err) : err.code;
+    free (name);
+    free (empty);
+    if (rc < 0)
+        files_failed (request, &err);
+    else
+        reply_whole (request, 204, NULL, "", 0);
+}
+
+/* --- for programs --- */
+
+static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
+                        void *arg)
+{
+    (void)status;
+    (void)why;
+    *(bool *)arg = fresh;
+}
+
+void state_health (const gateway_t *gateway, request_t *request)
+{
+    bool fresh;
+    watch_use (gateway->watch, note_fresh, &fresh);
+    if (fresh)
+        reply_text (request, 200, "ok\n");
+    else
+        reply_text (request, 503, "the cluster is unavailable\n");
+}
+
+void state_metrics (const gateway_t *gateway, request_t *request)
+{
+    char *text = NULL;
+    size_t len;
+    FILE *file = open_memstream (&text, &len);
+    assert (file);
+    page_write (gateway->cluster, gateway->watch, gateway->counts, file);
+    fclose (file);
+    reply_whole (request, 200, "text/plain; version=0.0.4; charset=utf-8", text, len);
+    free (text);
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "client/gateway/web/keys.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/web/files.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
+
+static json_t *key_json (const char *name, const char *id, const char *dir,
+                         enum dfs_right most)
+{
+    return json_pack ("{s:o, s:s, s:o, s:b, s:b}", "name", out_text (name), "id", id,
+                      "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD,
+                      "adds", most == DFS_RIGHT_ADD);
+}
+
+void keys_list (const gateway_t *gateway, request_t *request)
+{
+    access_keys_t keys = {0};
+    dfs_error_t err = {0};
+    dfs_t *dfs = store_dfs (gateway->store, &err);
+    int rc = dfs ? access_keys_list (dfs, &keys, &err) : err.code;
+    if (rc < 0) {
+        files_failed (request, &err);
+        return;
+    }
+    json_t *array = json_array ();
+    for (size_t i = 0; i < keys.n; i++)
+        if (*keys.all[i].id)
+            json_array_append_new (array,
+                                   key_json (keys.all[i].name, keys.all[i].id,
+                                             keys.all[i].dir,
+                                             keys.all[i].most));
+    access_keys_clear (&keys);
+    files_json (request, 200,
+                json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
+}
+
+void keys_add (const gateway_t *gateway, request_t *request)
+{
+    dfs_error_t err = {0};
+    char *dir = files_path (request, "dir");
+    if (!dir)
+        return;
+    char *name = files_query (request, "name"), *may = files_query (request, "may");
+    const dfs_program_options_t options = {
+        .dir = dir,
+        .most = strcmp (may, "read") == 0 ? DFS_RIGHT_READ : DFS_RIGHT_WRITE,
+        .access = true};
+    dfs_access_t access = {0};
+    dfs_t *dfs = store_dfs (gateway->store, &err);
+    if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
+        files_failed (request, &err);
+    else {
+        json_t *o = key_json (name, access.id, dir, options.most);
+        json_object_set_new (o, "secret", json_string (access.secret));
+        explicit_bzero (access.secret, sizeof access.secret);
+        free (access.dir);
+        files_json (request, 200, o);
+    }
+    free (dir);
+    free (name);
+    free (may);
+}
+
+void keys_remove (const gateway_t *gateway, request_t *request)
+{
+    dfs_error_t err = {0};
+    char *name = files_query (request, "name");
+    dfs_t *dfs = store_dfs (gateway->store, &err);
+    if (!dfs || access_keys_remove (dfs, name, &err) < 0)
+        files_failed (request, &err);
+    else
+        reply_whole (request, 204, NULL, "", 0);
+    free (name);
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Which part of the web door answers what. */
+#include "client/gateway/web/router.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/web/assets.h"
+#include "client/gateway/web/dashboard.h"
+#include "client/gateway/web/files.h"
+#include "client/gateway/web/keys.h"
+#include "client/gateway/web/login.h"
+
+enum right {
+    OPEN,    /* anybody */
+    METRICS, /* who may read figures */
+    LOGIN    /* who is logged in */
+};
+
+typedef struct route {
+    const char *method, *path;
+    const char *operation; /* its name in the counters */
+    enum right right;
+    void (*answer) (const gateway_t *gateway, request_t *request);
+    /* Of those that name a file by ?path=. */
+    void (*with_path) (const gateway_t *gateway, request_t *request, const char *path);
+} route_t;
+
+static const route_t routes[] = {
+    {"GET", "/health", "health", OPEN, state_health, NULL},
+    {"GET", "/metrics", "metrics", METRICS, state_metrics, NULL},
+    {"POST", "/api/1/login", "login", OPEN, login_enter, NULL},
+    {"POST", "/api/1/logout", "logout", LOGIN, login_leave, NULL},
+    {"GET", "/api/1/status", "status", LOGIN, state_show, NULL},
+    {"GET", "/api/1/speeds", "speeds", LOGIN, state_speeds, NULL},
+    {"GET", "/api/1/what-if", "what-if", LOGIN, state_what_if, NULL},
+    {"POST", "/api/1/drain", "drain", LOGIN, state_drain, NULL},
+    {"GET", "/api/1/keys", "keys", LOGIN, keys_list, NULL},
+    {"POST", "/api/1/keys", "key-add", LOGIN, keys_add, NULL},
+    {"DELETE", "/api/1/keys", "key-remove", LOGIN, keys_remove, NULL},
+    {"GET", "/api/1/list", "list", LOGIN, NULL, files_list},
+    {"GET", "/api/1/file", "download", LOGIN, NULL, files_download},
+    {"PUT", "/api/1/file", "upload", LOGIN, NULL, files_upload},
+    {"GET", "/api/1/archive", "archive", LOGIN, NULL, files_archive},
+    {"POST", "/api/1/directory", "mkdir", LOGIN, NULL, files_make_directory},
+    {"POST", "/api/1/rename", "rename", LOGIN, NULL, files_rename},
+    {"POST", "/api/1/remove", "remove", LOGIN, NULL, files_remove},
+    {"POST", "/api/1/restore", "restore", LOGIN, NULL, files_restore},
+    {"GET", "/api/1/history", "history", LOGIN, NULL, files_history},
+    {"GET", "/api/1/removed", "removed", LOGIN, NULL, files_removed},
+    {"GET", "/api/1/kept", "kept", LOGIN, NULL, files_kept},
+};
+
+static const char *type_of (const char *name)
+{
+    const char *dot = strrchr (name, '.');
+    if (strcmp (dot, ".html") == 0)
+        return "text/html; charset=utf-8";
+    if (strcmp (dot, ".css") == 0)
+        return "text/css; charset=utf-8";
+    if (strcmp (dot, ".svg") == 0)
+        return "image/svg+xml";
+    return "text/javascript; charset=utf-8";
+}
+
+/* One of the page's own files; false when PATH is none. */
+static bool send_asset (request_t *request, const char *path)
+{
+    const char *name = strcmp (path, "/") == 0 ? "index.html" : path + 1;
+    for (const asset_t *asset = assets; asset->name; asset++)
+        if (strcmp (asset->name, name) == 0) {
+            request_operation (request, "page");
+            /* After an update of the program it is another one. */
+            reply_field (request, "Cache-Control", "no-cache");
+            reply_whole (request, 200, type_of (name), asset->text, asset->len);
+            return true;
+        }
+    return false;
+}
+
+/* AS stays empty where nobody needs to be logged in. */
+static bool may (const gateway_t *gateway, const head_t *head, enum right right,
+                 char as[TOKEN_USER])
+{
+    return right == OPEN || (right == METRICS ? login_reads_metrics (gateway, head)
+                                              : login_holds (gateway, head, as));
+}
+
+static void ask_for_login (request_t *request, enum right right)
+{
+    reply_field (request, "WWW-Authenticate", "Bearer");
+    reply_text (request, 401,
+                right == METRICS ? "authentication required: run 'dfs-client login "
+                                   "--metrics' and send its output as a bearer token\n"
+                                 : "authentication required: run 'dfs-client login' "
+                                   "and open the link that it prints\n");
+}
+
+static void take_route (const gateway_t *gateway, request_t *request,
+                        const route_t *route)
+{
+    char as[TOKEN_USER] = "";
+    request_operation (request, route->operation);
+    reply_field (request, "Cache-Control", "no-store");
+    if (!may (gateway, request_head (request), route->right, as)) {
+        ask_for_login (request, route->right);
+        return;
+    }
+    /* What the page does is done by who has logged in. */
+    gateway_t own = *gateway;
+    if (*as)
+        own.store = stores_take (own.stores, as);
+    if (*as && login_is_refused (&own)) {
+        ask_for_login (request, route->right);
+        stores_give (own.stores, &own.store);
+        return;
+    }
+    char *path = route->with_path ? files_path (request, "path") : NULL;
+    if (route->answer)
+        route->answer (&own, request);
+    else if (path)
+        route->with_path (&own, request, path);
+    free (path);
+    if (*as)
+        stores_give (own.stores, &own.store);
+}
+
+size_t web_prefetch (const head_t *head)
+{
+    return strcmp (head->path, "/api/1/login") == 0 ? TOKEN_USER + 1 : 0;
+}
+
+void web_serve (void *arg, request_t *request)
+{
+    const head_t *head = request_head (request);
+    const char *method = strcmp (head->method, "HEAD") == 0 ? "GET" : head->method;
+    bool known = false;
+    reply_field (request, "X-Content-Type-Options", "nosniff");
+    reply_field (request, "X-Frame-Options", "DENY");
+    reply_field (request, "Referrer-Policy", "no-referrer");
+    reply_field (request, "Content-Security-Policy",
+                 "default-src 'self'; base-uri 'none'; form-action 'none'; "
+                 "frame-ancestors 'none'");
+    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        if (strcmp (routes[i].path, head->path) != 0)
+            continue;
+        known = true;
+        if (strcmp (routes[i].method, method) == 0) {
+            take_route (arg, request, &routes[i]);
+            return;
+        }
+    }
+    if (strcmp (method, "GET") == 0 && send_asset (request, head->path))
+        return;
+    reply_text (request, known ? 405 : 404,
+                known ? "method not allowed\n" : "not found\n");
+}
