@@ -10,9 +10,9 @@ static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
     const mount_t *mount = arg;
 
-    known_changed (mount->known, inodes, n, live);
-    waiters_set_live (mount->waiters, live);
-    waiters_wake (mount->waiters, inodes, n);
+    name_cache_apply_changes (mount->known, inodes, n, live);
+    lock_waiters_set_live (mount->waiters, live);
+    lock_waiters_wake (mount->waiters, inodes, n);
     return 0;
 }
 
@@ -23,10 +23,10 @@ static uint64_t watch (void *arg)
     int rc = dfs_watch (mount->dfs, changed, mount, NULL);
 
     changed (NULL, 0, false, mount);
-    return rc == DFS_EVERSION ? THREAD_SLEEPS : AGAIN;
+    return rc == DFS_EVERSION ? PERIODIC_TASK_SLEEP : AGAIN;
 }
 
-thread_t *watch_new (mount_t *mount)
+periodic_task_t *change_feed_start (mount_t *mount)
 {
-    return thread_new (mount->dfs, watch, mount);
+    return periodic_task_new (mount->dfs, watch, mount);
 }

@@ -7,6 +7,6 @@
 #include "client/mount/mount.h"
 
 /* Ends with the thread that it returns. */
-thread_t *watch_new (mount_t *mount);
+periodic_task_t *change_feed_start (mount_t *mount);
 
 #endif

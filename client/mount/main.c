@@ -112,7 +112,7 @@ static void finish_tasks (mount_t *mount)
     struct pollfd device = {.fd = fuse_session_fd (mount->session), .events = POLLIN};
     struct fuse_buf request = {0};
 
-    while (waiters_stop (mount->waiters) > 0 || tasks_left (mount->tasks) > 0) {
+    while (lock_waiters_stop (mount->waiters) > 0 || async_tasks_pending (mount->tasks) > 0) {
         if (poll (&device, 1, 10) <= 0)
             continue;
         if (fuse_session_receive_buf (mount->session, &request) > 0)
@@ -135,14 +135,14 @@ static int run (mount_t *mount, int ready)
     struct fuse_loop_config *config = fuse_loop_cfg_create ();
     fuse_loop_cfg_set_max_threads (config, THREADS);
     fuse_loop_cfg_set_idle_threads (config, THREADS);
-    mount->waiters = waiters_new (mount);
-    mount->watch = watch_new (mount);
+    mount->waiters = lock_waiters_new (mount);
+    mount->watch = change_feed_start (mount);
     is_ready (ready);
     rc = fuse_session_loop_mt (mount->session, config) < 0;
     fuse_loop_cfg_destroy (config);
-    thread_destroy (&mount->watch);
+    periodic_task_destroy (&mount->watch);
     finish_tasks (mount);
-    waiters_destroy (&mount->waiters);
+    lock_waiters_destroy (&mount->waiters);
     return rc;
 }
 
@@ -152,16 +152,16 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     struct fuse_args args = FUSE_ARGS_INIT (0, NULL);
     char line[sizeof options->fuse + 2];
     int rc = 1;
-    lookups_fill (&ops);
-    attrs_fill (&ops);
-    names_fill (&ops);
-    dirs_fill (&ops);
-    open_fill (&ops);
-    files_fill (&ops);
-    locks_fill (&ops);
-    xattrs_fill (&ops);
-    past_fill (&ops);
-    stats_fill (&ops);
+    lookup_register (&ops);
+    attr_register (&ops);
+    namespace_register (&ops);
+    readdir_register (&ops);
+    open_register (&ops);
+    file_io_register (&ops);
+    locks_register (&ops);
+    xattr_register (&ops);
+    history_register (&ops);
+    stats_register (&ops);
     snprintf (line, sizeof line, "-o%s", options->fuse + 1);
     fuse_opt_add_arg (&args, "dfs-mount");
     fuse_opt_add_arg (&args, line);
@@ -169,7 +169,7 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     mount->session = session;
     if (session && fuse_set_signal_handlers (session) == 0 &&
         fuse_session_mount (session, options->target) == 0) {
-        readahead_find (&mount->readahead, options->target);
+        readahead_init (&mount->readahead, options->target);
         rc = run (mount, ready);
         fuse_session_unmount (session);
     }
@@ -186,7 +186,7 @@ int main (int argc, char **argv)
     options_t options;
     dfs_error_t err = {0};
     dfs_attr_t attr;
-    options_read (&options, argc, argv);
+    options_parse (&options, argc, argv);
     /* What was written is in pieces of a chunk's size: they are given back one by one.
      * Many arenas would each keep what one of 64 threads needed once. To get memory
      * from the kernel for each MiB that comes in takes longer than to copy it. */
@@ -200,7 +200,7 @@ int main (int argc, char **argv)
                          .log = write_log,
                          .log_arg = &options.foreground,
                          .timeout_ms = options.wait_ms};
-    mount_t mount = {.dfs = dfs_open (&how, &err), .keep = options.cache_ns};
+    mount_t mount = {.dfs = dfs_open (&how, &err), .cache_ns = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);
     dfs_confine (mount.dfs); /* its users are not known elsewhere */
@@ -219,32 +219,32 @@ int main (int argc, char **argv)
         dfs_close (&mount.dfs);
         return fail_with (source, &err);
     }
-    mount.nodes = nodes_new (&attr, mount.keep);
-    mount.retries = retries_new ();
-    mount.known = known_new (mount.keep);
-    mount.opens = opens_new (mount.dfs, mount.nodes, mount.known);
-    mount.space = space_new (mount.dfs);
-    mount.tasks = tasks_new (mount.dfs);
-    mount.parents = parents_new ();
-    mount.past = past_new (&how);
-    mount.merge = merge_new (mount.dfs, mount.nodes, mount.opens, options.merge_ns);
-    mount.writeback = writeback_new (mount.dfs, mount.opens);
-    if (options.behind)
-        mount.behind = behind_new (mount.dfs, mount.opens);
+    mount.nodes = node_table_new (&attr, mount.cache_ns);
+    mount.walk_retry = walk_retry_new ();
+    mount.known = name_cache_new (mount.cache_ns);
+    mount.open_files = open_files_new (mount.dfs, mount.nodes, mount.known);
+    mount.space = statfs_cache_new (mount.dfs);
+    mount.tasks = async_tasks_new (mount.dfs);
+    mount.dir_attr_cache = dir_attr_cache_new ();
+    mount.past = history_reader_new (&how);
+    mount.merge = extent_merge_new (mount.dfs, mount.nodes, mount.open_files, options.merge_ns);
+    mount.writeback = writeback_start (mount.dfs, mount.open_files);
+    if (options.close_behind)
+        mount.close_behind = close_behind_new (mount.dfs, mount.open_files);
     mount.watchdog = watchdog_new (&mount);
     rc = serve (&mount, &options, ready);
     watchdog_destroy (&mount.watchdog);
-    behind_destroy (&mount.behind);
-    thread_destroy (&mount.writeback);
-    merge_destroy (&mount.merge);
-    past_destroy (&mount.past);
-    parents_destroy (&mount.parents);
-    space_destroy (&mount.space);
-    opens_destroy (&mount.opens);
-    tasks_destroy (&mount.tasks);
-    known_destroy (&mount.known);
-    retries_destroy (&mount.retries);
-    nodes_destroy (&mount.nodes);
+    close_behind_destroy (&mount.close_behind);
+    periodic_task_destroy (&mount.writeback);
+    extent_merge_destroy (&mount.merge);
+    history_reader_destroy (&mount.past);
+    dir_attr_cache_destroy (&mount.dir_attr_cache);
+    statfs_cache_destroy (&mount.space);
+    open_files_destroy (&mount.open_files);
+    async_tasks_destroy (&mount.tasks);
+    name_cache_destroy (&mount.known);
+    walk_retry_destroy (&mount.walk_retry);
+    node_table_destroy (&mount.nodes);
     dfs_close (&mount.dfs);
     return rc;
 }

@@ -22,35 +22,35 @@
 #include "client/mount/state/open_files.h"
 #include "client/mount/state/walk_retry.h"
 
-typedef struct past past_t;         /* history_reader.h */
-typedef struct waiters waiters_t;   /* lock_waiters.h */
+typedef struct past history_reader_t;         /* history_reader.h */
+typedef struct waiters lock_waiters_t;   /* lock_waiters.h */
 typedef struct watchdog watchdog_t; /* watchdog.h */
 
 /* Since it was mounted; stats.h shows them. */
-typedef struct counts {
+typedef struct counters {
     atomic_ullong requests, ns, failures;
     atomic_ullong read, written; /* bytes */
     atomic_ullong known;         /* names that were not asked for */
-} counts_t;
+} mount_counters_t;
 
 typedef struct mount {
     dfs_t *dfs;
     struct fuse_session *session;
-    uint64_t keep; /* ns for which the kernel may cache names and attributes */
-    nodes_t *nodes;
-    retries_t *retries;
-    opens_t *opens;
-    space_t *space;
-    parents_t *parents;
-    known_t *known;
-    counts_t counts;
-    past_t *past;
-    behind_t *behind; /* NULL: close waits */
-    merge_t *merge;
-    tasks_t *tasks;
-    waiters_t *waiters;
+    uint64_t cache_ns; /* ns for which the kernel may cache names and attributes */
+    node_table_t *nodes;
+    walk_retry_t *walk_retry;
+    open_files_t *open_files;
+    statfs_cache_t *space;
+    dir_attr_cache_t *dir_attr_cache;
+    name_cache_t *known;
+    mount_counters_t counters;
+    history_reader_t *past;
+    close_behind_t *close_behind; /* NULL: close waits */
+    extent_merge_t *merge;
+    async_tasks_t *tasks;
+    lock_waiters_t *waiters;
     watchdog_t *watchdog;
-    thread_t *writeback, *watch;
+    periodic_task_t *writeback, *watch;
     readahead_t readahead;
 } mount_t;
 
@@ -68,27 +68,27 @@ typedef struct work {
     const atomic_bool *canceled; /* if not NULL, this flag ends the work, too */
     TAILQ_ENTRY (work) link;     /* in the watchdog */
     dfs_error_t err;
-} work_t;
+} request_t;
 
 /* Begins WORK for REQ, which names the node ID. Exactly one reply follows: by
- * work_answer, or by fuse_reply_… after work_end. */
-void work_begin (work_t *work, fuse_req_t req, fuse_ino_t id);
+ * request_reply, or by fuse_reply_… after request_end. */
+void request_begin (request_t *work, fuse_req_t req, fuse_ino_t id);
 /* The same, for a request that ends early if *CANCELED becomes true. */
-void work_begin_cancelable (work_t *work, fuse_req_t req, fuse_ino_t id,
+void request_begin_cancelable (request_t *work, fuse_req_t req, fuse_ino_t id,
                             const atomic_bool *canceled);
-void work_end (work_t *work);
+void request_end (request_t *work);
 /* Locks MUTEX, whose holder may be waiting for the cluster. Returns DFS_ECANCELED
  * instead if the request is to end. */
-int work_lock (const work_t *work, pthread_mutex_t *mutex);
+int request_lock (const request_t *work, pthread_mutex_t *mutex);
 /* Returns true if the request is to end, because its caller is dying or it is canceled.
  */
-bool work_is_canceled (const work_t *work);
+bool request_is_canceled (const request_t *work);
 /* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
-void work_answer (work_t *work, int code);
+void request_reply (request_t *work, int code);
 /* Replies ESTALE, which makes the kernel look up the path again: see walk_retry.h. */
-void work_retry (work_t *work, const node_t *node, unsigned paths);
+void request_reply_retry (request_t *work, const node_t *node, unsigned paths);
 /* Replies with ENTRY, whose node has a reference for the kernel. */
-void work_answer_entry (work_t *work, const struct fuse_entry_param *entry);
+void request_reply_entry (request_t *work, const struct fuse_entry_param *entry);
 /* Returns true if the error CODE can be the result of an outdated path. */
 bool is_path_error (int code);
 
@@ -98,26 +98,26 @@ node_t *node_of (const mount_t *mount, fuse_ino_t id);
 fuse_ino_t id_of (const mount_t *mount, const node_t *node);
 dfs_at_t at_name (const node_t *parent, const char *name);
 double seconds (uint64_t ns);
-void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
+void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
 /* Prepares ATTR of NODE for the kernel. The attributes of an open file replace it,
  * because they include the uncommitted changes and match the content that reads return.
  * Returns false if the kernel has stale pages: it must not cache ATTR then, so that its
  * next read sends a getattr, which invalidates them. */
-bool report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
+bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
 /* Fills ENTRY for NAME, which has ATTR; its node gets a reference. The kernel may cache
- * the entry for KEEP ns. Returns renamed_t.refuse. */
-bool fill_entry (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t keep,
+ * the entry for KEEP ns. Returns rename_effect_t.refuse. */
+bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
                  struct fuse_entry_param *entry);
 
 /* --- the handlers of each file --- */
 
-void lookups_fill (struct fuse_lowlevel_ops *ops);
-void attrs_fill (struct fuse_lowlevel_ops *ops);
-void names_fill (struct fuse_lowlevel_ops *ops);
-void dirs_fill (struct fuse_lowlevel_ops *ops);
-void open_fill (struct fuse_lowlevel_ops *ops);
-void files_fill (struct fuse_lowlevel_ops *ops);
-void locks_fill (struct fuse_lowlevel_ops *ops);
-void xattrs_fill (struct fuse_lowlevel_ops *ops);
+void lookup_register (struct fuse_lowlevel_ops *ops);
+void attr_register (struct fuse_lowlevel_ops *ops);
+void namespace_register (struct fuse_lowlevel_ops *ops);
+void readdir_register (struct fuse_lowlevel_ops *ops);
+void open_register (struct fuse_lowlevel_ops *ops);
+void file_io_register (struct fuse_lowlevel_ops *ops);
+void locks_register (struct fuse_lowlevel_ops *ops);
+void xattr_register (struct fuse_lowlevel_ops *ops);
 
 #endif

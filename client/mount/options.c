@@ -145,8 +145,8 @@ static void read_one (options_t *self, char *option)
     else if (is (option, "merge", &value))
         read_time ("merge", value, &self->merge_ns);
     else if (is (option, "close", &value)) {
-        self->behind = strcmp (value, "behind") == 0;
-        if (!self->behind && strcmp (value, "wait") != 0)
+        self->close_behind = strcmp (value, "behind") == 0;
+        if (!self->close_behind && strcmp (value, "wait") != 0)
             wrong ("close=%s: must be wait or behind", value);
     } else if (!is_for_mount (option))
         add_for_fuse (self, option);
@@ -190,7 +190,7 @@ static void read_key (options_t *self, int key)
     }
 }
 
-void options_read (options_t *self, int argc, char **argv)
+void options_parse (options_t *self, int argc, char **argv)
 {
     static const struct option longs[] = {{"config", required_argument, NULL, 'c'},
                                           {"user", required_argument, NULL, 'u'},

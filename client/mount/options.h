@@ -14,11 +14,11 @@ typedef struct options {
     uint64_t cache_ns;  /* the kernel may believe names and attributes for so long */
     bool foreground;
     uint64_t merge_ns; /* 0: never */
-    bool behind;       /* close returns before the content is committed */
+    bool close_behind;       /* close returns before the content is committed */
     char fuse[8192];   /* options for the kernel, with commas */
 } options_t;
 
 /* Ends the program with a message and 2 when they are wrong; --help and --version end
  * it, too. */
-void options_read (options_t *self, int argc, char **argv);
+void options_parse (options_t *self, int argc, char **argv);
 #endif

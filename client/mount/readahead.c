@@ -8,7 +8,7 @@
 
 #define KIB "1024" /* the largest request */
 
-void readahead_find (readahead_t *self, const char *target)
+void readahead_init (readahead_t *self, const char *target)
 {
     struct statx st;
 
@@ -20,7 +20,7 @@ void readahead_find (readahead_t *self, const char *target)
 }
 
 /* Where that is not allowed, files are read in smaller pieces. */
-void readahead_widen (readahead_t *self)
+void readahead_raise (readahead_t *self)
 {
     char path[64];
 

@@ -12,8 +12,8 @@ typedef struct readahead {
 } readahead_t;
 
 /* TARGET was mounted, and no request was served yet. */
-void readahead_find (readahead_t *self, const char *target);
+void readahead_init (readahead_t *self, const char *target);
 /* From the first open on: the kernel must have had its answer about limits. */
-void readahead_widen (readahead_t *self);
+void readahead_raise (readahead_t *self);
 
 #endif

@@ -12,20 +12,20 @@ struct tasks {
 };
 
 typedef struct task {
-    task_f *run;
+    async_task_f *run;
     void *arg;
 } task_t;
 
-tasks_t *tasks_new (dfs_t *dfs)
+async_tasks_t *async_tasks_new (dfs_t *dfs)
 {
-    tasks_t *self = memory_zalloc (sizeof *self);
+    async_tasks_t *self = memory_zalloc (sizeof *self);
 
     self->dfs = dfs;
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void tasks_destroy (tasks_t **self_p)
+void async_tasks_destroy (async_tasks_t **self_p)
 {
     if (*self_p)
         pthread_mutex_destroy (&(*self_p)->lock);
@@ -50,7 +50,7 @@ static void done (void *arg, int code, const dfs_error_t *err)
     free (arg);
 }
 
-size_t tasks_left (tasks_t *self)
+size_t async_tasks_pending (async_tasks_t *self)
 {
     pthread_mutex_lock (&self->lock);
     size_t left = dfs_poll (self->dfs, 0);
@@ -58,11 +58,11 @@ size_t tasks_left (tasks_t *self)
     return left;
 }
 
-void tasks_start (tasks_t *self, task_f *function, void *arg)
+void async_tasks_start (async_tasks_t *self, async_task_f *function, void *arg)
 {
     task_t *task = memory_zalloc (sizeof *task);
 
-    tasks_left (self); /* frees those that have finished */
+    async_tasks_pending (self); /* frees those that have finished */
     *task = (task_t){function, arg};
     if (!dfs_start (self->dfs, run, task, done, NULL)) {
         free (task);

@@ -6,15 +6,15 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct tasks tasks_t;
-typedef void (task_f) (void *arg);
+typedef struct tasks async_tasks_t;
+typedef void (async_task_f) (void *arg);
 
-tasks_t *tasks_new (dfs_t *dfs);
+async_tasks_t *async_tasks_new (dfs_t *dfs);
 /* No task may be left. */
-void tasks_destroy (tasks_t **self_p);
+void async_tasks_destroy (async_tasks_t **self_p);
 /* Starts TASK. If no thread can be created, the calling thread runs it. */
-void tasks_start (tasks_t *self, task_f *task, void *arg);
+void async_tasks_start (async_tasks_t *self, async_task_f *task, void *arg);
 /* Returns the number of tasks that have not finished. */
-size_t tasks_left (tasks_t *self);
+size_t async_tasks_pending (async_tasks_t *self);
 
 #endif

@@ -9,15 +9,15 @@
 #define FILES_MAX 256
 
 typedef struct closed {
-    behind_t *behind;
+    close_behind_t *close_behind;
     open_file_t *file;
     dfs_op_t *op;
     struct closed *next;
 } closed_t;
 
-struct behind {
+struct close_behind {
     dfs_t *dfs;
-    opens_t *opens;
+    open_files_t *open_files;
     pthread_mutex_t waits; /* of who waits: all that is not in the list has ended */
     pthread_mutex_t lock;
     closed_t *first, **last; /* in the order in which they were closed */
@@ -25,31 +25,31 @@ struct behind {
     dfs_error_t err; /* the first that nobody was told of; code 0: none */
 };
 
-behind_t *behind_new (dfs_t *dfs, opens_t *opens)
+close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files)
 {
-    behind_t *self = calloc (1, sizeof *self);
+    close_behind_t *self = calloc (1, sizeof *self);
     assert (self);
     self->dfs = dfs;
-    self->opens = opens;
+    self->open_files = open_files;
     self->last = &self->first;
     pthread_mutex_init (&self->waits, NULL);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void behind_destroy (behind_t **self_p)
+void close_behind_destroy (close_behind_t **self_p)
 {
-    behind_t *self = *self_p;
+    close_behind_t *self = *self_p;
     if (!self)
         return;
-    behind_wait (self, NULL);
+    close_behind_sync (self, NULL);
     pthread_mutex_destroy (&self->lock);
     pthread_mutex_destroy (&self->waits);
     free (self);
     *self_p = NULL;
 }
 
-static void note (behind_t *self, const dfs_error_t *err)
+static void note (close_behind_t *self, const dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
     if (self->err.code == 0)
@@ -62,15 +62,15 @@ static int commit (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     const closed_t *closed = arg;
     (void)dfs;
-    int rc = opens_sync (closed->file, err);
+    int rc = open_files_commit (closed->file, err);
     if (rc < 0)
-        note (closed->behind, err);
-    opens_put (closed->behind->opens, closed->file);
+        note (closed->close_behind, err);
+    open_files_put (closed->close_behind->open_files, closed->file);
     return rc;
 }
 
 /* Waits for the oldest; false when there is none. */
-static bool wait_one (behind_t *self)
+static bool wait_one (close_behind_t *self)
 {
     pthread_mutex_lock (&self->waits);
     pthread_mutex_lock (&self->lock);
@@ -89,15 +89,15 @@ static bool wait_one (behind_t *self)
     return closed != NULL;
 }
 
-void behind_add (behind_t *self, open_file_t *file)
+void close_behind_add (close_behind_t *self, open_file_t *file)
 {
     closed_t *closed = calloc (1, sizeof *closed);
     dfs_error_t err = {0};
 
     assert (closed);
-    closed->behind = self;
+    closed->close_behind = self;
     closed->file = file;
-    opens_ref (self->opens, file);
+    open_files_ref (self->open_files, file);
     closed->op = dfs_start (self->dfs, commit, closed, NULL, &err);
     if (!closed->op) {
         commit (self->dfs, closed, &err);
@@ -113,7 +113,7 @@ void behind_add (behind_t *self, open_file_t *file)
         wait_one (self);
 }
 
-void behind_drain (behind_t *self)
+void close_behind_drain (close_behind_t *self)
 {
     pthread_mutex_lock (&self->lock);
     size_t n = self->n;
@@ -123,11 +123,11 @@ void behind_drain (behind_t *self)
         continue;
 }
 
-int behind_wait (behind_t *self, dfs_error_t *err)
+int close_behind_sync (close_behind_t *self, dfs_error_t *err)
 {
     dfs_error_t first;
 
-    behind_drain (self);
+    close_behind_drain (self);
     pthread_mutex_lock (&self->lock);
     first = self->err;
     memset (&self->err, 0, sizeof self->err);

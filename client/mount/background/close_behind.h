@@ -5,17 +5,17 @@
 
 #include "client/mount/state/open_files.h"
 
-typedef struct behind behind_t;
+typedef struct close_behind close_behind_t;
 
-behind_t *behind_new (dfs_t *dfs, opens_t *opens);
+close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files);
 /* Waits for all. */
-void behind_destroy (behind_t **self_p);
+void close_behind_destroy (close_behind_t **self_p);
 /* Commits what was written to FILE, which stays open until then, and returns before
  * that, unless many others are still to be committed. */
-void behind_add (behind_t *self, open_file_t *file);
+void close_behind_add (close_behind_t *self, open_file_t *file);
 /* Waits for all that were added before. */
-void behind_drain (behind_t *self);
+void close_behind_drain (close_behind_t *self);
 /* The same. Returns the first error since it was called last. */
-int behind_wait (behind_t *self, dfs_error_t *err);
+int close_behind_sync (close_behind_t *self, dfs_error_t *err);
 
 #endif

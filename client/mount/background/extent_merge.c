@@ -24,16 +24,16 @@ typedef struct place {
 
 struct merge {
     dfs_t *dfs;
-    nodes_t *nodes;
-    opens_t *opens;
+    node_table_t *nodes;
+    open_files_t *open_files;
     uint64_t after;
-    thread_t *thread;     /* NULL: nothing is put together */
+    periodic_task_t *thread;     /* NULL: nothing is put together */
     pthread_mutex_t lock; /* of what follows */
     place_t places[PLACES];
 };
 
 /* INODE has had pieces for AGE at least. */
-static void note (merge_t *self, uint64_t inode, uint64_t age)
+static void note (extent_merge_t *self, uint64_t inode, uint64_t age)
 {
     place_t *place = &self->places[map_hash (inode) % PLACES];
     uint64_t now = clock_mono ();
@@ -47,20 +47,20 @@ static void note (merge_t *self, uint64_t inode, uint64_t age)
 }
 
 /* Commits the pieces of INODE that are still in memory. Returns false if it cannot. */
-static bool commit_pieces (merge_t *self, uint64_t inode)
+static bool commit_pieces (extent_merge_t *self, uint64_t inode)
 {
-    node_t *node = nodes_find (self->nodes, inode);
-    open_file_t *file = node ? opens_find (self->opens, node) : NULL;
-    bool done = !file || (!file->anew && opens_sync (file, NULL) == 0);
+    node_t *node = node_table_find (self->nodes, inode);
+    open_file_t *file = node ? open_files_find (self->open_files, node) : NULL;
+    bool done = !file || (!file->rewriting && open_files_commit (file, NULL) == 0);
 
     if (file)
-        opens_put (self->opens, file);
+        open_files_put (self->open_files, file);
     if (node)
-        nodes_put (self->nodes, node, 1);
+        node_table_put (self->nodes, node, 1);
     return done;
 }
 
-static void merge_file (merge_t *self, uint64_t inode)
+static void merge_file (extent_merge_t *self, uint64_t inode)
 {
     bool committed = commit_pieces (self, inode);
     dfs_file_t *file =
@@ -74,7 +74,7 @@ static void merge_file (merge_t *self, uint64_t inode)
 }
 
 /* The next file that is due; 0: none. */
-static uint64_t take_due (merge_t *self)
+static uint64_t take_due (extent_merge_t *self)
 {
     uint64_t inode = 0;
 
@@ -94,7 +94,7 @@ static uint64_t take_due (merge_t *self)
 
 static uint64_t merge_next (void *arg)
 {
-    merge_t *self = arg;
+    extent_merge_t *self = arg;
     uint64_t inode = take_due (self);
 
     if (inode == 0)
@@ -103,32 +103,32 @@ static uint64_t merge_next (void *arg)
     return 0;
 }
 
-merge_t *merge_new (dfs_t *dfs, nodes_t *nodes, opens_t *opens, uint64_t after)
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t after)
 {
-    merge_t *self = calloc (1, sizeof *self);
+    extent_merge_t *self = calloc (1, sizeof *self);
     assert (self);
     self->dfs = dfs;
     self->nodes = nodes;
-    self->opens = opens;
+    self->open_files = open_files;
     self->after = after;
     pthread_mutex_init (&self->lock, NULL);
     if (after > 0)
-        self->thread = thread_new (dfs, merge_next, self);
+        self->thread = periodic_task_new (dfs, merge_next, self);
     return self;
 }
 
-void merge_destroy (merge_t **self_p)
+void extent_merge_destroy (extent_merge_t **self_p)
 {
-    merge_t *self = *self_p;
+    extent_merge_t *self = *self_p;
     if (!self)
         return;
-    thread_destroy (&self->thread);
+    periodic_task_destroy (&self->thread);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-void merge_note (merge_t *self, uint64_t inode, size_t length)
+void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length)
 {
     if (self->after > 0 && length < SMALL)
         note (self, inode, 0);

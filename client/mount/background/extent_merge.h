@@ -6,13 +6,13 @@
 
 #include "client/mount/state/open_files.h"
 
-typedef struct merge merge_t;
+typedef struct merge extent_merge_t;
 
 /* AFTER so many ns; 0: never. */
-merge_t *merge_new (dfs_t *dfs, nodes_t *nodes, opens_t *opens, uint64_t after);
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t after);
 /* What is left stays in pieces. */
-void merge_destroy (merge_t **self_p);
+void extent_merge_destroy (extent_merge_t **self_p);
 /* LENGTH bytes of INODE were written. */
-void merge_note (merge_t *self, uint64_t inode, size_t length);
+void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length);
 
 #endif

@@ -9,17 +9,17 @@
 
 struct thread {
     thread_pool_t *pool;
-    thread_turn_f *turn;
+    periodic_task_f *turn;
     void *arg;
 };
 
 static void run_and_reschedule (void *task, void *dfs)
 {
-    thread_t *self = task;
+    periodic_task_t *self = task;
     uint64_t delay_ns = self->turn (self->arg);
 
     (void)dfs;
-    if (delay_ns != THREAD_SLEEPS)
+    if (delay_ns != PERIODIC_TASK_SLEEP)
         thread_pool_schedule (self->pool, self, delay_ns);
 }
 
@@ -33,9 +33,9 @@ static void interrupt_call (pthread_t thread, void *dfs)
     dfs_interrupt (dfs, thread);
 }
 
-thread_t *thread_new (dfs_t *dfs, thread_turn_f *turn, void *arg)
+periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *turn, void *arg)
 {
-    thread_t *self = memory_zalloc (sizeof *self);
+    periodic_task_t *self = memory_zalloc (sizeof *self);
     const thread_pool_config_t config = {.run = run_and_reschedule,
                                          .arg = dfs,
                                          .min_threads = 1,
@@ -48,13 +48,13 @@ thread_t *thread_new (dfs_t *dfs, thread_turn_f *turn, void *arg)
     self->pool = thread_pool_new (&config, NULL);
     if (!self->pool)
         abort ();
-    thread_wake (self);
+    periodic_task_wake (self);
     return self;
 }
 
-void thread_destroy (thread_t **self_p)
+void periodic_task_destroy (periodic_task_t **self_p)
 {
-    thread_t *self = *self_p;
+    periodic_task_t *self = *self_p;
 
     if (!self)
         return;
@@ -63,7 +63,7 @@ void thread_destroy (thread_t **self_p)
     *self_p = NULL;
 }
 
-void thread_wake (thread_t *self)
+void periodic_task_wake (periodic_task_t *self)
 {
     thread_pool_schedule (self->pool, self, 0);
 }

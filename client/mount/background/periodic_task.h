@@ -6,19 +6,19 @@
 
 #include "client/lib/dfs.h"
 
-#define THREAD_SLEEPS UINT64_MAX
+#define PERIODIC_TASK_SLEEP UINT64_MAX
 
-typedef struct thread thread_t;
+typedef struct thread periodic_task_t;
 
 /* Runs the task once. Returns the delay until the next run in nanoseconds, or
- * THREAD_SLEEPS to run again only after thread_wake. */
-typedef uint64_t (thread_turn_f) (void *arg);
+ * PERIODIC_TASK_SLEEP to run again only after periodic_task_wake. */
+typedef uint64_t (periodic_task_f) (void *arg);
 
 /* The first run starts at once. */
-thread_t *thread_new (dfs_t *dfs, thread_turn_f *turn, void *arg);
+periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *turn, void *arg);
 /* Interrupts the task's current call on DFS, and waits for the run to end. */
-void thread_destroy (thread_t **self_p);
+void periodic_task_destroy (periodic_task_t **self_p);
 /* Runs the task again as soon as possible. Any thread may call this. */
-void thread_wake (thread_t *self);
+void periodic_task_wake (periodic_task_t *self);
 
 #endif

@@ -24,7 +24,7 @@ typedef struct slot {
 
 struct space {
     dfs_t *dfs;
-    thread_t *thread;
+    periodic_task_t *thread;
     pthread_mutex_t lock; /* of what follows */
     pthread_cond_t filled;
     uint64_t busy_since; /* the thread's current request began then; 0: it has none */
@@ -43,7 +43,7 @@ static void convert (const dfs_space_t *space, struct statvfs *out)
 
 static uint64_t fill_slots (void *arg)
 {
-    space_t *self = arg;
+    statfs_cache_t *self = arg;
     dfs_space_t space;
 
     pthread_mutex_lock (&self->lock);
@@ -63,12 +63,12 @@ static uint64_t fill_slots (void *arg)
         pthread_cond_broadcast (&self->filled);
     }
     pthread_mutex_unlock (&self->lock);
-    return THREAD_SLEEPS;
+    return PERIODIC_TASK_SLEEP;
 }
 
-space_t *space_new (dfs_t *dfs)
+statfs_cache_t *statfs_cache_new (dfs_t *dfs)
 {
-    space_t *self = memory_zalloc (sizeof *self);
+    statfs_cache_t *self = memory_zalloc (sizeof *self);
     pthread_condattr_t clock;
 
     self->dfs = dfs;
@@ -79,17 +79,17 @@ space_t *space_new (dfs_t *dfs)
     pthread_condattr_setclock (&clock, CLOCK_MONOTONIC);
     pthread_cond_init (&self->filled, &clock);
     pthread_condattr_destroy (&clock);
-    self->thread = thread_new (dfs, fill_slots, self);
+    self->thread = periodic_task_new (dfs, fill_slots, self);
     return self;
 }
 
-void space_destroy (space_t **self_p)
+void statfs_cache_destroy (statfs_cache_t **self_p)
 {
-    space_t *self = *self_p;
+    statfs_cache_t *self = *self_p;
 
     if (!self)
         return;
-    thread_destroy (&self->thread);
+    periodic_task_destroy (&self->thread);
     pthread_cond_destroy (&self->filled);
     pthread_mutex_destroy (&self->lock);
     free (self);
@@ -98,7 +98,7 @@ void space_destroy (space_t **self_p)
 
 /* With the lock: returns the slot of DIRECTORY, or reuses the oldest one. NULL: all are
  * waiting for the cluster. */
-static slot_t *find_slot (space_t *self, uint64_t directory)
+static slot_t *find_slot (statfs_cache_t *self, uint64_t directory)
 {
     slot_t *oldest = NULL;
 
@@ -113,7 +113,7 @@ static slot_t *find_slot (space_t *self, uint64_t directory)
     return oldest;
 }
 
-void space_get (space_t *self, uint64_t directory, struct statvfs *out)
+void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs *out)
 {
     uint64_t now = clock_mono ();
 
@@ -122,7 +122,7 @@ void space_get (space_t *self, uint64_t directory, struct statvfs *out)
     if (slot && !slot->wanted && now >= slot->asked_at + FRESH) {
         slot->wanted = true;
         slot->asked_at = now;
-        thread_wake (self->thread);
+        periodic_task_wake (self->thread);
     }
     uint64_t end = (self->busy_since ? self->busy_since : now) + WAIT;
     const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};

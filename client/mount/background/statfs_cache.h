@@ -8,12 +8,12 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct space space_t;
+typedef struct space statfs_cache_t;
 
-space_t *space_new (dfs_t *dfs);
-void space_destroy (space_t **self_p);
+statfs_cache_t *statfs_cache_new (dfs_t *dfs);
+void statfs_cache_destroy (statfs_cache_t **self_p);
 /* Returns the figures for DIRECTORY. If the cluster does not reply soon, they are the
  * last known ones, of another directory if need be. */
-void space_get (space_t *self, uint64_t directory, struct statvfs *out);
+void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs *out);
 
 #endif

@@ -8,21 +8,21 @@
 
 static uint64_t commit_next (void *arg)
 {
-    opens_t *opens = arg;
-    open_file_t *file = opens_unsynced (opens, AFTER);
+    open_files_t *open_files = arg;
+    open_file_t *file = open_files_find_dirty (open_files, AFTER);
 
     if (!file)
         return EVERY;
-    file->unsynced = 0;
+    file->dirty_since = 0;
     pthread_mutex_lock (&file->releasing);
     /* If the commit fails, the next close reports that. */
-    opens_release_locks (opens, file, !file->anew, NULL);
+    open_files_release_locks (open_files, file, !file->rewriting, NULL);
     pthread_mutex_unlock (&file->releasing);
-    opens_put (opens, file);
+    open_files_put (open_files, file);
     return 0;
 }
 
-thread_t *writeback_new (dfs_t *dfs, opens_t *opens)
+periodic_task_t *writeback_start (dfs_t *dfs, open_files_t *open_files)
 {
-    return thread_new (dfs, commit_next, opens);
+    return periodic_task_new (dfs, commit_next, open_files);
 }

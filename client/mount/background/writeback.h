@@ -8,6 +8,6 @@
 #include "client/mount/state/open_files.h"
 
 /* Ends with the thread that it returns. */
-thread_t *writeback_new (dfs_t *dfs, opens_t *opens);
+periodic_task_t *writeback_start (dfs_t *dfs, open_files_t *open_files);
 
 #endif

@@ -9,69 +9,69 @@
 
 /* The cluster confirmed ATTR at ASKED (monotonic). A setattr cannot wait for an
  * invalidation, because the kernel blocks the file's writeback meanwhile. */
-static void answer_attr (work_t *work, int code, dfs_attr_t *attr, uint64_t asked,
+static void answer_attr (request_t *work, int code, dfs_attr_t *attr, uint64_t asked,
                          bool may_wait)
 {
-    uint64_t age = clock_mono () - asked, keep = work->mount->keep;
+    uint64_t age = clock_mono () - asked, cache_ns = work->mount->cache_ns;
     struct stat st;
 
     if (code < 0) {
-        work_answer (work, code);
+        request_reply (work, code);
         return;
     }
-    bool cacheable = report_attr (work->mount, work->node, attr);
-    fill_stat (work->mount, attr, &st);
-    work_end (work);
+    bool cacheable = entry_report_attr (work->mount, work->node, attr);
+    entry_fill_stat (work->mount, attr, &st);
+    request_end (work);
     if (!cacheable && may_wait)
         invalidate_pages (work->node, attr->version, work->req, &st);
     else
         fuse_reply_attr (work->req, &st,
-                         seconds (cacheable && age < keep ? keep - age : 0));
+                         seconds (cacheable && age < cache_ns ? cache_ns - age : 0));
 }
 
 /* The kernel asks for the attributes of a directory before each name that it creates
  * there, so those are cached. */
-static int stat_closed (work_t *work, dfs_attr_t *attr, uint64_t *asked)
+static int stat_closed (request_t *work, dfs_attr_t *attr, uint64_t *asked)
 {
     mount_t *mount = work->mount;
     uint64_t changes;
-    uint64_t age = parents_find (mount->parents, work->node->inode, attr, &changes);
+    uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, work->node->inode, attr, &changes);
 
-    if (age < mount->keep) {
+    if (age < mount->cache_ns) {
         *asked -= age;
         return 0;
     }
     int rc =
         dfs_at_stat (mount->dfs, at_name (work->node, ""), false, attr, &work->err);
     if (rc == 0 && S_ISDIR (attr->mode))
-        parents_note (mount->parents, attr, *asked, changes);
+        dir_attr_cache_store (mount->dir_attr_cache, attr, *asked, changes);
     return rc;
 }
 
 static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     dfs_attr_t attr;
     int rc;
 
     (void)fi;
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     mount_t *mount = work.mount;
     uint64_t asked = work.since;
-    open_file_t *open = opens_find (mount->opens, work.node);
+    open_file_t *open = open_files_find (mount->open_files, work.node);
     if (open) {
-        rc = opens_refresh (mount->opens, open, mount->keep, &work.err);
+        rc = open_files_refresh (mount->open_files, open, mount->cache_ns, &work.err);
         asked = open->asked;
         dfs_file_stat (open->file, &attr, NULL);
-        opens_put (mount->opens, open);
+        open_files_put (mount->open_files, open);
     } else
         rc = stat_closed (&work, &attr, &asked);
     /* The inode is gone. ESTALE would use up the one retry that a following open needs.
      */
     if (rc == DFS_ESTALE && !open) {
-        nodes_recall (mount->nodes, work.node, &attr);
-        known_forget (mount->known, attr.inode);
-        asked = work.since - mount->keep;
+        node_table_last_attr (mount->nodes, work.node, &attr);
+        name_cache_invalidate (mount->known, attr.inode);
+        asked = work.since - mount->cache_ns;
         rc = 0;
     }
     answer_attr (&work, rc, &attr, asked, true);
@@ -112,7 +112,7 @@ static int what_to_set (const struct stat *st, int to_set, dfs_attr_t *attr)
 }
 
 /* Who gets a file, or finds it cut, has not chosen what runs as its owner. */
-static int without_privileges (work_t *work, open_file_t *open, dfs_at_t at,
+static int without_privileges (request_t *work, open_file_t *open, dfs_at_t at,
                                dfs_attr_t *to, int set)
 {
     const int gives = DFS_ATTR_UID | DFS_ATTR_GID;
@@ -122,25 +122,25 @@ static int without_privileges (work_t *work, open_file_t *open, dfs_at_t at,
         return set;
     int rc = open ? dfs_file_stat (open->file, &attr, &work->err)
                   : dfs_at_stat (work->mount->dfs, at, false, &attr, &work->err);
-    if (rc < 0 || privileges_none (attr.mode) == attr.mode ||
-        (!(set & gives) && privileges_stay (work->req)))
+    if (rc < 0 || setid_strip (attr.mode) == attr.mode ||
+        (!(set & gives) && setid_may_keep (work->req)))
         return set;
-    to->mode = privileges_none (attr.mode);
+    to->mode = setid_strip (attr.mode);
     return set | DFS_ATTR_MODE;
 }
 
 /* Of an open file they go with what it has to commit. Who changes the size by a name
  * has nothing to close, and waits. */
-static int set_open (work_t *work, open_file_t *open, const dfs_attr_t *to, int set,
+static int set_open (request_t *work, open_file_t *open, const dfs_attr_t *to, int set,
                      handle_t *handle, dfs_attr_t *attr)
 {
     open->written = true; /* the next commit includes the attributes */
     if ((set & DFS_ATTR_SIZE) && to->size == 0)
-        open->anew = true;
+        open->rewriting = true;
     int rc = dfs_file_setattr (open->file, to, set, &work->err);
-    opens_wrote (open, handle);
+    open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
-        rc = opens_sync (open, &work->err);
+        rc = open_files_commit (open, &work->err);
     if (rc == 0)
         rc = dfs_file_stat (open->file, attr, &work->err);
     return rc;
@@ -149,21 +149,21 @@ static int set_open (work_t *work, open_file_t *open, const dfs_attr_t *to, int 
 static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_set,
                         struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     dfs_attr_t to = {0}, attr = {0};
     int rc;
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     dfs_at_t at = at_name (work.node, "");
     int set = what_to_set (st, to_set, &to);
-    open_file_t *open = opens_find (work.mount->opens, work.node);
+    open_file_t *open = open_files_find (work.mount->open_files, work.node);
     set = without_privileges (&work, open, at, &to, set);
     if (open) {
         rc = set_open (&work, open, &to, set, fi ? handle_of (fi->fh) : NULL, &attr);
-        opens_put (work.mount->opens, open);
+        open_files_put (work.mount->open_files, open);
     } else
         rc = dfs_at_setattr (work.mount->dfs, at, &to, set, &attr, &work.err);
-    parents_forget (work.mount->parents, at.inode);
-    known_forget (work.mount->known, at.inode);
+    dir_attr_cache_invalidate (work.mount->dir_attr_cache, at.inode);
+    name_cache_invalidate (work.mount->known, at.inode);
     answer_attr (&work, rc, &attr, work.since, false);
 }
 
@@ -175,14 +175,14 @@ static void do_statfs (fuse_req_t req, fuse_ino_t id)
     node_t *node = node_of (mount, id);
     struct statvfs space;
 
-    space_get (mount->space,
-               node->origin.moment ? node->origin.door
-                                   : nodes_directory (mount->nodes, node),
+    statfs_cache_get (mount->space,
+               node->origin.time_id ? node->origin.dir_inode
+                                   : node_table_directory (mount->nodes, node),
                &space);
     fuse_reply_statfs (req, &space);
 }
 
-void attrs_fill (struct fuse_lowlevel_ops *ops)
+void attr_register (struct fuse_lowlevel_ops *ops)
 {
     ops->getattr = do_getattr;
     ops->setattr = do_setattr;

@@ -19,60 +19,60 @@ static open_file_t *file_of (const struct fuse_file_info *fi)
 
 static void answer_bytes (const struct iovec *parts, int n, void *arg)
 {
-    work_t *work = arg;
+    request_t *work = arg;
 
-    work_end (work);
+    request_end (work);
     fuse_reply_iov (work->req, parts, n);
 }
 
 static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                      struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     mount_t *mount = work.mount;
     ssize_t n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, answer_bytes,
                                &work, &work.err);
     if (n < 0)
-        work_answer (&work, (int)n);
+        request_reply (&work, (int)n);
     else
-        mount->counts.read += (uint64_t)n;
+        mount->counters.read += (uint64_t)n;
 }
 
 /* The request has changed the content of FI's file. */
 static void note_change (fuse_req_t req, const struct fuse_file_info *fi)
 {
-    privileges_drop (req, file_of (fi));
-    opens_wrote (file_of (fi), handle_of (fi->fh));
+    setid_clear (req, file_of (fi));
+    open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
 
 static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t size,
                       off_t offset, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     dfs_file_t *file = file_of (fi)->file;
     file_of (fi)->written = true;
     int rc = fi->flags & O_APPEND
                  ? dfs_file_append (file, buf, size, &work.err)
                  : dfs_file_write (file, buf, size, (uint64_t)offset, &work.err);
     if (rc < 0) {
-        work_answer (&work, rc);
+        request_reply (&work, rc);
         return;
     }
     note_change (req, fi);
-    work.mount->counts.written += size;
-    merge_note (work.mount->merge, work.node->inode, size);
-    work_end (&work);
+    work.mount->counters.written += size;
+    extent_merge_note_write (work.mount->merge, work.node->inode, size);
+    request_end (&work);
     fuse_reply_write (req, size);
 }
 
-int files_commit (work_t *work, handle_t *handle)
+int file_io_commit (request_t *work, handle_t *handle)
 {
     bool wrote = atomic_exchange (&handle->wrote, false);
-    int rc = opens_sync (handle->file, &work->err);
+    int rc = open_files_commit (handle->file, &work->err);
 
     if (rc < 0 && wrote)
         handle->wrote = true;
@@ -80,61 +80,61 @@ int files_commit (work_t *work, handle_t *handle)
 }
 
 /* Commits for a close, or leaves that to the background with close=behind. */
-static int commit_closed (work_t *work, handle_t *handle)
+static int commit_closed (request_t *work, handle_t *handle)
 {
-    if (!work->mount->behind || !handle->file->written)
-        return files_commit (work, handle);
+    if (!work->mount->close_behind || !handle->file->written)
+        return file_io_commit (work, handle);
     handle->wrote = false;
-    behind_add (work->mount->behind, handle->file);
+    close_behind_add (work->mount->close_behind, handle->file);
     return 0;
 }
 
 /* Each close(2) sends this. It ends the fcntl locks of the process. */
 static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     handle_t *handle = handle_of (fi->fh);
     const dfs_lock_t process = {.owner = fi->lock_owner};
     int rc = 0;
 
-    work_begin (&work, req, id);
-    nodes_set_cache (work.mount->nodes, work.node, handle->version);
-    if (owners_abandon (&handle->file->owners, &process, NULL))
+    request_begin (&work, req, id);
+    node_table_set_cached (work.mount->nodes, work.node, handle->version);
+    if (lock_owners_abandon (&handle->file->owners, &process, NULL))
         rc = locks_release (&work, handle);
     else if (handle_commits (handle))
         rc = commit_closed (&work, handle);
-    work_answer (&work, rc);
+    request_reply (&work, rc);
 }
 
 /* The last descriptor and mapping of a handle are gone. That ends its flock and OFD
  * locks. It may have uncommitted writes from a mapping, or from a failed close. */
 static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     handle_t *handle = handle_of (fi->fh);
-    owners_t *owners = &handle->file->owners;
+    lock_owners_t *owners = &handle->file->owners;
 
-    work_begin (&work, req, id);
-    if (owners_abandon (owners, NULL, handle) || owners_any_abandoned (owners))
+    request_begin (&work, req, id);
+    if (lock_owners_abandon (owners, NULL, handle) || lock_owners_any_abandoned (owners))
         locks_release (&work, handle);
     else if (handle->wrote)
         commit_closed (&work, handle);
-    opens_put (work.mount->opens, handle->file);
+    open_files_put (work.mount->open_files, handle->file);
     free (handle);
-    work_end (&work);
+    request_end (&work);
     fuse_reply_err (req, 0);
 }
 
 static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
                       struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
 
     (void)datasync;
-    work_begin (&work, req, id);
-    int rc = files_commit (&work, handle_of (fi->fh));
-    int before = work.mount->behind ? behind_wait (work.mount->behind, NULL) : 0;
-    work_answer (&work, rc < 0 ? rc : before);
+    request_begin (&work, req, id);
+    int rc = file_io_commit (&work, handle_of (fi->fh));
+    int before = work.mount->close_behind ? close_behind_sync (work.mount->close_behind, NULL) : 0;
+    request_reply (&work, rc < 0 ? rc : before);
 }
 
 /* Names are on a majority of brokers when the call that made them returns; what is in
@@ -146,7 +146,7 @@ static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
     (void)datasync;
     (void)fi;
     const mount_t *mount = fuse_req_userdata (req);
-    int rc = mount->behind ? behind_wait (mount->behind, NULL) : 0;
+    int rc = mount->close_behind ? close_behind_sync (mount->close_behind, NULL) : 0;
     fuse_reply_err (req, dfs_error_errno (rc));
 }
 
@@ -157,14 +157,14 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
 {
     const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
     dfs_file_t *file = file_of (fi)->file;
-    work_t work;
+    request_t work;
     int rc = 0;
 
     if (mode == FALLOC_FL_KEEP_SIZE || mode & ~(zeroing | FALLOC_FL_KEEP_SIZE)) {
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     file_of (fi)->written = true;
     if (!(mode & FALLOC_FL_KEEP_SIZE))
         rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &work.err);
@@ -172,20 +172,20 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
         rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &work.err);
     if (rc == 0)
         note_change (req, fi);
-    work_answer (&work, rc);
+    request_reply (&work, rc);
 }
 
-void files_seek (work_t *work, dfs_file_t *file, off_t offset, int whence)
+void file_io_seek (request_t *work, dfs_file_t *file, off_t offset, int whence)
 {
     int64_t found = offset < 0 ? DFS_ENOENT
                                : dfs_file_seek (file, (uint64_t)offset,
                                                 whence == SEEK_HOLE, &work->err);
 
-    work_end (work);
+    request_end (work);
     if (found == DFS_ENOENT)
         fuse_reply_err (work->req, ENXIO);
     else if (found < 0)
-        work_answer (work, (int)found);
+        request_reply (work, (int)found);
     else
         fuse_reply_lseek (work->req, found);
 }
@@ -193,15 +193,15 @@ void files_seek (work_t *work, dfs_file_t *file, off_t offset, int whence)
 static void do_lseek (fuse_req_t req, fuse_ino_t id, off_t offset, int whence,
                       struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     int rc =
-        opens_refresh (work.mount->opens, file_of (fi), work.mount->keep, &work.err);
+        open_files_refresh (work.mount->open_files, file_of (fi), work.mount->cache_ns, &work.err);
     if (rc < 0)
-        work_answer (&work, rc);
+        request_reply (&work, rc);
     else
-        files_seek (&work, file_of (fi)->file, offset, whence);
+        file_io_seek (&work, file_of (fi)->file, offset, whence);
 }
 
 static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offset,
@@ -209,31 +209,31 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
                                 off_t to_offset, struct fuse_file_info *to_fi,
                                 size_t length, int flags)
 {
-    work_t work;
+    request_t work;
 
     (void)from;
     (void)flags;
     /* Sharing the chunks would commit the half-written source. The kernel copies the
      * bytes instead. */
-    if (file_of (from_fi)->anew) {
+    if (file_of (from_fi)->rewriting) {
         fuse_reply_err (req, EXDEV);
         return;
     }
-    work_begin (&work, req, to);
+    request_begin (&work, req, to);
     file_of (to_fi)->written = true;
     int64_t n =
         dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
                        file_of (to_fi)->file, (uint64_t)to_offset, length, &work.err);
     note_change (req, to_fi);
     if (n < 0) {
-        work_answer (&work, (int)n);
+        request_reply (&work, (int)n);
         return;
     }
-    work_end (&work);
+    request_end (&work);
     fuse_reply_write (req, (size_t)n);
 }
 
-void files_fill (struct fuse_lowlevel_ops *ops)
+void file_io_register (struct fuse_lowlevel_ops *ops)
 {
     ops->read = do_read;
     ops->write = do_write;

@@ -15,31 +15,31 @@
 
 struct past {
     const dfs_options_t *how;
-    pthread_mutex_t lock;           /* held from past_enter to past_leave */
+    pthread_mutex_t lock;           /* held from history_reader_acquire to history_reader_release */
     _Atomic (dfs_t *) dfs;          /* NULL: not connected yet */
     uint64_t versions[MOMENTS + 1]; /* by moment, from 1 on */
     unsigned last;
 };
 
-struct fuse_lowlevel_ops past_now;
+struct fuse_lowlevel_ops history_live_ops;
 
 typedef struct old_file {
     dfs_file_t *file;
     uint64_t version;
 } old_file_t;
 
-past_t *past_new (const dfs_options_t *how)
+history_reader_t *history_reader_new (const dfs_options_t *how)
 {
-    past_t *self = calloc (1, sizeof *self);
+    history_reader_t *self = calloc (1, sizeof *self);
     assert (self);
     self->how = how;
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void past_destroy (past_t **self_p)
+void history_reader_destroy (history_reader_t **self_p)
 {
-    past_t *self = *self_p;
+    history_reader_t *self = *self_p;
     if (!self)
         return;
     dfs_t *dfs = self->dfs;
@@ -51,14 +51,14 @@ void past_destroy (past_t **self_p)
 
 /* --- questions about a moment --- */
 
-int past_enter (work_t *work, origin_t origin, dfs_t **dfs)
+int history_reader_acquire (request_t *work, node_origin_t origin, dfs_t **dfs)
 {
-    past_t *self = work->mount->past;
+    history_reader_t *self = work->mount->past;
 
     *dfs = work->mount->dfs;
-    if (origin.moment == 0)
+    if (origin.time_id == 0)
         return 0;
-    int rc = work_lock (work, &self->lock);
+    int rc = request_lock (work, &self->lock);
     if (rc < 0)
         return rc;
     if (!self->dfs)
@@ -72,13 +72,13 @@ int past_enter (work_t *work, origin_t origin, dfs_t **dfs)
     return 0;
 }
 
-void past_leave (work_t *work, const dfs_t *dfs)
+void history_reader_release (request_t *work, const dfs_t *dfs)
 {
     if (dfs != work->mount->dfs)
         pthread_mutex_unlock (&work->mount->past->lock);
 }
 
-void past_interrupt (past_t *self, pthread_t thread)
+void history_reader_interrupt (history_reader_t *self, pthread_t thread)
 {
     dfs_interrupt (self->dfs, thread);
 }
@@ -97,7 +97,7 @@ static int is_wanted (const dfs_snapshot_t *snapshot, void *arg)
 }
 
 /* With the lock: sets the version and the moment of ORIGIN to those that NAME means. */
-static int find_moment (past_t *self, const char *name, origin_t *origin,
+static int find_moment (history_reader_t *self, const char *name, node_origin_t *origin,
                         dfs_error_t *err)
 {
     search_t search = {.name = name};
@@ -113,34 +113,34 @@ static int find_moment (past_t *self, const char *name, origin_t *origin,
     origin->version = search.version;
     for (unsigned i = 1; i <= MOMENTS && self->versions[i] != 0; i++)
         if (self->versions[i] == search.version) {
-            origin->moment = i;
+            origin->time_id = i;
             return 0;
         }
     self->last = self->last % MOMENTS + 1;
     self->versions[self->last] = search.version;
-    origin->moment = self->last;
+    origin->time_id = self->last;
     return 0;
 }
 
 /* --- names --- */
 
-void past_fill_stat (const mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+void entry_fill_history_stat (const mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
                      struct stat *st)
 {
-    fill_stat (mount, attr, st);
+    entry_fill_stat (mount, attr, st);
     /* Nobody may take it for the same file as today's. */
-    st->st_ino = (ino_t)origin.moment << PAST_INODE | attr->inode;
+    st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
 }
 
-node_t *past_fill_entry (mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+node_t *entry_fill_history (mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
                          struct fuse_entry_param *entry)
 {
-    node_t *node = nodes_get_past (mount->nodes, attr->inode, origin);
+    node_t *node = node_table_get_history (mount->nodes, attr->inode, origin);
 
     *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
-                                       .attr_timeout = seconds (mount->keep),
-                                       .entry_timeout = seconds (mount->keep)};
-    past_fill_stat (mount, origin, attr, &entry->attr);
+                                       .attr_timeout = seconds (mount->cache_ns),
+                                       .entry_timeout = seconds (mount->cache_ns)};
+    entry_fill_history_stat (mount, origin, attr, &entry->attr);
     return node;
 }
 
@@ -151,106 +151,106 @@ static dfs_attr_t door_attr (uint64_t inode)
 
 /* Looks up NAME in the request's node, or that node itself if NAME is empty. *ORIGIN
  * becomes that of the result. */
-static int stat_past (work_t *work, const char *name, origin_t *origin,
+static int stat_past (request_t *work, const char *name, node_origin_t *origin,
                       dfs_attr_t *attr)
 {
     dfs_at_t at = at_name (work->node, name);
     dfs_t *dfs;
-    int rc = past_enter (work, *origin, &dfs);
+    int rc = history_reader_acquire (work, *origin, &dfs);
 
     if (rc < 0)
         return rc;
-    if (origin->moment == PAST_DOORS) {
+    if (origin->time_id == TIME_ID_AT_DIR) {
         rc = find_moment (work->mount->past, name, origin, &work->err);
         at.path = "";
         dfs_read_at (dfs, origin->version);
     }
     if (rc == 0)
         rc = dfs_at_stat (dfs, at, false, attr, &work->err);
-    past_leave (work, dfs);
+    history_reader_release (work, dfs);
     return rc;
 }
 
 static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-    work_t work;
+    request_t work;
     struct fuse_entry_param entry;
     int rc = 0;
 
-    if (!is_past (req, parent) && strcmp (name, PAST_DOOR) != 0) {
-        past_now.lookup (req, parent, name);
+    if (!is_history_node (req, parent) && strcmp (name, HISTORY_DIR_NAME) != 0) {
+        history_live_ops.lookup (req, parent, name);
         return;
     }
-    work_begin (&work, req, parent);
-    origin_t origin = work.node->origin;
+    request_begin (&work, req, parent);
+    node_origin_t origin = work.node->origin;
     dfs_attr_t attr = door_attr (work.node->inode);
-    if (origin.moment == 0)
-        origin = (origin_t){.door = work.node->inode, .moment = PAST_DOORS};
+    if (origin.time_id == 0)
+        origin = (node_origin_t){.dir_inode = work.node->inode, .time_id = TIME_ID_AT_DIR};
     else
         rc = stat_past (&work, name, &origin, &attr);
     if (rc < 0) {
         /* A point in time before the history is a name that .at does not have. */
         const bool absent =
             rc == DFS_ESTALE ||
-            (rc == DFS_EPRUNED && work.node->origin.moment == PAST_DOORS);
-        work_answer (&work, absent ? DFS_ENOENT : rc);
+            (rc == DFS_EPRUNED && work.node->origin.time_id == TIME_ID_AT_DIR);
+        request_reply (&work, absent ? DFS_ENOENT : rc);
         return;
     }
-    past_fill_entry (work.mount, origin, &attr, &entry);
-    work_answer_entry (&work, &entry);
+    entry_fill_history (work.mount, origin, &attr, &entry);
+    request_reply_entry (&work, &entry);
 }
 
 static void old_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     struct stat st;
 
-    if (!is_past (req, node)) {
-        past_now.getattr (req, node, fi);
+    if (!is_history_node (req, node)) {
+        history_live_ops.getattr (req, node, fi);
         return;
     }
-    work_begin (&work, req, node);
-    origin_t origin = work.node->origin;
+    request_begin (&work, req, node);
+    node_origin_t origin = work.node->origin;
     dfs_attr_t attr = door_attr (work.node->inode);
-    int rc = origin.moment == PAST_DOORS ? 0 : stat_past (&work, "", &origin, &attr);
+    int rc = origin.time_id == TIME_ID_AT_DIR ? 0 : stat_past (&work, "", &origin, &attr);
     if (rc < 0) {
-        work_answer (&work, rc);
+        request_reply (&work, rc);
         return;
     }
-    past_fill_stat (work.mount, origin, &attr, &st);
-    work_end (&work);
-    fuse_reply_attr (req, &st, seconds (work.mount->keep));
+    entry_fill_history_stat (work.mount, origin, &attr, &st);
+    request_end (&work);
+    fuse_reply_attr (req, &st, seconds (work.mount->cache_ns));
 }
 
-ssize_t past_readlink (work_t *work, uint64_t version, char *target)
+ssize_t history_reader_readlink (request_t *work, uint64_t version, char *target)
 {
     dfs_t *dfs;
-    ssize_t n = past_enter (work, (origin_t){.version = version, .moment = 1}, &dfs);
+    ssize_t n = history_reader_acquire (work, (node_origin_t){.version = version, .time_id = 1}, &dfs);
 
     if (n < 0)
         return n;
     n = dfs_at_readlink (dfs, at_name (work->node, ""), target, PATH_MAX, &work->err);
-    past_leave (work, dfs);
+    history_reader_release (work, dfs);
     return n;
 }
 
 static void old_readlink (fuse_req_t req, fuse_ino_t node)
 {
-    work_t work;
+    request_t work;
     char target[PATH_MAX + 1];
 
-    if (!is_past (req, node)) {
-        past_now.readlink (req, node);
+    if (!is_history_node (req, node)) {
+        history_live_ops.readlink (req, node);
         return;
     }
-    work_begin (&work, req, node);
-    ssize_t n = past_readlink (&work, work.node->origin.version, target);
+    request_begin (&work, req, node);
+    ssize_t n = history_reader_readlink (&work, work.node->origin.version, target);
     if (n < 0) {
-        work_answer (&work, (int)n);
+        request_reply (&work, (int)n);
         return;
     }
     target[n < PATH_MAX ? n : PATH_MAX] = 0;
-    work_end (&work);
+    request_end (&work);
     fuse_reply_readlink (req, target);
 }
 
@@ -258,62 +258,62 @@ static void old_readlink (fuse_req_t req, fuse_ino_t node)
 
 static void old_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     dfs_attr_t attr = {0};
     dfs_t *dfs = NULL;
 
-    if (!is_past (req, node)) {
-        past_now.open (req, node, fi);
+    if (!is_history_node (req, node)) {
+        history_live_ops.open (req, node, fi);
         return;
     }
-    work_begin (&work, req, node);
+    request_begin (&work, req, node);
     old_file_t *self = calloc (1, sizeof *self);
     assert (self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
-                 : past_enter (&work, work.node->origin, &dfs);
+                 : history_reader_acquire (&work, work.node->origin, &dfs);
     if (rc == 0) {
         self->file =
             dfs_file_open_at (dfs, at_name (work.node, ""), O_RDONLY, NULL, &work.err);
-        past_leave (&work, dfs);
+        history_reader_release (&work, dfs);
         rc = self->file ? dfs_file_stat (self->file, &attr, &work.err) : work.err.code;
     }
     if (rc < 0) {
         dfs_file_close (&self->file);
         free (self);
-        work_answer (&work, rc);
+        request_reply (&work, rc);
         return;
     }
     self->version = attr.version;
     fi->fh = (uintptr_t)self;
     fi->keep_cache = 1; /* it does not change any more */
-    work_end (&work);
+    request_end (&work);
     fuse_reply_open (req, fi);
 }
 
 static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
                       struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     dfs_attr_t attr;
 
-    if (!is_past (req, node)) {
-        past_now.read (req, node, size, offset, fi);
+    if (!is_history_node (req, node)) {
+        history_live_ops.read (req, node, size, offset, fi);
         return;
     }
     const old_file_t *self = (const old_file_t *)(uintptr_t)fi->fh;
     char *buf = malloc (size);
     assert (buf);
-    work_begin (&work, req, node);
+    request_begin (&work, req, node);
     ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &work.err);
     /* What cannot be read any more is not what is there now. */
     if (n >= 0 && (dfs_file_stat (self->file, &attr, &work.err) < 0 ||
                    attr.version != self->version))
         n = DFS_ESTALE;
     if (n < 0)
-        work_answer (&work, (int)n);
+        request_reply (&work, (int)n);
     else {
-        work_end (&work);
+        request_end (&work);
         fuse_reply_buf (req, buf, (size_t)n);
     }
     free (buf);
@@ -322,20 +322,20 @@ static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset
 static void old_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
                        struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
 
-    if (!is_past (req, node)) {
-        past_now.lseek (req, node, offset, whence, fi);
+    if (!is_history_node (req, node)) {
+        history_live_ops.lseek (req, node, offset, whence, fi);
         return;
     }
-    work_begin (&work, req, node);
-    files_seek (&work, ((const old_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
+    request_begin (&work, req, node);
+    file_io_seek (&work, ((const old_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
 }
 
 static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    if (!is_past (req, node)) {
-        past_now.release (req, node, fi);
+    if (!is_history_node (req, node)) {
+        history_live_ops.release (req, node, fi);
         return;
     }
     old_file_t *self = (old_file_t *)(uintptr_t)fi->fh;
@@ -344,9 +344,9 @@ static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info 
     fuse_reply_err (req, 0);
 }
 
-void past_fill (struct fuse_lowlevel_ops *ops)
+void history_register (struct fuse_lowlevel_ops *ops)
 {
-    past_now = *ops;
+    history_live_ops = *ops;
     ops->lookup = old_lookup;
     ops->getattr = old_getattr;
     ops->readlink = old_readlink;
@@ -354,5 +354,5 @@ void past_fill (struct fuse_lowlevel_ops *ops)
     ops->read = old_read;
     ops->lseek = old_lseek;
     ops->release = old_release;
-    past_fill_refused (ops);
+    history_readonly_register (ops);
 }

@@ -5,15 +5,15 @@
 
 #include "client/mount/request/history_reader.h"
 
-#define PAST_DOOR ".at"
+#define HISTORY_DIR_NAME ".at"
 
-extern struct fuse_lowlevel_ops past_now; /* what serves the nodes of today */
+extern struct fuse_lowlevel_ops history_live_ops; /* what serves the nodes of today */
 
-static inline bool is_past (fuse_req_t req, fuse_ino_t id)
+static inline bool is_history_node (fuse_req_t req, fuse_ino_t id)
 {
-    return node_of (fuse_req_userdata (req), id)->origin.moment != 0;
+    return node_of (fuse_req_userdata (req), id)->origin.time_id != 0;
 }
 
-void past_fill_refused (struct fuse_lowlevel_ops *ops);
+void history_readonly_register (struct fuse_lowlevel_ops *ops);
 
 #endif

@@ -13,12 +13,12 @@
         if (is_old)                                                                    \
             fuse_reply_err (req, code);                                                \
         else                                                                           \
-            past_now.name arguments;                                                   \
+            history_live_ops.name arguments;                                                   \
     }
 
-#define IS_NEW(parent, name) (is_past (req, parent) || strcmp (name, PAST_DOOR) == 0)
+#define IS_NEW(parent, name) (is_history_node (req, parent) || strcmp (name, HISTORY_DIR_NAME) == 0)
 
-REFUSE (setattr, is_past (req, node), EROFS,
+REFUSE (setattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, struct stat *st, int to_set,
          struct fuse_file_info *fi),
         (req, node, st, to_set, fi))
@@ -39,42 +39,42 @@ REFUSE (rename, IS_NEW (parent, name) || IS_NEW (new_parent, new_name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
          const char *new_name, unsigned flags),
         (req, parent, name, new_parent, new_name, flags))
-REFUSE (link, is_past (req, node) || IS_NEW (parent, name), EROFS,
+REFUSE (link, is_history_node (req, node) || IS_NEW (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t node, fuse_ino_t parent, const char *name),
         (req, node, parent, name))
 REFUSE (create, IS_NEW (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
          struct fuse_file_info *fi),
         (req, parent, name, mode, fi))
-REFUSE (setxattr, is_past (req, node), EROFS,
+REFUSE (setxattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, const char *name, const char *value,
          size_t size, int flags),
         (req, node, name, value, size, flags))
-REFUSE (removexattr, is_past (req, node), EROFS,
+REFUSE (removexattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, const char *name), (req, node, name))
-REFUSE (getlk, is_past (req, node), ENOLCK,
+REFUSE (getlk, is_history_node (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi,
          struct flock *lock),
         (req, node, fi, lock))
-REFUSE (setlk, is_past (req, node), ENOLCK,
+REFUSE (setlk, is_history_node (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, struct flock *lock,
          int wait),
         (req, node, fi, lock, wait))
-REFUSE (flock, is_past (req, node), ENOLCK,
+REFUSE (flock, is_history_node (req, node), ENOLCK,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, int op),
         (req, node, fi, op))
-REFUSE (flush, is_past (req, node), 0,
+REFUSE (flush, is_history_node (req, node), 0,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi), (req, node, fi))
-REFUSE (fsync, is_past (req, node), 0,
+REFUSE (fsync, is_history_node (req, node), 0,
         (fuse_req_t req, fuse_ino_t node, int datasync, struct fuse_file_info *fi),
         (req, node, datasync, fi))
-REFUSE (copy_file_range, is_past (req, from) || is_past (req, to), EXDEV,
+REFUSE (copy_file_range, is_history_node (req, from) || is_history_node (req, to), EXDEV,
         (fuse_req_t req, fuse_ino_t from, off_t from_offset,
          struct fuse_file_info *from_fi, fuse_ino_t to, off_t to_offset,
          struct fuse_file_info *to_fi, size_t length, int flags),
         (req, from, from_offset, from_fi, to, to_offset, to_fi, length, flags))
 
-void past_fill_refused (struct fuse_lowlevel_ops *ops)
+void history_readonly_register (struct fuse_lowlevel_ops *ops)
 {
     ops->setattr = old_setattr;
     ops->mknod = old_mknod;

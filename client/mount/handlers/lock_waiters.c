@@ -17,14 +17,14 @@
 
 typedef struct waiter {
     lock_request_t request;
-    waiters_t *waiters;
+    lock_waiters_t *waiters;
     struct lock_queue *queue; /* NULL: not yet queued */
     bool busy;                /* a pass is trying it, and will reply */
     TAILQ_ENTRY (waiter) link;
 } waiter_t;
 
 typedef struct lock_queue {
-    waiters_t *waiters;
+    lock_waiters_t *waiters;
     uint64_t inode;
     TAILQ_HEAD (waiter_list, waiter) list; /* the oldest first */
     uint64_t due, interval;
@@ -33,7 +33,7 @@ typedef struct lock_queue {
 
 struct waiters {
     mount_t *mount;
-    thread_t *thread;
+    periodic_task_t *thread;
     pthread_mutex_t lock; /* of what follows, and of all queues */
     map_t *queues;        /* by inode */
     size_t running;
@@ -41,7 +41,7 @@ struct waiters {
 };
 
 /* With the lock. */
-static void free_if_unused (waiters_t *self, lock_queue_t *queue)
+static void free_if_unused (lock_waiters_t *self, lock_queue_t *queue)
 {
     if (!queue->running && TAILQ_EMPTY (&queue->list))
         free (map_remove (self->queues, queue->inode));
@@ -64,7 +64,7 @@ static bool conflicts (const dfs_lock_t *held, const dfs_lock_t *wanted)
 
 /* With the lock, which is released meanwhile. Sets *HELD to a lock that is held now.
  * Returns true if WAITER has its reply. */
-static bool try_waiter (waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
+static bool try_waiter (lock_waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
 {
     lock_request_t *request = &waiter->request;
 
@@ -88,7 +88,7 @@ static bool try_waiter (waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
 static void run_pass (void *arg)
 {
     lock_queue_t *queue = arg;
-    waiters_t *self = queue->waiters;
+    lock_waiters_t *self = queue->waiters;
     dfs_lock_t held = {.type = DFS_LOCK_NONE};
     waiter_t *next;
 
@@ -106,13 +106,13 @@ static void run_pass (void *arg)
     self->running--;
     free_if_unused (self, queue);
     pthread_mutex_unlock (&self->lock);
-    thread_wake (self->thread);
+    periodic_task_wake (self->thread);
 }
 
 /* --- scheduling --- */
 
 /* With the lock: a pass over QUEUE begins. A wake-up during the pass causes another. */
-static void begin_pass (waiters_t *self, lock_queue_t *queue, uint64_t now)
+static void begin_pass (lock_waiters_t *self, lock_queue_t *queue, uint64_t now)
 {
     queue->running = true;
     self->running++;
@@ -127,9 +127,9 @@ static void begin_pass (waiters_t *self, lock_queue_t *queue, uint64_t now)
 /* Starts a pass over the queue that has been due the longest. */
 static uint64_t schedule (void *arg)
 {
-    waiters_t *self = arg;
+    lock_waiters_t *self = arg;
     lock_queue_t *first = NULL, *queue;
-    uint64_t now = clock_mono (), wait = THREAD_SLEEPS;
+    uint64_t now = clock_mono (), wait = PERIODIC_TASK_SLEEP;
     size_t cursor = 0;
 
     pthread_mutex_lock (&self->lock);
@@ -143,7 +143,7 @@ static uint64_t schedule (void *arg)
         begin_pass (self, first, now);
     pthread_mutex_unlock (&self->lock);
     if (wait == 0)
-        tasks_start (self->mount->tasks, run_pass, first);
+        async_tasks_start (self->mount->tasks, run_pass, first);
     return wait;
 }
 
@@ -155,7 +155,7 @@ static void make_due (lock_queue_t *queue, uint64_t at)
     queue->interval = POLL_MIN;
 }
 
-void waiters_wake (waiters_t *self, const uint64_t *inodes, size_t n)
+void lock_waiters_wake (lock_waiters_t *self, const uint64_t *inodes, size_t n)
 {
     uint64_t now = clock_mono ();
     lock_queue_t *queue;
@@ -172,10 +172,10 @@ void waiters_wake (waiters_t *self, const uint64_t *inodes, size_t n)
         }
     pthread_mutex_unlock (&self->lock);
     if (any)
-        thread_wake (self->thread);
+        periodic_task_wake (self->thread);
 }
 
-void waiters_set_live (waiters_t *self, bool live)
+void lock_waiters_set_live (lock_waiters_t *self, bool live)
 {
     pthread_mutex_lock (&self->lock);
     self->live = live;
@@ -187,7 +187,7 @@ void waiters_set_live (waiters_t *self, bool live)
 static void interrupt (fuse_req_t req, void *arg)
 {
     waiter_t *waiter = arg;
-    waiters_t *self = waiter->waiters;
+    lock_waiters_t *self = waiter->waiters;
 
     (void)req;
     pthread_mutex_lock (&self->lock);
@@ -206,7 +206,7 @@ static void interrupt (fuse_req_t req, void *arg)
 
 /* With the lock. The lock may have been released since the first try, so a pass follows
  * soon. */
-static void enqueue (waiters_t *self, waiter_t *waiter)
+static void enqueue (lock_waiters_t *self, waiter_t *waiter)
 {
     uint64_t inode = waiter->request.handle->file->node->inode;
     lock_queue_t *queue = map_get (self->queues, inode);
@@ -222,7 +222,7 @@ static void enqueue (waiters_t *self, waiter_t *waiter)
     make_due (queue, clock_mono () + POLL_MIN / 2);
 }
 
-void waiters_add (waiters_t *self, const lock_request_t *request)
+void lock_waiters_add (lock_waiters_t *self, const lock_request_t *request)
 {
     waiter_t *waiter = memory_zalloc (sizeof *waiter);
 
@@ -235,7 +235,7 @@ void waiters_add (waiters_t *self, const lock_request_t *request)
         enqueue (self, waiter);
     pthread_mutex_unlock (&self->lock);
     if (!interrupted) {
-        thread_wake (self->thread);
+        periodic_task_wake (self->thread);
         return;
     }
     fuse_req_interrupt_func (request->req, NULL, NULL);
@@ -245,18 +245,18 @@ void waiters_add (waiters_t *self, const lock_request_t *request)
 
 /* --- life cycle --- */
 
-waiters_t *waiters_new (mount_t *mount)
+lock_waiters_t *lock_waiters_new (mount_t *mount)
 {
-    waiters_t *self = memory_zalloc (sizeof *self);
+    lock_waiters_t *self = memory_zalloc (sizeof *self);
 
     self->mount = mount;
     pthread_mutex_init (&self->lock, NULL);
     self->queues = map_new (0);
-    self->thread = thread_new (mount->dfs, schedule, self);
+    self->thread = periodic_task_new (mount->dfs, schedule, self);
     return self;
 }
 
-size_t waiters_stop (waiters_t *self)
+size_t lock_waiters_stop (lock_waiters_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->stopped = true;
@@ -277,13 +277,13 @@ static void fail_queue (void *arg)
     free (queue);
 }
 
-void waiters_destroy (waiters_t **self_p)
+void lock_waiters_destroy (lock_waiters_t **self_p)
 {
-    waiters_t *self = *self_p;
+    lock_waiters_t *self = *self_p;
 
     if (!self)
         return;
-    thread_destroy (&self->thread);
+    periodic_task_destroy (&self->thread);
     map_destroy (&self->queues, fail_queue);
     pthread_mutex_destroy (&self->lock);
     free (self);

@@ -8,17 +8,17 @@
 
 #include "client/mount/handlers/locks.h"
 
-waiters_t *waiters_new (mount_t *mount);
+lock_waiters_t *lock_waiters_new (mount_t *mount);
 /* Starts no more tries. Returns the number of those that are still running. */
-size_t waiters_stop (waiters_t *self);
+size_t lock_waiters_stop (lock_waiters_t *self);
 /* Fails the requests that are left. No task may be running. */
-void waiters_destroy (waiters_t **self_p);
+void lock_waiters_destroy (lock_waiters_t **self_p);
 
 /* Copies REQUEST, and replies to it when it is granted, fails or is interrupted. */
-void waiters_add (waiters_t *self, const lock_request_t *request);
+void lock_waiters_add (lock_waiters_t *self, const lock_request_t *request);
 /* The locks of N INODES may have changed; with N 0, those of any inode. */
-void waiters_wake (waiters_t *self, const uint64_t *inodes, size_t n);
+void lock_waiters_wake (lock_waiters_t *self, const uint64_t *inodes, size_t n);
 /* LIVE: the cluster reports other clients' changes, so that polling can be rare. */
-void waiters_set_live (waiters_t *self, bool live);
+void lock_waiters_set_live (lock_waiters_t *self, bool live);
 
 #endif

@@ -12,30 +12,30 @@
 /* The next holder may open any file that this one has closed. */
 static void wait_for_closed_files (const mount_t *mount)
 {
-    if (mount->behind)
-        behind_drain (mount->behind);
+    if (mount->close_behind)
+        close_behind_drain (mount->close_behind);
 }
 
-int locks_release (work_t *work, handle_t *handle)
+int locks_release (request_t *work, handle_t *handle)
 {
     open_file_t *file = handle->file;
     bool commit = handle_commits (handle);
 
     wait_for_closed_files (work->mount);
-    int rc = work_lock (work, &file->releasing);
+    int rc = request_lock (work, &file->releasing);
     if (rc < 0)
         return rc;
-    rc = opens_release_locks (work->mount->opens, file, commit, &work->err);
+    rc = open_files_release_locks (work->mount->open_files, file, commit, &work->err);
     pthread_mutex_unlock (&file->releasing);
     if (rc == 0)
         handle->wrote = false;
-    waiters_wake (work->mount->waiters, &file->node->inode, 1);
+    lock_waiters_wake (work->mount->waiters, &file->node->inode, 1);
     return rc;
 }
 
 /* Sends LOCK to the cluster. If it gives up bytes that OWNER may have written, the file
  * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. */
-static int send_lock (work_t *work, handle_t *handle, const owner_t *owner,
+static int send_lock (request_t *work, handle_t *handle, const lock_owner_t *owner,
                       dfs_lock_t *lock)
 {
     bool unlocks = lock->type == DFS_LOCK_NONE;
@@ -44,7 +44,7 @@ static int send_lock (work_t *work, handle_t *handle, const owner_t *owner,
 
     if (gives_up && (owner->exclusive || handle_commits (handle))) {
         wait_for_closed_files (work->mount);
-        synced = files_commit (work, handle);
+        synced = file_io_commit (work, handle);
     }
     /* After DFS_ESTALE the changes can never be committed. */
     if (synced < 0 && !(synced == DFS_ESTALE && unlocks))
@@ -53,29 +53,29 @@ static int send_lock (work_t *work, handle_t *handle, const owner_t *owner,
         dfs_lock (work->mount->dfs, work->node->inode, lock, false, false, &work->err);
     if (rc < 0)
         return rc;
-    owners_note (&handle->file->owners, lock, handle);
+    lock_owners_granted (&handle->file->owners, lock, handle);
     if (gives_up)
-        waiters_wake (work->mount->waiters, &work->node->inode, 1);
+        lock_waiters_wake (work->mount->waiters, &work->node->inode, 1);
     return synced;
 }
 
-static int unlock_all (work_t *work, const lock_request_t *request,
-                       const owner_t *owner)
+static int unlock_all (request_t *work, const lock_request_t *request,
+                       const lock_owner_t *owner)
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
 
     return send_lock (work, request->handle, owner, &all);
 }
 
-static int try_lock (work_t *work, lock_request_t *request)
+static int try_lock (request_t *work, lock_request_t *request)
 {
     open_file_t *file = request->handle->file;
     /* A program that has just closed the file expects its locks to be gone. */
-    int rc = work_lock (work, &file->releasing);
+    int rc = request_lock (work, &file->releasing);
 
     if (rc < 0)
         return rc;
-    const owner_t owner = owners_claim (&file->owners, &request->lock, request->handle);
+    const lock_owner_t owner = lock_owners_claim (&file->owners, &request->lock, request->handle);
     pthread_mutex_unlock (&file->releasing);
     request->blocker = request->lock;
     rc = send_lock (work, request->handle, &owner, &request->blocker);
@@ -87,7 +87,7 @@ static int try_lock (work_t *work, lock_request_t *request)
     }
     if (rc < 0 || request->lock.type == DFS_LOCK_NONE)
         return rc;
-    rc = opens_refresh (work->mount->opens, file, 0, &work->err);
+    rc = open_files_refresh (work->mount->open_files, file, 0, &work->err);
     if (rc < 0 && !owner.holds)
         unlock_all (work, request, &owner);
     return rc;
@@ -95,11 +95,11 @@ static int try_lock (work_t *work, lock_request_t *request)
 
 int locks_try (lock_request_t *request)
 {
-    work_t work;
+    request_t work;
 
-    work_begin_cancelable (&work, request->req, request->id, &request->interrupted);
+    request_begin_cancelable (&work, request->req, request->id, &request->interrupted);
     int rc = try_lock (&work, request);
-    work_end (&work);
+    request_end (&work);
     return rc;
 }
 
@@ -118,7 +118,7 @@ void locks_reply (const lock_request_t *request, int code)
 
     if (code == 0 && request->lock.type != DFS_LOCK_NONE) {
         dfs_file_stat (file->file, &attr, NULL);
-        if (!nodes_cache_is (mount->nodes, file->node, attr.version)) {
+        if (!node_table_is_cached (mount->nodes, file->node, attr.version)) {
             invalidate_pages (file->node, attr.version, request->req, NULL);
             return;
         }
@@ -145,7 +145,7 @@ static void serve (lock_request_t *request)
     int rc = locks_try (request);
     fuse_req_interrupt_func (request->req, NULL, NULL);
     if (rc == DFS_EINUSE && request->waits)
-        waiters_add (mount->waiters, request);
+        lock_waiters_add (mount->waiters, request);
     else
         locks_reply (request, rc);
 }
@@ -189,13 +189,13 @@ static void do_flock (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi, 
 static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
                       struct flock *lock)
 {
-    work_t work;
+    request_t work;
     dfs_lock_t wanted = lock_of (lock, fi->lock_owner);
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     int rc =
         dfs_lock (work.mount->dfs, work.node->inode, &wanted, false, true, &work.err);
-    work_end (&work);
+    request_end (&work);
     if (rc < 0 && rc != DFS_EINUSE) {
         fuse_reply_err (req, errno_of (rc));
         return;
@@ -210,7 +210,7 @@ static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
     fuse_reply_lock (req, &found);
 }
 
-void locks_fill (struct fuse_lowlevel_ops *ops)
+void locks_register (struct fuse_lowlevel_ops *ops)
 {
     ops->getlk = do_getlk;
     ops->setlk = do_setlk;

@@ -23,6 +23,6 @@ int locks_try (lock_request_t *request);
 /* Replies with CODE, the result of the last try. */
 void locks_reply (const lock_request_t *request, int code);
 /* HANDLE is being closed: commits, and releases the abandoned locks of its file. */
-int locks_release (work_t *work, handle_t *handle);
+int locks_release (request_t *work, handle_t *handle);
 
 #endif

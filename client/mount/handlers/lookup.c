@@ -8,24 +8,24 @@
 /* Asks the cluster for AT. A name must not count as missing because the kernel has
  * reached its directory by an outdated path, so the same request checks that path:
  * DFS_ESTALE if it now leads elsewhere. */
-static int ask (work_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
+static int ask (request_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
 {
     mount_t *mount = work->mount;
-    const asked_t asked = known_ask (mount->known);
+    const name_cache_stamp_t asked = name_cache_stamp (mount->known);
     uint64_t parent = at.inode;
     cached_path_t path;
 
-    bool outdated = !nodes_path (mount->nodes, work->node, &path);
+    bool outdated = !node_table_cached_path (mount->nodes, work->node, &path);
     bool cached = !second_walk && (outdated || *path.at.path);
     int rc = cached
                  ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &work->err)
                  : dfs_at_stat (mount->dfs, at, false, attr, &work->err);
     if (rc == 0 || rc == DFS_ENOENT)
-        known_add (mount->known, &asked, at, rc == 0 ? attr : NULL);
+        name_cache_add (mount->known, &asked, at, rc == 0 ? attr : NULL);
     if (rc != DFS_ENOENT && rc != DFS_ESTALE)
         return rc;
     /* The kernel ignores the error of a revalidation, and looks the name up again. */
-    if (nodes_moved (mount->nodes, at, NULL))
+    if (node_table_move_name (mount->nodes, at, NULL))
         return DFS_ENOENT;
     /* A directory that was removed has no names. */
     return cached && (outdated || parent != at.inode) ? DFS_ESTALE : DFS_ENOENT;
@@ -33,49 +33,49 @@ static int ask (work_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
 
 static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-    work_t work;
+    request_t work;
     struct fuse_entry_param entry;
     dfs_attr_t attr = {0};
     int rc = 0;
 
-    work_begin (&work, req, parent);
+    request_begin (&work, req, parent);
     mount_t *mount = work.mount;
     dfs_at_t at = at_name (work.node, name);
-    bool second_walk = retry_lookup (mount->retries, work.caller, at);
-    uint64_t age = second_walk ? UINT64_MAX : known_find (mount->known, at, &attr);
+    bool second_walk = walk_retry_lookup (mount->walk_retry, work.caller, at);
+    uint64_t age = second_walk ? UINT64_MAX : name_cache_find (mount->known, at, &attr);
     if (age == UINT64_MAX) {
         rc = ask (&work, at, second_walk, &attr);
         age = 0;
     } else
-        mount->counts.known++;
-    bool renamed = rc == 0 && fill_entry (mount, at, attr, mount->keep - age, &entry);
+        mount->counters.known++;
+    bool renamed = rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
     node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
     /* This may be the target of a rename whose source the kernel has taken from its
      * cache. It would find one file under both names, and report success without a
      * request. */
     if (renamed && !second_walk) {
-        nodes_put (mount->nodes, node, 1);
+        node_table_put (mount->nodes, node, 1);
         node = NULL;
         rc = DFS_ESTALE;
     }
     if (second_walk)
-        retry_found (mount->retries, work.caller, node,
+        walk_retry_found (mount->walk_retry, work.caller, node,
                      !node || !(S_ISDIR (attr.mode) || S_ISLNK (attr.mode)));
     if (node)
-        work_answer_entry (&work, &entry);
+        request_reply_entry (&work, &entry);
     else if (rc == DFS_ESTALE)
-        work_retry (&work, NULL, 2);
+        request_reply_retry (&work, NULL, 2);
     else
-        work_answer (&work, rc);
+        request_reply (&work, rc);
 }
 
 /* Returns DFS_ESTALE if the kernel may have reached the symlink by an outdated name. */
-static int check_symlink (work_t *work)
+static int check_symlink (request_t *work)
 {
     cached_path_t path;
     dfs_attr_t attr;
 
-    if (!nodes_path (work->mount->nodes, work->node, &path))
+    if (!node_table_cached_path (work->mount->nodes, work->node, &path))
         return DFS_ESTALE;
     if (!*path.at.path)
         return 0;
@@ -86,7 +86,7 @@ static int check_symlink (work_t *work)
 }
 
 /* With HISTORY, it also finds the target of a symlink that has just been removed. */
-static int load_target (work_t *work, bool history)
+static int load_target (request_t *work, bool history)
 {
     char target[PATH_MAX + 1];
     dfs_attr_t attr;
@@ -94,34 +94,34 @@ static int load_target (work_t *work, bool history)
                                  PATH_MAX, &work->err);
 
     if (n == DFS_ESTALE && history) {
-        nodes_recall (work->mount->nodes, work->node, &attr);
-        n = past_readlink (work, attr.version, target);
+        node_table_last_attr (work->mount->nodes, work->node, &attr);
+        n = history_reader_readlink (work, attr.version, target);
     }
     if (n < 0)
         return (int)n;
     target[n < PATH_MAX ? n : PATH_MAX] = 0;
-    nodes_target (work->mount->nodes, work->node, target);
+    node_table_symlink_target (work->mount->nodes, work->node, target);
     return 0;
 }
 
 static void do_readlink (fuse_req_t req, fuse_ino_t id)
 {
-    work_t work;
+    request_t work;
 
-    work_begin (&work, req, id);
-    nodes_t *nodes = work.mount->nodes;
+    request_begin (&work, req, id);
+    node_table_t *nodes = work.mount->nodes;
     bool second_walk =
-        retry_reached (work.mount->retries, work.caller, work.node, false);
+        walk_retry_reached (work.mount->walk_retry, work.caller, work.node, false);
     int rc = second_walk ? 0 : check_symlink (&work);
-    if (rc == 0 && !nodes_target (nodes, work.node, NULL))
+    if (rc == 0 && !node_table_symlink_target (nodes, work.node, NULL))
         rc = load_target (&work, second_walk);
     if (rc == DFS_ESTALE && !second_walk)
-        work_retry (&work, work.node, 2);
+        request_reply_retry (&work, work.node, 2);
     else if (rc < 0)
-        work_answer (&work, rc);
+        request_reply (&work, rc);
     else {
-        work_end (&work);
-        fuse_reply_readlink (req, nodes_target (nodes, work.node, NULL));
+        request_end (&work);
+        fuse_reply_readlink (req, node_table_symlink_target (nodes, work.node, NULL));
     }
 }
 
@@ -129,11 +129,11 @@ static void do_forget (fuse_req_t req, fuse_ino_t id, uint64_t count)
 {
     const mount_t *mount = fuse_req_userdata (req);
 
-    nodes_put (mount->nodes, node_of (mount, id), count);
+    node_table_put (mount->nodes, node_of (mount, id), count);
     fuse_reply_none (req);
 }
 
-void lookups_fill (struct fuse_lowlevel_ops *ops)
+void lookup_register (struct fuse_lowlevel_ops *ops)
 {
     ops->lookup = do_lookup;
     ops->readlink = do_readlink;

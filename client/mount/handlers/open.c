@@ -16,7 +16,7 @@
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
 
 /* Takes OPENED as the file of NODE, unless another thread has opened that meanwhile. */
-static int add_file (work_t *work, node_t *node, dfs_file_t *opened,
+static int add_file (request_t *work, node_t *node, dfs_file_t *opened,
                      open_file_t **file_p)
 {
     dfs_attr_t attr;
@@ -26,22 +26,22 @@ static int add_file (work_t *work, node_t *node, dfs_file_t *opened,
         dfs_file_close (&opened);
         return DFS_ESTALE;
     }
-    *file_p = opens_add (work->mount->opens, node, opened, work->since);
-    return opens_catch_up (*file_p, &attr, &work->err);
+    *file_p = open_files_add (work->mount->open_files, node, opened, work->since);
+    return open_files_catch_up (*file_p, &attr, &work->err);
 }
 
 /* Opens NODE, even if it has just lost its name: a fresh lookup has led to it. */
-static int open_node (work_t *work, node_t *node, open_file_t **file_p)
+static int open_node (request_t *work, node_t *node, open_file_t **file_p)
 {
-    *file_p = opens_find (work->mount->opens, node);
+    *file_p = open_files_find (work->mount->open_files, node);
     if (*file_p)
-        return opens_refresh (work->mount->opens, *file_p, 0, &work->err);
+        return open_files_refresh (work->mount->open_files, *file_p, 0, &work->err);
     dfs_file_t *opened = dfs_file_open_last (work->mount->dfs, node->inode, &work->err);
     return opened ? add_file (work, node, opened, file_p) : work->err.code;
 }
 
 /* Checks that AT leads to FILE, which is open already, and brings FILE up to date. */
-static int check_open (work_t *work, dfs_at_t at, open_file_t *file)
+static int check_open (request_t *work, dfs_at_t at, open_file_t *file)
 {
     dfs_attr_t current, open;
     int rc = dfs_at_stat (work->mount->dfs, at, false, &current, &work->err);
@@ -52,19 +52,19 @@ static int check_open (work_t *work, dfs_at_t at, open_file_t *file)
     /* Its descriptors keep the old content, or their errors; this one gets a new node.
      */
     if (current.generation > open.generation || dfs_file_lost_locks (file->file)) {
-        nodes_retire (work->mount->nodes, file->node);
+        node_table_retire (work->mount->nodes, file->node);
         return DFS_ESTALE;
     }
-    return opens_catch_up (file, &current, &work->err);
+    return open_files_catch_up (file, &current, &work->err);
 }
 
 /* The kernel has checked the caller's permissions against the attributes that it has.
  */
-static bool has_checked_permissions (const work_t *work, const open_file_t *file)
+static bool has_checked_permissions (const request_t *work, const open_file_t *file)
 {
     dfs_attr_t checked, current;
 
-    nodes_recall (work->mount->nodes, work->node, &checked);
+    node_table_last_attr (work->mount->nodes, work->node, &checked);
     dfs_file_stat (file->file, &current, NULL);
     return checked.mode == current.mode && checked.uid == current.uid &&
            checked.gid == current.gid;
@@ -72,15 +72,15 @@ static bool has_checked_permissions (const work_t *work, const open_file_t *file
 
 /* Opens the request's node by the path that the kernel has cached, in one round trip.
  * DFS_ESTALE: the kernel has relied on something outdated. */
-static int open_path (work_t *work, open_file_t **file_p)
+static int open_path (request_t *work, open_file_t **file_p)
 {
     mount_t *mount = work->mount;
     cached_path_t path;
     int rc;
 
-    if (!nodes_path (mount->nodes, work->node, &path))
+    if (!node_table_cached_path (mount->nodes, work->node, &path))
         return DFS_ESTALE;
-    *file_p = opens_find (mount->opens, work->node);
+    *file_p = open_files_find (mount->open_files, work->node);
     if (*file_p)
         rc = check_open (work, path.at, *file_p);
     else {
@@ -95,17 +95,17 @@ static int open_path (work_t *work, open_file_t **file_p)
 
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
  * they are of the current version. */
-static int make_handle (work_t *work, open_file_t *file, bool truncate,
+static int make_handle (request_t *work, open_file_t *file, bool truncate,
                         struct fuse_file_info *fi)
 {
     dfs_attr_t attr, reported;
 
     if (truncate) {
-        file->written = file->anew = true;
+        file->written = file->rewriting = true;
         int rc = dfs_file_truncate (file->file, 0, &work->err);
         if (rc < 0)
             return rc;
-        privileges_drop (work->req, file);
+        setid_clear (work->req, file);
     }
     dfs_file_stat (file->file, &attr, NULL);
     handle_t *handle = memory_zalloc (sizeof *handle);
@@ -115,8 +115,8 @@ static int make_handle (work_t *work, open_file_t *file, bool truncate,
     handle->version = attr.version;
     fi->fh = (uintptr_t)handle;
     fi->keep_cache =
-        !file->written && nodes_cache_is (work->mount->nodes, file->node, attr.version);
-    nodes_recall (work->mount->nodes, file->node, &reported);
+        !file->written && node_table_is_cached (work->mount->nodes, file->node, attr.version);
+    node_table_last_attr (work->mount->nodes, file->node, &reported);
     /* The size that the kernel knows limits its reads. */
     if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
         invalidate_attr (work->mount, file->node);
@@ -126,31 +126,31 @@ static int make_handle (work_t *work, open_file_t *file, bool truncate,
 /* The caller was interrupted, so the kernel will not release the handle. */
 static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
 {
-    opens_put (mount->opens, handle_of (fi->fh)->file);
+    open_files_put (mount->open_files, handle_of (fi->fh)->file);
     free (handle_of (fi->fh));
 }
 
 static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     open_file_t *file = NULL;
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     mount_t *mount = work.mount;
-    readahead_widen (&mount->readahead);
-    bool second_walk = retry_reached (mount->retries, work.caller, work.node, true);
+    readahead_raise (&mount->readahead);
+    bool second_walk = walk_retry_reached (mount->walk_retry, work.caller, work.node, true);
     int rc =
         second_walk ? open_node (&work, work.node, &file) : open_path (&work, &file);
     if (rc == 0)
         rc = make_handle (&work, file, fi->flags & O_TRUNC, fi);
     if (rc < 0 && file)
-        opens_put (mount->opens, file);
+        open_files_put (mount->open_files, file);
     if (rc == DFS_ESTALE && !second_walk)
-        work_retry (&work, work.node, 1);
+        request_reply_retry (&work, work.node, 1);
     else if (rc < 0)
-        work_answer (&work, rc);
+        request_reply (&work, rc);
     else {
-        work_end (&work);
+        request_end (&work);
         if (fuse_reply_open (req, fi) < 0)
             drop_handle (mount, fi);
     }
@@ -166,7 +166,7 @@ typedef struct created {
     bool existed;
 } created_t;
 
-static int create_new (work_t *work, dfs_at_t at, mode_t mode, created_t *out)
+static int create_new (request_t *work, dfs_at_t at, mode_t mode, created_t *out)
 {
     mount_t *mount = work->mount;
     const struct fuse_ctx *caller = fuse_req_ctx (work->req);
@@ -175,48 +175,48 @@ static int create_new (work_t *work, dfs_at_t at, mode_t mode, created_t *out)
     dfs_file_t *made =
         dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL, &attr, &work->err);
 
-    known_forget (mount->known, at.inode);
-    known_forget_name (mount->known, at);
+    name_cache_invalidate (mount->known, at.inode);
+    name_cache_invalidate_name (mount->known, at);
     if (!made) {
-        parents_forget (mount->parents, at.inode);
+        dir_attr_cache_invalidate (mount->dir_attr_cache, at.inode);
         return work->err.code;
     }
     dfs_file_stat (made, &attr, NULL);
-    parents_add (mount->parents, at.inode, &attr);
-    fill_entry (mount, at, attr, mount->keep, &out->entry);
+    dir_attr_cache_note_create (mount->dir_attr_cache, at.inode, &attr);
+    entry_fill (mount, at, attr, mount->cache_ns, &out->entry);
     out->node = node_of (mount, out->entry.ino);
-    out->file = opens_add (mount->opens, out->node, made, work->since);
+    out->file = open_files_add (mount->open_files, out->node, made, work->since);
     out->file->written = true; /* or soon */
     return 0;
 }
 
 /* Opens the file that another machine has created since the kernel's lookup. The kernel
  * skips its permission check after a create, so this function does it. */
-static int open_existing (work_t *work, dfs_at_t at, int flags, created_t *out)
+static int open_existing (request_t *work, dfs_at_t at, int flags, created_t *out)
 {
     mount_t *mount = work->mount;
     struct stat dir, file;
     dfs_attr_t attr;
 
-    nodes_recall (mount->nodes, work->node, &attr);
-    fill_stat (mount, &attr, &dir);
+    node_table_last_attr (mount->nodes, work->node, &attr);
+    entry_fill_stat (mount, &attr, &dir);
     int rc = dfs_at_stat (mount->dfs, at, false, &attr, &work->err);
     if (rc < 0)
         return rc;
     if (!S_ISREG (attr.mode))
         return S_ISDIR (attr.mode) ? DFS_EISDIR : DFS_ESTALE;
-    fill_stat (mount, &attr, &file);
+    entry_fill_stat (mount, &attr, &file);
     if (!caller_may_open (work->req, &dir, &file, flags))
         return DFS_EPERM;
     out->existed = true;
-    fill_entry (mount, at, attr, 0, &out->entry);
+    entry_fill (mount, at, attr, 0, &out->entry);
     out->node = node_of (mount, out->entry.ino);
     return open_node (work, out->node, &out->file);
 }
 
 /* If the name exists after all, the kernel is asked to walk the path again and to open
  * the file with its own checks. It does that only once. */
-static int create (work_t *work, dfs_at_t at, mode_t mode, int flags, bool second_walk,
+static int create (request_t *work, dfs_at_t at, mode_t mode, int flags, bool second_walk,
                    created_t *out)
 {
     int rc = DFS_ENOENT;
@@ -233,32 +233,32 @@ static int create (work_t *work, dfs_at_t at, mode_t mode, int flags, bool secon
 static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
                        struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     created_t new = {0};
 
-    work_begin (&work, req, parent);
+    request_begin (&work, req, parent);
     mount_t *mount = work.mount;
-    bool second_walk = retry_reached (mount->retries, work.caller, NULL, true);
+    bool second_walk = walk_retry_reached (mount->walk_retry, work.caller, NULL, true);
     int rc =
         create (&work, at_name (work.node, name), mode, fi->flags, second_walk, &new);
     if (rc == 0)
         rc = make_handle (&work, new.file, new.existed && fi->flags &O_TRUNC, fi);
     if (rc < 0 && new.file)
-        opens_put (mount->opens, new.file);
+        open_files_put (mount->open_files, new.file);
     if (rc == DFS_ESTALE && !second_walk)
-        work_retry (&work, NULL, 1);
+        request_reply_retry (&work, NULL, 1);
     else if (rc < 0)
-        work_answer (&work, rc);
+        request_reply (&work, rc);
     else {
-        work_end (&work);
+        request_end (&work);
         if ((rc = fuse_reply_create (req, &new.entry, fi)) < 0)
             drop_handle (mount, fi);
     }
     if (rc < 0 && new.node)
-        nodes_put (mount->nodes, new.node, 1);
+        node_table_put (mount->nodes, new.node, 1);
 }
 
-void open_fill (struct fuse_lowlevel_ops *ops)
+void open_register (struct fuse_lowlevel_ops *ops)
 {
     ops->open = do_open;
     ops->create = do_create;

@@ -19,9 +19,9 @@
 
 typedef struct dir {
     pthread_mutex_t lock;
-    listed_t *listed;
+    readdir_index_t *listed;
     dfs_dir_t *cursor;        /* NULL: none yet */
-    asked_t asked;            /* when the cursor was opened */
+    name_cache_stamp_t asked;            /* when the cursor was opened */
     const dfs_entry_t *entry; /* the cursor's last; NULL: none */
     uint64_t from;          /* numbers from here up to the entry's have no names now */
     uint64_t next;          /* the entry's number plus 1 */
@@ -42,17 +42,17 @@ typedef struct reply {
 
 /* Opens the cursor before the name with NUMBER, or after the last one that is listed.
  */
-static int go_to (work_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
+static int go_to (request_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
 {
-    uint64_t count = listed_count (self->listed);
+    uint64_t count = readdir_index_count (self->listed);
     dfs_dir_options_t options = {.page = number < count ? PAGE_BACK : 0};
 
     dfs_dir_close (&self->cursor);
     self->entry = NULL;
     self->from = self->next = number < count ? number : count;
-    if (self->next > 0 && !(options.after = listed_get (self->listed, self->next - 1)))
+    if (self->next > 0 && !(options.after = readdir_index_get (self->listed, self->next - 1)))
         return DFS_EIO;
-    self->asked = known_ask (work->mount->known);
+    self->asked = name_cache_stamp (work->mount->known);
     self->cursor = dfs_dir_open (dfs, at_name (work->node, ""), &options, &work->err);
     return self->cursor ? 0 : work->err.code;
 }
@@ -61,8 +61,8 @@ static int go_to (work_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
  * numbered already; it is left out, as POSIX allows. */
 static int give_number (dir_t *self, const char *name)
 {
-    for (; self->next < listed_count (self->listed); self->next++) {
-        const char *listed = listed_get (self->listed, self->next);
+    for (; self->next < readdir_index_count (self->listed); self->next++) {
+        const char *listed = readdir_index_get (self->listed, self->next);
         if (!listed)
             return DFS_EIO;
         int order = strcmp (listed, name);
@@ -71,16 +71,16 @@ static int give_number (dir_t *self, const char *name)
         if (order == 0)
             break;
     }
-    if (self->next++ == listed_count (self->listed))
-        listed_add (self->listed, name);
+    if (self->next++ == readdir_index_count (self->listed))
+        readdir_index_add (self->listed, name);
     return 1;
 }
 
 /* Makes self->entry the first entry whose number is at least NUMBER. Returns 1, 0 at
  * the end, or an error. */
-static int find (work_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
+static int find (request_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
 {
-    if (work->node->origin.moment == PAST_DOORS) {
+    if (work->node->origin.time_id == TIME_ID_AT_DIR) {
         self->entry = number < self->n_snapshots ? &self->snapshots[number] : NULL;
         self->next = number + 1;
         return self->entry != NULL;
@@ -118,7 +118,7 @@ static int add_snapshot (const dfs_snapshot_t *snapshot, void *arg)
 static void free_dir (dir_t *self)
 {
     dfs_dir_close (&self->cursor);
-    listed_destroy (&self->listed);
+    readdir_index_destroy (&self->listed);
     for (size_t i = 0; i < self->n_snapshots; i++)
         free ((char *)(uintptr_t)self->snapshots[i].path);
     free (self->snapshots);
@@ -128,26 +128,26 @@ static void free_dir (dir_t *self)
 
 static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    work_t work;
+    request_t work;
     dir_t *self = memory_zalloc (sizeof *self);
     dfs_t *dfs;
     int rc = 0;
 
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     pthread_mutex_init (&self->lock, NULL);
-    self->listed = listed_new ();
-    if (work.node->origin.moment == PAST_DOORS &&
-        (rc = past_enter (&work, work.node->origin, &dfs)) == 0) {
+    self->listed = readdir_index_new ();
+    if (work.node->origin.time_id == TIME_ID_AT_DIR &&
+        (rc = history_reader_acquire (&work, work.node->origin, &dfs)) == 0) {
         rc = dfs_snapshots (dfs, add_snapshot, self, &work.err);
-        past_leave (&work, dfs);
+        history_reader_release (&work, dfs);
     }
     if (rc < 0) {
         free_dir (self);
-        work_answer (&work, rc);
+        request_reply (&work, rc);
         return;
     }
     fi->fh = (uintptr_t)self;
-    work_end (&work);
+    request_end (&work);
     if (fuse_reply_open (req, fi) < 0)
         free_dir (self); /* interrupted: nobody will release it */
 }
@@ -162,25 +162,25 @@ static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info 
 /* --- the reply --- */
 
 /* Returns a node for the kernel's caches, with a reference. */
-static node_t *make_entry (const work_t *work, const dir_t *self, const char *name,
+static node_t *make_entry (const request_t *work, const dir_t *self, const char *name,
                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
 {
     mount_t *mount = work->mount;
     /* All names are of the moment at which the first was asked for. */
     uint64_t age = clock_mono () - self->asked.at;
 
-    if (work->node->origin.moment != 0)
-        return past_fill_entry (mount, work->node->origin, attr, entry);
-    if (known_unchanged (mount->known, &self->asked, work->node->inode, attr->inode))
+    if (work->node->origin.time_id != 0)
+        return entry_fill_history (mount, work->node->origin, attr, entry);
+    if (name_cache_is_unchanged (mount->known, &self->asked, work->node->inode, attr->inode))
         age = 0;
-    fill_entry (mount, at_name (work->node, name), *attr,
-                age < mount->keep ? mount->keep - age : 0, entry);
+    entry_fill (mount, at_name (work->node, name), *attr,
+                age < mount->cache_ns ? mount->cache_ns - age : 0, entry);
     return node_of (mount, entry->ino);
 }
 
 /* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
  */
-static bool put (work_t *work, const dir_t *self, reply_t *reply, const char *name,
+static bool put (request_t *work, const dir_t *self, reply_t *reply, const char *name,
                  const dfs_attr_t *attr, uint64_t next)
 {
     struct fuse_entry_param entry = {0};
@@ -195,10 +195,10 @@ static bool put (work_t *work, const dir_t *self, reply_t *reply, const char *na
     if (reply->plus && next > FIRST && attr->inode != 0) {
         ARRAY_ROOM (reply->nodes, reply->cap_nodes, reply->n_nodes);
         reply->nodes[reply->n_nodes++] = make_entry (work, self, name, attr, &entry);
-    } else if (work->node->origin.moment != 0)
-        past_fill_stat (work->mount, work->node->origin, attr, &entry.attr);
+    } else if (work->node->origin.time_id != 0)
+        entry_fill_history_stat (work->mount, work->node->origin, attr, &entry.attr);
     else
-        fill_stat (work->mount, attr, &entry.attr);
+        entry_fill_stat (work->mount, attr, &entry.attr);
     if (reply->plus)
         fuse_add_direntry_plus (work->req, at, len, name, &entry, (off_t)next);
     else
@@ -208,7 +208,7 @@ static bool put (work_t *work, const dir_t *self, reply_t *reply, const char *na
 }
 
 /* Fills REPLY with entries from OFFSET on. Returns an error if one has ended that. */
-static int fill (work_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
+static int fill (request_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
 {
     const dfs_attr_t own = {.mode = S_IFDIR, .inode = work->node->inode};
 
@@ -220,8 +220,8 @@ static int fill (work_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t
         if (rc <= 0)
             return rc;
         const dfs_entry_t *entry = self->entry;
-        if (work->node->origin.moment == 0)
-            known_add (work->mount->known, &self->asked,
+        if (work->node->origin.time_id == 0)
+            name_cache_add (work->mount->known, &self->asked,
                        at_name (work->node, entry->path), &entry->attr);
         if (!put (work, self, reply, entry->path, &entry->attr, FIRST + self->next))
             return 0;
@@ -231,31 +231,31 @@ static int fill (work_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t
 static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                       struct fuse_file_info *fi, bool plus)
 {
-    work_t work;
+    request_t work;
     dir_t *self = (dir_t *)(uintptr_t)fi->fh;
     reply_t reply = {.plus = plus, .buf = malloc (size), .size = size};
     dfs_t *dfs;
 
     assert (reply.buf);
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     pthread_mutex_lock (&self->lock);
     if (offset == 0) { /* rewinddir: the directory is read as it is now */
         dfs_dir_close (&self->cursor);
-        listed_destroy (&self->listed);
-        self->listed = listed_new ();
+        readdir_index_destroy (&self->listed);
+        self->listed = readdir_index_new ();
     }
-    int rc = past_enter (&work, work.node->origin, &dfs);
+    int rc = history_reader_acquire (&work, work.node->origin, &dfs);
     if (rc == 0) {
         rc = fill (&work, self, dfs, &reply, (uint64_t)offset);
-        past_leave (&work, dfs);
+        history_reader_release (&work, dfs);
     }
     pthread_mutex_unlock (&self->lock);
-    work_end (&work);
+    request_end (&work);
     if (rc < 0 && reply.len == 0)
-        work_answer (&work, rc);
+        request_reply (&work, rc);
     else if (fuse_reply_buf (req, reply.buf, reply.len) < 0)
         for (size_t i = 0; i < reply.n_nodes; i++)
-            nodes_put (work.mount->nodes, reply.nodes[i], 1);
+            node_table_put (work.mount->nodes, reply.nodes[i], 1);
     free (reply.nodes);
     free (reply.buf);
 }
@@ -272,7 +272,7 @@ static void do_readdirplus (fuse_req_t req, fuse_ino_t id, size_t size, off_t of
     read_dir (req, id, size, offset, fi, true);
 }
 
-void dirs_fill (struct fuse_lowlevel_ops *ops)
+void readdir_register (struct fuse_lowlevel_ops *ops)
 {
     ops->opendir = do_opendir;
     ops->readdir = do_readdir;

@@ -14,7 +14,7 @@
 #include "common/units.h"
 
 #define NAME ".dfs-stats"
-#define INODE ((ino_t)PAST_DOORS << PAST_INODE)
+#define INODE ((ino_t)TIME_ID_AT_DIR << TIME_ID_SHIFT)
 
 static struct fuse_lowlevel_ops others; /* what serves all other nodes */
 
@@ -26,34 +26,34 @@ typedef struct text {
 
 static void write_text (const mount_t *mount, text_t *text)
 {
-    const counts_t *counts = &mount->counts;
+    const mount_counters_t *counters = &mount->counters;
     FILE *file = open_memstream (&text->data, &text->len);
 
     assert (file);
     metrics_one (file, "dfs_mount_requests_total", "counter",
                  "Number of FUSE requests received from the kernel.",
-                 (double)counts->requests);
+                 (double)counters->requests);
     metrics_one (file, "dfs_mount_request_seconds_total", "counter",
                  "Total time spent serving FUSE requests, in seconds.",
-                 (double)counts->ns / (double)SEC);
+                 (double)counters->ns / (double)SEC);
     metrics_one (
         file, "dfs_mount_failures_total", "counter",
         "Number of FUSE requests that failed with an input/output error (EIO).",
-        (double)counts->failures);
+        (double)counters->failures);
     metrics_one (file, "dfs_mount_read_bytes_total", "counter",
-                 "Bytes read by applications.", (double)counts->read);
+                 "Bytes read by applications.", (double)counters->read);
     metrics_one (file, "dfs_mount_written_bytes_total", "counter",
-                 "Bytes written by applications.", (double)counts->written);
+                 "Bytes written by applications.", (double)counters->written);
     metrics_one (file, "dfs_mount_names_known_total", "counter",
                  "Number of lookups served from the mount's cache without a request to "
                  "a broker.",
-                 (double)counts->known);
+                 (double)counters->known);
     metrics_process (file);
     fclose (file);
 }
 
 /* Its node is the .at of inode 0, which no directory has; so it cannot be changed. */
-static const origin_t origin = {.moment = PAST_DOORS};
+static const node_origin_t origin = {.time_id = TIME_ID_AT_DIR};
 
 static bool is_stats (fuse_req_t req, fuse_ino_t id)
 {
@@ -72,10 +72,10 @@ static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         return;
     }
     mount_t *mount = fuse_req_userdata (req);
-    node_t *node = nodes_get_past (mount->nodes, 0, origin);
+    node_t *node = node_table_get_history (mount->nodes, 0, origin);
     struct fuse_entry_param entry = {.ino = id_of (mount, node), .attr = attributes ()};
     if (fuse_reply_entry (req, &entry) < 0)
-        nodes_put (mount->nodes, node, 1);
+        node_table_put (mount->nodes, node, 1);
 }
 
 static void stats_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
@@ -140,7 +140,7 @@ static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_inf
     fuse_reply_err (req, 0);
 }
 
-void stats_fill (struct fuse_lowlevel_ops *ops)
+void stats_register (struct fuse_lowlevel_ops *ops)
 {
     others = *ops;
     ops->lookup = stats_lookup;

@@ -8,6 +8,6 @@
 
 /* Puts the file before what OPS serve. It is above the nodes of the past, so that what
  * refuses changes of those refuses it as well. */
-void stats_fill (struct fuse_lowlevel_ops *ops);
+void stats_register (struct fuse_lowlevel_ops *ops);
 
 #endif

@@ -19,29 +19,29 @@ static bool is_kept (const char *name)
 }
 
 /* Reads the attribute NAME of the request's node, or all names if NAME is NULL. */
-static ssize_t read_xattr (work_t *work, const char *name, char *buf, size_t size)
+static ssize_t read_xattr (request_t *work, const char *name, char *buf, size_t size)
 {
     const dfs_at_t at = at_name (work->node, "");
     dfs_t *dfs;
 
-    if (work->node->origin.moment == PAST_DOORS)
+    if (work->node->origin.time_id == TIME_ID_AT_DIR)
         return name ? DFS_ENOATTR : 0;
-    ssize_t n = past_enter (work, work->node->origin, &dfs);
+    ssize_t n = history_reader_acquire (work, work->node->origin, &dfs);
     if (n < 0)
         return n;
     n = name ? dfs_xattr_get (dfs, at, name, buf, size, &work->err)
              : dfs_xattr_list (dfs, at, buf, size, &work->err);
-    past_leave (work, dfs);
+    history_reader_release (work, dfs);
     return n;
 }
 
-static void answer_size (work_t *work, ssize_t n, const char *buf, size_t size)
+static void answer_size (request_t *work, ssize_t n, const char *buf, size_t size)
 {
     if (n < 0) {
-        work_answer (work, (int)n);
+        request_reply (work, (int)n);
         return;
     }
-    work_end (work);
+    request_end (work);
     if (size == 0)
         fuse_reply_xattr (work->req, (size_t)n);
     else if ((size_t)n > size)
@@ -52,7 +52,7 @@ static void answer_size (work_t *work, ssize_t n, const char *buf, size_t size)
 
 static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t size)
 {
-    work_t work;
+    request_t work;
 
     if (!is_kept (name)) {
         fuse_reply_err (req, EOPNOTSUPP);
@@ -60,7 +60,7 @@ static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t
     }
     char *buf = malloc (size + 1);
     assert (buf);
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     ssize_t n = read_xattr (&work, name, buf, size);
     answer_size (&work, n, buf, size);
     free (buf);
@@ -90,11 +90,11 @@ static ssize_t choose_names (fuse_req_t req, char *names, ssize_t n)
 
 static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
 {
-    work_t work;
+    request_t work;
     char *buf = malloc (XATTR_LIST_MAX);
 
     assert (buf);
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     ssize_t n = read_xattr (&work, NULL, buf, XATTR_LIST_MAX);
     if (n > 0)
         n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : choose_names (req, buf, n);
@@ -105,18 +105,18 @@ static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
 static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
                        const char *value, size_t size, int flags)
 {
-    work_t work;
+    request_t work;
 
     if (!is_kept (name)) {
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
-    work_begin (&work, req, id);
+    request_begin (&work, req, id);
     int rc = dfs_xattr_set (work.mount->dfs, at_name (work.node, ""), name, value, size,
                             flags, &work.err);
-    parents_forget (work.mount->parents, work.node->inode);
-    known_forget (work.mount->known, work.node->inode);
-    work_end (&work);
+    dir_attr_cache_invalidate (work.mount->dir_attr_cache, work.node->inode);
+    name_cache_invalidate (work.mount->known, work.node->inode);
+    request_end (&work);
     fuse_reply_err (req, rc == DFS_ETOOBIG ? ENOSPC : dfs_error_errno (rc));
 }
 
@@ -131,7 +131,7 @@ static void do_removexattr (fuse_req_t req, fuse_ino_t id, const char *name)
     set_xattr (req, id, name, NULL, 0, XATTR_REPLACE);
 }
 
-void xattrs_fill (struct fuse_lowlevel_ops *ops)
+void xattr_register (struct fuse_lowlevel_ops *ops)
 {
     ops->getxattr = do_getxattr;
     ops->listxattr = do_listxattr;

@@ -10,12 +10,12 @@
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id)
 {
-    return id == FUSE_ROOT_ID ? nodes_root (mount->nodes) : (node_t *)(uintptr_t)id;
+    return id == FUSE_ROOT_ID ? node_table_root (mount->nodes) : (node_t *)(uintptr_t)id;
 }
 
 fuse_ino_t id_of (const mount_t *mount, const node_t *node)
 {
-    return node == nodes_root (mount->nodes) ? FUSE_ROOT_ID : (uintptr_t)node;
+    return node == node_table_root (mount->nodes) ? FUSE_ROOT_ID : (uintptr_t)node;
 }
 
 dfs_at_t at_name (const node_t *parent, const char *name)
@@ -36,9 +36,9 @@ static struct timespec time_of (int64_t t)
                              .tv_nsec = rest < 0 ? rest + (int64_t)SEC : rest};
 }
 
-void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st)
+void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st)
 {
-    bool root = attr->inode == nodes_root (mount->nodes)->inode;
+    bool root = attr->inode == node_table_root (mount->nodes)->inode;
 
     memset (st, 0, sizeof *st);
     st->st_ino = root ? FUSE_ROOT_ID : attr->inode;
@@ -56,37 +56,37 @@ void fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st)
     st->st_ctim = time_of (attr->ctime_ns);
 }
 
-bool report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
+bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
 
     do {
         open_file_t *open =
-            S_ISREG (attr->mode) ? opens_find (mount->opens, node) : NULL;
+            S_ISREG (attr->mode) ? open_files_find (mount->open_files, node) : NULL;
         if (open) {
-            opens_catch_up (open, attr, NULL);
+            open_files_catch_up (open, attr, NULL);
             dfs_file_stat (open->file, attr, NULL);
         }
-        result = nodes_report (mount->nodes, node, attr, open != NULL);
+        result = node_table_report_attr (mount->nodes, node, attr, open != NULL);
         if (open)
-            opens_put (mount->opens, open);
+            open_files_put (mount->open_files, open);
     } while (result == REPORT_OPEN);
     return result == REPORT_OK;
 }
 
-bool fill_entry (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t keep,
+bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
                  struct fuse_entry_param *entry)
 {
-    renamed_t renamed;
-    node_t *node = nodes_get (mount->nodes, &attr, name, &renamed);
+    rename_effect_t renamed;
+    node_t *node = node_table_get (mount->nodes, &attr, name, &renamed);
 
     if (renamed.former.path)
         invalidate_name (mount, renamed.former);
-    bool cacheable = report_attr (mount, node, &attr);
+    bool cacheable = entry_report_attr (mount, node, &attr);
     memset (entry, 0, sizeof *entry);
-    fill_stat (mount, &attr, &entry->attr);
+    entry_fill_stat (mount, &attr, &entry->attr);
     entry->ino = id_of (mount, node);
-    entry->entry_timeout = seconds (keep);
-    entry->attr_timeout = cacheable ? seconds (keep) : 0;
+    entry->entry_timeout = seconds (cache_ns);
+    entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
     return renamed.refuse;
 }

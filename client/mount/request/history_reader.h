@@ -6,29 +6,29 @@
 
 #include "client/mount/mount.h"
 
-#define PAST_DOORS 0xffff /* the "moment" of the .at directories themselves */
-#define PAST_INODE 48     /* st_ino has the moment above so many bits of the inode */
+#define TIME_ID_AT_DIR 0xffff /* the "moment" of the .at directories themselves */
+#define TIME_ID_SHIFT 48     /* st_ino has the moment above so many bits of the inode */
 
 /* HOW and its texts are borrowed: a connection is made with it when somebody looks. */
-past_t *past_new (const dfs_options_t *how);
-void past_destroy (past_t **self_p);
+history_reader_t *history_reader_new (const dfs_options_t *how);
+void history_reader_destroy (history_reader_t **self_p);
 /* OPS serves what is now: makes it serve the past as well. */
-void past_fill (struct fuse_lowlevel_ops *ops);
+void history_register (struct fuse_lowlevel_ops *ops);
 
 /* Sets *DFS to the handle that reads at ORIGIN, which may be the present. The history
- * has one handle, which serves one request at a time: call past_leave after a success.
+ * has one handle, which serves one request at a time: call history_reader_release after a success.
  */
-int past_enter (work_t *work, origin_t origin, dfs_t **dfs);
-void past_leave (work_t *work, const dfs_t *dfs);
+int history_reader_acquire (request_t *work, node_origin_t origin, dfs_t **dfs);
+void history_reader_release (request_t *work, const dfs_t *dfs);
 /* As dfs_interrupt, for the handle of the history. */
-void past_interrupt (past_t *self, pthread_t thread);
+void history_reader_interrupt (history_reader_t *self, pthread_t thread);
 
 /* Fills ENTRY for ATTR at ORIGIN, and returns its node with a reference. */
-node_t *past_fill_entry (mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+node_t *entry_fill_history (mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
                          struct fuse_entry_param *entry);
-void past_fill_stat (const mount_t *mount, origin_t origin, const dfs_attr_t *attr,
+void entry_fill_history_stat (const mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
                      struct stat *st);
 /* As dfs_at_readlink of the request's node at VERSION, into PATH_MAX bytes. */
-ssize_t past_readlink (work_t *work, uint64_t version, char *target);
+ssize_t history_reader_readlink (request_t *work, uint64_t version, char *target);
 
 #endif

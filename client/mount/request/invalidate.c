@@ -25,7 +25,7 @@ static void drop_pages (void *arg)
     mount_t *mount = fuse_req_userdata (self->req);
 
     fuse_lowlevel_notify_inval_inode (mount->session, id_of (mount, self->node), 0, 0);
-    nodes_set_cache (mount->nodes, self->node, self->version);
+    node_table_set_cached (mount->nodes, self->node, self->version);
     if (self->has_stat)
         fuse_reply_attr (self->req, &self->st, 0);
     else
@@ -43,7 +43,7 @@ void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
         (drop_t){.node = node, .version = version, .req = req, .has_stat = st != NULL};
     if (st)
         self->st = *st;
-    tasks_start (mount->tasks, drop_pages, self);
+    async_tasks_start (mount->tasks, drop_pages, self);
 }
 
 typedef struct drop_name {
@@ -55,12 +55,12 @@ static void drop_name (void *arg)
 {
     drop_name_t *self = arg;
     mount_t *mount = self->mount;
-    node_t *parent = nodes_find (mount->nodes, self->at.inode);
+    node_t *parent = node_table_find (mount->nodes, self->at.inode);
 
     if (parent) {
         fuse_lowlevel_notify_inval_entry (mount->session, id_of (mount, parent),
                                           self->at.path, strlen (self->at.path));
-        nodes_put (mount->nodes, parent, 1);
+        node_table_put (mount->nodes, parent, 1);
     }
     free ((char *)(uintptr_t)self->at.path);
     free (self);
@@ -71,6 +71,6 @@ void invalidate_name (mount_t *mount, dfs_at_t former)
     drop_name_t *self = memory_zalloc (sizeof *self);
 
     *self = (drop_name_t){mount, former};
-    known_forget_name (mount->known, former);
-    tasks_start (mount->tasks, drop_name, self);
+    name_cache_invalidate_name (mount->known, former);
+    async_tasks_start (mount->tasks, drop_name, self);
 }

@@ -11,7 +11,7 @@
 
 #define CHECK_EVERY (200 * MS)
 
-void work_begin_cancelable (work_t *work, fuse_req_t req, fuse_ino_t id,
+void request_begin_cancelable (request_t *work, fuse_req_t req, fuse_ino_t id,
                             const atomic_bool *canceled)
 {
     memset (work, 0, sizeof *work);
@@ -25,61 +25,61 @@ void work_begin_cancelable (work_t *work, fuse_req_t req, fuse_ino_t id,
     watchdog_add (work->mount->watchdog, work);
 }
 
-void work_begin (work_t *work, fuse_req_t req, fuse_ino_t id)
+void request_begin (request_t *work, fuse_req_t req, fuse_ino_t id)
 {
-    work_begin_cancelable (work, req, id, NULL);
+    request_begin_cancelable (work, req, id, NULL);
 }
 
 /* The thread goes on with something else: nobody may interrupt that. */
-void work_end (work_t *work)
+void request_end (request_t *work)
 {
     if (work->since == 0)
         return;
     watchdog_remove (work->mount->watchdog, work);
-    work->mount->counts.requests++;
-    work->mount->counts.ns += clock_mono () - work->since;
+    work->mount->counters.requests++;
+    work->mount->counters.ns += clock_mono () - work->since;
     work->since = 0;
 }
 
-bool work_is_canceled (const work_t *work)
+bool request_is_canceled (const request_t *work)
 {
     return (work->canceled && *work->canceled) || caller_is_dying (work->caller);
 }
 
-int work_lock (const work_t *work, pthread_mutex_t *mutex)
+int request_lock (const request_t *work, pthread_mutex_t *mutex)
 {
     for (;;) {
         uint64_t end = clock_mono () + CHECK_EVERY;
         const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
         if (pthread_mutex_clocklock (mutex, CLOCK_MONOTONIC, &until) == 0)
             return 0;
-        if (work_is_canceled (work))
+        if (request_is_canceled (work))
             return DFS_ECANCELED;
     }
 }
 
-void work_answer (work_t *work, int code)
+void request_reply (request_t *work, int code)
 {
     int number = dfs_error_errno (code);
 
-    work_end (work);
-    work->mount->counts.failures += number == EIO;
+    request_end (work);
+    work->mount->counters.failures += number == EIO;
     if (number == ESTALE) /* the kernel will look the name up again */
-        known_forget (work->mount->known, work->node->inode);
+        name_cache_invalidate (work->mount->known, work->node->inode);
     fuse_reply_err (work->req, number);
 }
 
-void work_retry (work_t *work, const node_t *node, unsigned paths)
+void request_reply_retry (request_t *work, const node_t *node, unsigned paths)
 {
-    retry_begin (work->mount->retries, work->caller, node, paths);
-    work_answer (work, DFS_ESTALE);
+    walk_retry_begin (work->mount->walk_retry, work->caller, node, paths);
+    request_reply (work, DFS_ESTALE);
 }
 
-void work_answer_entry (work_t *work, const struct fuse_entry_param *entry)
+void request_reply_entry (request_t *work, const struct fuse_entry_param *entry)
 {
-    work_end (work);
+    request_end (work);
     if (fuse_reply_entry (work->req, entry) < 0)
-        nodes_put (work->mount->nodes, node_of (work->mount, entry->ino), 1);
+        node_table_put (work->mount->nodes, node_of (work->mount, entry->ino), 1);
 }
 
 bool is_path_error (int code)

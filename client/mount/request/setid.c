@@ -7,7 +7,7 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/invalidate.h"
 
-uint32_t privileges_none (uint32_t mode)
+uint32_t setid_strip (uint32_t mode)
 {
     if (S_ISDIR (mode))
         return mode;
@@ -15,19 +15,19 @@ uint32_t privileges_none (uint32_t mode)
     return mode & ~(uint32_t)(S_ISUID | (mode & S_IXGRP ? S_ISGID : 0));
 }
 
-bool privileges_stay (fuse_req_t req)
+bool setid_may_keep (fuse_req_t req)
 {
     return caller_has (req, CAP_FSETID);
 }
 
-void privileges_drop (fuse_req_t req, const open_file_t *file)
+void setid_clear (fuse_req_t req, const open_file_t *file)
 {
     dfs_attr_t attr;
 
     if (dfs_file_stat (file->file, &attr, NULL) < 0 ||
-        privileges_none (attr.mode) == attr.mode || privileges_stay (req))
+        setid_strip (attr.mode) == attr.mode || setid_may_keep (req))
         return;
-    attr.mode = privileges_none (attr.mode);
+    attr.mode = setid_strip (attr.mode);
     dfs_file_setattr (file->file, &attr, DFS_ATTR_MODE, NULL);
     invalidate_attr (fuse_req_userdata (req), file->node);
 }

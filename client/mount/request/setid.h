@@ -8,10 +8,10 @@
 #include "client/mount/mount.h"
 
 /* MODE without the bits that go. */
-uint32_t privileges_none (uint32_t mode);
+uint32_t setid_strip (uint32_t mode);
 /* Returns true if the caller of REQ may change a file's content without losing them. */
-bool privileges_stay (fuse_req_t req);
+bool setid_may_keep (fuse_req_t req);
 /* The caller of REQ has changed the content of FILE. */
-void privileges_drop (fuse_req_t req, const open_file_t *file);
+void setid_clear (fuse_req_t req, const open_file_t *file);
 
 #endif

@@ -12,9 +12,9 @@
 
 struct watchdog {
     mount_t *mount;
-    thread_t *thread;
+    periodic_task_t *thread;
     pthread_mutex_t lock;                /* of what follows */
-    TAILQ_HEAD (work_queue, work) works; /* the oldest first */
+    TAILQ_HEAD (request_queue, work) works; /* the oldest first */
     bool used;                           /* since the last tick */
     bool asleep;                         /* an idle mount does not wake up */
 };
@@ -22,7 +22,7 @@ struct watchdog {
 static uint64_t tick (void *arg)
 {
     watchdog_t *self = arg;
-    const work_t *work;
+    const request_t *work;
 
     pthread_mutex_lock (&self->lock);
     uint64_t now = clock_mono ();
@@ -30,15 +30,15 @@ static uint64_t tick (void *arg)
     {
         if (now - work->since < TICK)
             break;
-        if (work_is_canceled (work)) {
+        if (request_is_canceled (work)) {
             dfs_interrupt (self->mount->dfs, work->thread);
-            past_interrupt (self->mount->past, work->thread);
+            history_reader_interrupt (self->mount->past, work->thread);
         }
     }
     bool asleep = self->asleep = !self->used && TAILQ_EMPTY (&self->works);
     self->used = false;
     pthread_mutex_unlock (&self->lock);
-    return asleep ? THREAD_SLEEPS : TICK;
+    return asleep ? PERIODIC_TASK_SLEEP : TICK;
 }
 
 watchdog_t *watchdog_new (mount_t *mount)
@@ -48,7 +48,7 @@ watchdog_t *watchdog_new (mount_t *mount)
     self->mount = mount;
     pthread_mutex_init (&self->lock, NULL);
     TAILQ_INIT (&self->works);
-    self->thread = thread_new (mount->dfs, tick, self);
+    self->thread = periodic_task_new (mount->dfs, tick, self);
     return self;
 }
 
@@ -58,13 +58,13 @@ void watchdog_destroy (watchdog_t **self_p)
 
     if (!self)
         return;
-    thread_destroy (&self->thread);
+    periodic_task_destroy (&self->thread);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-void watchdog_add (watchdog_t *self, work_t *work)
+void watchdog_add (watchdog_t *self, request_t *work)
 {
     pthread_mutex_lock (&self->lock);
     TAILQ_INSERT_TAIL (&self->works, work, link);
@@ -73,10 +73,10 @@ void watchdog_add (watchdog_t *self, work_t *work)
     self->used = true;
     pthread_mutex_unlock (&self->lock);
     if (wake)
-        thread_wake (self->thread);
+        periodic_task_wake (self->thread);
 }
 
-void watchdog_remove (watchdog_t *self, work_t *work)
+void watchdog_remove (watchdog_t *self, request_t *work)
 {
     pthread_mutex_lock (&self->lock);
     TAILQ_REMOVE (&self->works, work, link);

@@ -18,23 +18,23 @@ typedef struct place {
     dfs_attr_t attr;
 } place_t;
 
-struct parents {
+struct dir_attr_cache {
     pthread_mutex_t lock;
     uint64_t changes; /* in any directory: places from before are too old */
     place_t places[PLACES];
 };
 
-parents_t *parents_new (void)
+dir_attr_cache_t *dir_attr_cache_new (void)
 {
-    parents_t *self = calloc (1, sizeof *self);
+    dir_attr_cache_t *self = calloc (1, sizeof *self);
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void parents_destroy (parents_t **self_p)
+void dir_attr_cache_destroy (dir_attr_cache_t **self_p)
 {
-    parents_t *self = *self_p;
+    dir_attr_cache_t *self = *self_p;
     if (!self)
         return;
     pthread_mutex_destroy (&self->lock);
@@ -42,7 +42,7 @@ void parents_destroy (parents_t **self_p)
     *self_p = NULL;
 }
 
-uint64_t parents_find (parents_t *self, uint64_t inode, dfs_attr_t *attr,
+uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t *attr,
                        uint64_t *changes)
 {
     uint64_t age = UINT64_MAX;
@@ -58,7 +58,7 @@ uint64_t parents_find (parents_t *self, uint64_t inode, dfs_attr_t *attr,
     return age;
 }
 
-void parents_note (parents_t *self, const dfs_attr_t *attr, uint64_t asked,
+void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t asked,
                    uint64_t changes)
 {
     pthread_mutex_lock (&self->lock);
@@ -73,7 +73,7 @@ void parents_note (parents_t *self, const dfs_attr_t *attr, uint64_t asked,
 }
 
 /* The entry that made it gave the directory its time, too. */
-void parents_add (parents_t *self, uint64_t inode, const dfs_attr_t *made)
+void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *made)
 {
     pthread_mutex_lock (&self->lock);
     place_t *place = &self->places[inode % PLACES];
@@ -86,7 +86,7 @@ void parents_add (parents_t *self, uint64_t inode, const dfs_attr_t *made)
     pthread_mutex_unlock (&self->lock);
 }
 
-void parents_forget (parents_t *self, uint64_t inode)
+void dir_attr_cache_invalidate (dir_attr_cache_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
     place_t *place = &self->places[inode % PLACES];

@@ -7,21 +7,21 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct parents parents_t;
+typedef struct dir_attr_cache dir_attr_cache_t;
 
-parents_t *parents_new (void);
-void parents_destroy (parents_t **self_p);
+dir_attr_cache_t *dir_attr_cache_new (void);
+void dir_attr_cache_destroy (dir_attr_cache_t **self_p);
 
 /* Returns how many ns ago the cluster told ATTR of directory INODE, or UINT64_MAX when
- * it must be asked. *CHANGES is for parents_note. */
-uint64_t parents_find (parents_t *self, uint64_t inode, dfs_attr_t *attr,
+ * it must be asked. *CHANGES is for dir_attr_cache_store. */
+uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t *attr,
                        uint64_t *changes);
 /* The cluster, asked after that and at ASKED (monotonic), told ATTR of a directory. */
-void parents_note (parents_t *self, const dfs_attr_t *attr, uint64_t asked,
+void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t asked,
                    uint64_t changes);
 /* MADE, no directory, got a name in directory INODE. */
-void parents_add (parents_t *self, uint64_t inode, const dfs_attr_t *made);
+void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *made);
 /* Something else happened to INODE, or in it; 0: to any directory. */
-void parents_forget (parents_t *self, uint64_t inode);
+void dir_attr_cache_invalidate (dir_attr_cache_t *self, uint64_t inode);
 
 #endif

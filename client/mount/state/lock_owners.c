@@ -5,43 +5,43 @@
 
 #include "common/memory.h"
 
-void owners_init (owners_t *self)
+void lock_owners_init (lock_owners_t *self)
 {
-    *self = (owners_t){0};
+    *self = (lock_owners_t){0};
     pthread_mutex_init (&self->lock, NULL);
 }
 
-void owners_clear (owners_t *self)
+void lock_owners_clear (lock_owners_t *self)
 {
     pthread_mutex_destroy (&self->lock);
     free (self->list);
 }
 
 /* With the lock. */
-static owner_t *find_or_add (owners_t *self, uint64_t id, bool flock)
+static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
 {
     for (size_t i = 0; i < self->n; i++)
         if (self->list[i].id == id && self->list[i].flock == flock)
             return &self->list[i];
     ARRAY_ROOM (self->list, self->cap, self->n);
-    self->list[self->n] = (owner_t){.id = id, .flock = flock};
+    self->list[self->n] = (lock_owner_t){.id = id, .flock = flock};
     return &self->list[self->n++];
 }
 
-owner_t owners_claim (owners_t *self, const dfs_lock_t *lock, const void *handle)
+lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
 {
     pthread_mutex_lock (&self->lock);
-    owner_t *owner = find_or_add (self, lock->owner, lock->flock);
+    lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
     owner->handle = handle;
-    owner_t copy = *owner;
+    lock_owner_t copy = *owner;
     pthread_mutex_unlock (&self->lock);
     return copy;
 }
 
-void owners_note (owners_t *self, const dfs_lock_t *lock, const void *handle)
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
 {
     pthread_mutex_lock (&self->lock);
-    owner_t *owner = find_or_add (self, lock->owner, lock->flock);
+    lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
     owner->handle = handle;
     if (lock->type != DFS_LOCK_NONE) {
         owner->holds = true;
@@ -51,13 +51,13 @@ void owners_note (owners_t *self, const dfs_lock_t *lock, const void *handle)
     pthread_mutex_unlock (&self->lock);
 }
 
-bool owners_abandon (owners_t *self, const dfs_lock_t *lock, const void *handle)
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
 {
     bool any = false;
 
     pthread_mutex_lock (&self->lock);
     for (size_t i = self->n; i-- > 0;) {
-        owner_t *owner = &self->list[i];
+        lock_owner_t *owner = &self->list[i];
         if (lock ? owner->id != lock->owner || owner->flock != lock->flock
                  : owner->handle != handle)
             continue;
@@ -70,7 +70,7 @@ bool owners_abandon (owners_t *self, const dfs_lock_t *lock, const void *handle)
     return any;
 }
 
-bool owners_any_abandoned (owners_t *self)
+bool lock_owners_any_abandoned (lock_owners_t *self)
 {
     bool any = false;
 
@@ -81,9 +81,9 @@ bool owners_any_abandoned (owners_t *self)
     return any;
 }
 
-owner_t *owners_take_abandoned (owners_t *self, size_t *n)
+lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n)
 {
-    owner_t *taken = NULL;
+    lock_owner_t *taken = NULL;
     size_t cap = 0;
 
     *n = 0;
@@ -99,10 +99,10 @@ owner_t *owners_take_abandoned (owners_t *self, size_t *n)
     return taken;
 }
 
-void owners_put_back (owners_t *self, const owner_t *owner)
+void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner)
 {
     pthread_mutex_lock (&self->lock);
-    owner_t *record = find_or_add (self, owner->id, owner->flock);
+    lock_owner_t *record = find_or_add (self, owner->id, owner->flock);
     record->holds = true;
     record->exclusive |= owner->exclusive;
     pthread_mutex_unlock (&self->lock);

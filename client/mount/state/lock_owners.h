@@ -14,31 +14,31 @@ typedef struct owner {
     bool holds;         /* it has been granted a lock since it last held none */
     bool exclusive;     /* … a write lock */
     const void *handle; /* that it used last; NULL: its locks are abandoned */
-} owner_t;
+} lock_owner_t;
 
 typedef struct owners {
     pthread_mutex_t lock;
-    owner_t *list;
+    lock_owner_t *list;
     size_t n, cap;
-} owners_t;
+} lock_owners_t;
 
-void owners_init (owners_t *self);
-void owners_clear (owners_t *self);
+void lock_owners_init (lock_owners_t *self);
+void lock_owners_clear (lock_owners_t *self);
 
 /* The owner of LOCK is about to send that request through HANDLE. Returns its record.
  * The kernel reuses the id of a closed file before the mount has learned of the close;
  * this call keeps that close from releasing the new owner's locks. */
-owner_t owners_claim (owners_t *self, const dfs_lock_t *lock, const void *handle);
+lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
 /* The cluster has granted LOCK, which may be an unlock. */
-void owners_note (owners_t *self, const dfs_lock_t *lock, const void *handle);
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
 
 /* Marks the locks of LOCK's owner as abandoned, or, if LOCK is NULL, those that were
  * taken through HANDLE. Returns true if there are any. */
-bool owners_abandon (owners_t *self, const dfs_lock_t *lock, const void *handle);
-bool owners_any_abandoned (owners_t *self);
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
+bool lock_owners_any_abandoned (lock_owners_t *self);
 /* Removes the owners of abandoned locks. Returns *N of them, to be freed. */
-owner_t *owners_take_abandoned (owners_t *self, size_t *n);
+lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n);
 /* Adds an owner again whose locks could not be released. */
-void owners_put_back (owners_t *self, const owner_t *owner);
+void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner);
 
 #endif

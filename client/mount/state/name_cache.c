@@ -19,13 +19,13 @@
 typedef struct place {
     uint64_t parent;
     char *name; /* NULL: none */
-    asked_t asked;
+    name_cache_stamp_t asked;
     uint64_t changed; /* changes there were when one of its names was changed here */
     dfs_attr_t attr;
 } place_t;
 
 struct known {
-    uint64_t keep;
+    uint64_t cache_ns;
     pthread_mutex_t lock; /* of what follows */
     bool live;            /* the cluster tells what others change */
     uint64_t heard;       /* it was there, and had told what was older */
@@ -42,7 +42,7 @@ static size_t place_of (uint64_t inode)
     return map_hash (inode) % PLACES;
 }
 
-static place_t *find (known_t *self, dfs_at_t at)
+static place_t *find (name_cache_t *self, dfs_at_t at)
 {
     uint64_t name = map_hash_bytes (at.path, strlen (at.path));
     return &self->places[map_hash (at.inode ^ name) % PLACES];
@@ -50,10 +50,10 @@ static place_t *find (known_t *self, dfs_at_t at)
 
 /* --- what others change --- */
 
-void known_changed (known_t *self, const uint64_t *inodes, size_t n, bool live)
+void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_t n, bool live)
 {
     pthread_mutex_lock (&self->lock);
-    self->live = live && self->keep > 0;
+    self->live = live && self->cache_ns > 0;
     self->changes++;
     if (n == 0)
         self->all = self->changes;
@@ -63,18 +63,18 @@ void known_changed (known_t *self, const uint64_t *inodes, size_t n, bool live)
     pthread_mutex_unlock (&self->lock);
 }
 
-known_t *known_new (uint64_t keep)
+name_cache_t *name_cache_new (uint64_t cache_ns)
 {
-    known_t *self = calloc (1, sizeof *self);
+    name_cache_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->keep = keep;
+    self->cache_ns = cache_ns;
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void known_destroy (known_t **self_p)
+void name_cache_destroy (name_cache_t **self_p)
 {
-    known_t *self = *self_p;
+    name_cache_t *self = *self_p;
     if (!self)
         return;
     for (size_t i = 0; i < PLACES; i++)
@@ -88,7 +88,7 @@ void known_destroy (known_t **self_p)
 
 /* The cluster has told of no change of INODE, or of the names in PARENT, since ASKED.
  */
-static bool is_unchanged (const known_t *self, const asked_t *asked, uint64_t parent,
+static bool is_unchanged (const name_cache_t *self, const name_cache_stamp_t *asked, uint64_t parent,
                           uint64_t inode)
 {
     return self->live && asked->changes >= self->all &&
@@ -96,13 +96,13 @@ static bool is_unchanged (const known_t *self, const asked_t *asked, uint64_t pa
            asked->changes >= self->attrs[place_of (inode)];
 }
 
-static bool is_good (const known_t *self, const place_t *place, uint64_t now)
+static bool is_good (const name_cache_t *self, const place_t *place, uint64_t now)
 {
-    return now - self->heard < self->keep && now - place->asked.at < LONG &&
+    return now - self->heard < self->cache_ns && now - place->asked.at < LONG &&
            is_unchanged (self, &place->asked, place->parent, place->attr.inode);
 }
 
-uint64_t known_find (known_t *self, dfs_at_t at, dfs_attr_t *attr)
+uint64_t name_cache_find (name_cache_t *self, dfs_at_t at, dfs_attr_t *attr)
 {
     uint64_t now = clock_mono (), age = UINT64_MAX;
 
@@ -117,15 +117,15 @@ uint64_t known_find (known_t *self, dfs_at_t at, dfs_attr_t *attr)
     return age;
 }
 
-asked_t known_ask (known_t *self)
+name_cache_stamp_t name_cache_stamp (name_cache_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    asked_t asked = {.at = clock_mono (), .changes = self->changes};
+    name_cache_stamp_t asked = {.at = clock_mono (), .changes = self->changes};
     pthread_mutex_unlock (&self->lock);
     return asked;
 }
 
-bool known_unchanged (known_t *self, const asked_t *asked, uint64_t parent,
+bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *asked, uint64_t parent,
                       uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
@@ -141,7 +141,7 @@ static bool has_one_name (const dfs_attr_t *attr)
     return S_ISDIR (attr->mode) || attr->nlink == 1;
 }
 
-void known_add (known_t *self, const asked_t *asked, dfs_at_t at,
+void name_cache_add (name_cache_t *self, const name_cache_stamp_t *asked, dfs_at_t at,
                 const dfs_attr_t *attr)
 {
     pthread_mutex_lock (&self->lock);
@@ -159,14 +159,14 @@ void known_add (known_t *self, const asked_t *asked, dfs_at_t at,
     pthread_mutex_unlock (&self->lock);
 }
 
-void known_forget (known_t *self, uint64_t inode)
+void name_cache_invalidate (name_cache_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
     self->attrs[place_of (inode)] = ++self->changes;
     pthread_mutex_unlock (&self->lock);
 }
 
-void known_forget_name (known_t *self, dfs_at_t at)
+void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at)
 {
     pthread_mutex_lock (&self->lock);
     place_t *place = find (self, at);

@@ -29,15 +29,15 @@ typedef struct entry {
     int64_t mtime_ns, ctime_ns;
     uint32_t mode, uid, gid;
     bool retired, open;
-    bool renamed;        /* renamed_t.refuse is still to be reported */
+    bool renamed;        /* rename_effect_t.refuse is still to be reported */
     uint64_t generation; /* of the open file */
-    uint64_t cached;     /* see nodes_set_cache */
+    uint64_t cached;     /* see node_table_set_cached */
     uint64_t hidden;     /* the last version that changed neither size nor mtime */
     char *target;
 } entry_t;
 
 struct nodes {
-    uint64_t keep, seed;
+    uint64_t cache_ns, seed;
     entry_t *root;
     pthread_mutex_t lock;
     map_t *current; /* by node_t */
@@ -56,14 +56,14 @@ static bool has_key (const void *entry, const void *key)
 {
     const node_t *a = entry, *b = key;
 
-    return a->inode == b->inode && a->origin.moment == b->origin.moment &&
-           a->origin.version == b->origin.version && a->origin.door == b->origin.door;
+    return a->inode == b->inode && a->origin.time_id == b->origin.time_id &&
+           a->origin.version == b->origin.version && a->origin.dir_inode == b->origin.dir_inode;
 }
 
 static uint64_t hash_key (const node_t *key)
 {
     return map_hash (key->inode ^
-                     map_hash (key->origin.version ^ map_hash (key->origin.door)));
+                     map_hash (key->origin.version ^ map_hash (key->origin.dir_inode)));
 }
 
 static bool has_name (const void *entry, const void *key)
@@ -74,14 +74,14 @@ static bool has_name (const void *entry, const void *key)
     return self->parent == at->inode && strcmp (self->name, at->path) == 0;
 }
 
-static uint64_t hash_name (const nodes_t *self, dfs_at_t at)
+static uint64_t hash_name (const node_table_t *self, dfs_at_t at)
 {
     return map_hash (map_hash (at.inode ^ self->seed) ^
                      map_hash_bytes (at.path, strlen (at.path)));
 }
 
 /* Takes the name AT from the node that has it, and returns that node or NULL. */
-static entry_t *take_name (nodes_t *self, dfs_at_t at)
+static entry_t *take_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = map_take (self->named, hash_name (self, at), &at);
 
@@ -92,14 +92,14 @@ static entry_t *take_name (nodes_t *self, dfs_at_t at)
     return entry;
 }
 
-static void clear_name (nodes_t *self, entry_t *entry)
+static void clear_name (node_table_t *self, entry_t *entry)
 {
     if (entry->name)
         take_name (self, (dfs_at_t){entry->parent, entry->name});
 }
 
 /* AT no longer leads to its node. A path walk may have passed it just before. */
-static bool end_name (nodes_t *self, dfs_at_t at)
+static bool end_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = take_name (self, at);
 
@@ -108,7 +108,7 @@ static bool end_name (nodes_t *self, dfs_at_t at)
     return entry != NULL;
 }
 
-static void set_name (nodes_t *self, entry_t *entry, dfs_at_t at)
+static void set_name (node_table_t *self, entry_t *entry, dfs_at_t at)
 {
     clear_name (self, entry);
     end_name (self, at);
@@ -118,12 +118,12 @@ static void set_name (nodes_t *self, entry_t *entry, dfs_at_t at)
     map_add (self->named, hash_name (self, at), entry);
 }
 
-static entry_t *find (const nodes_t *self, const node_t *key)
+static entry_t *find (const node_table_t *self, const node_t *key)
 {
     return map_find (self->current, hash_key (key), key);
 }
 
-static entry_t *find_or_add (nodes_t *self, const node_t *key)
+static entry_t *find_or_add (node_table_t *self, const node_t *key)
 {
     entry_t *entry = find (self, key);
 
@@ -136,7 +136,7 @@ static entry_t *find_or_add (nodes_t *self, const node_t *key)
     return entry;
 }
 
-static void retire (nodes_t *self, entry_t *entry)
+static void retire (node_table_t *self, entry_t *entry)
 {
     if (entry->retired)
         return;
@@ -156,24 +156,24 @@ static void free_entry (void *arg)
 
 /* --- life cycle --- */
 
-nodes_t *nodes_new (const dfs_attr_t *root, uint64_t keep)
+node_table_t *node_table_new (const dfs_attr_t *root, uint64_t cache_ns)
 {
-    nodes_t *self = memory_zalloc (sizeof *self);
+    node_table_t *self = memory_zalloc (sizeof *self);
 
-    self->keep = keep;
+    self->cache_ns = cache_ns;
     self->seed = rng_secret_u64 ();
     pthread_mutex_init (&self->lock, NULL);
     self->current = map_new_keyed (has_key);
     self->named = map_new_keyed (has_name);
     self->retired = map_new (self->seed);
     self->root = find_or_add (self, &(node_t){.inode = root->inode});
-    nodes_report (self, &self->root->node, root, false);
+    node_table_report_attr (self, &self->root->node, root, false);
     return self;
 }
 
-void nodes_destroy (nodes_t **self_p)
+void node_table_destroy (node_table_t **self_p)
 {
-    nodes_t *self = *self_p;
+    node_table_t *self = *self_p;
 
     if (!self)
         return;
@@ -185,13 +185,13 @@ void nodes_destroy (nodes_t **self_p)
     *self_p = NULL;
 }
 
-node_t *nodes_root (nodes_t *self)
+node_t *node_table_root (node_table_t *self)
 {
     return &self->root->node;
 }
 
-node_t *nodes_get (nodes_t *self, const dfs_attr_t *attr, dfs_at_t name,
-                   renamed_t *renamed)
+node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t name,
+                   rename_effect_t *renamed)
 {
     const node_t key = {.inode = attr->inode};
     uint64_t now = clock_mono ();
@@ -201,7 +201,7 @@ node_t *nodes_get (nodes_t *self, const dfs_attr_t *attr, dfs_at_t name,
     if (entry && entry->open && attr->generation > entry->generation)
         retire (self, entry);
     entry = find_or_add (self, &key);
-    *renamed = (renamed_t){.former.inode = entry->parent};
+    *renamed = (rename_effect_t){.former.inode = entry->parent};
     bool revalidates = map_find (self->named, hash_name (self, name), &name) != NULL;
     bool new_name = !entry->name || !has_name (entry, &name);
     /* The kernel has only one name for a directory, and moves it. */
@@ -216,12 +216,12 @@ node_t *nodes_get (nodes_t *self, const dfs_attr_t *attr, dfs_at_t name,
         renamed->refuse = entry->renamed && now < entry->ambiguous_until;
         entry->renamed = false;
     }
-    entry->named_until = self->keep ? now + self->keep + SLACK : 0;
+    entry->named_until = self->cache_ns ? now + self->cache_ns + SLACK : 0;
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
 
-node_t *nodes_get_past (nodes_t *self, uint64_t inode, origin_t origin)
+node_t *node_table_get_history (node_table_t *self, uint64_t inode, node_origin_t origin)
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find_or_add (self, &(node_t){inode, origin});
@@ -229,7 +229,7 @@ node_t *nodes_get_past (nodes_t *self, uint64_t inode, origin_t origin)
     return &entry->node;
 }
 
-node_t *nodes_find (nodes_t *self, uint64_t inode)
+node_t *node_table_find (node_table_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find (self, &(node_t){.inode = inode});
@@ -239,14 +239,14 @@ node_t *nodes_find (nodes_t *self, uint64_t inode)
     return entry ? &entry->node : NULL;
 }
 
-void nodes_ref (nodes_t *self, node_t *node)
+void node_table_ref (node_table_t *self, node_t *node)
 {
     pthread_mutex_lock (&self->lock);
     entry_of (node)->refs++;
     pthread_mutex_unlock (&self->lock);
 }
 
-void nodes_put (nodes_t *self, node_t *node, uint64_t count)
+void node_table_put (node_table_t *self, node_t *node, uint64_t count)
 {
     entry_t *entry = entry_of (node);
 
@@ -265,7 +265,7 @@ void nodes_put (nodes_t *self, node_t *node, uint64_t count)
 
 /* --- names --- */
 
-bool nodes_moved (nodes_t *self, dfs_at_t from, const dfs_at_t *to)
+bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to)
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = to ? take_name (self, from) : NULL;
@@ -276,7 +276,7 @@ bool nodes_moved (nodes_t *self, dfs_at_t from, const dfs_at_t *to)
     return had;
 }
 
-bool nodes_path (nodes_t *self, node_t *node, cached_path_t *path)
+bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path)
 {
     char *end = path->buffer + sizeof path->buffer - 1, *start = end;
     uint64_t now = clock_mono ();
@@ -302,7 +302,7 @@ bool nodes_path (nodes_t *self, node_t *node, cached_path_t *path)
     return usable;
 }
 
-uint64_t nodes_directory (nodes_t *self, node_t *node)
+uint64_t node_table_directory (node_table_t *self, node_t *node)
 {
     const entry_t *entry = entry_of (node);
 
@@ -312,7 +312,7 @@ uint64_t nodes_directory (nodes_t *self, node_t *node)
     return inode;
 }
 
-void nodes_retire (nodes_t *self, node_t *node)
+void node_table_retire (node_table_t *self, node_t *node)
 {
     pthread_mutex_lock (&self->lock);
     retire (self, entry_of (node));
@@ -321,7 +321,7 @@ void nodes_retire (nodes_t *self, node_t *node)
 
 /* --- the kernel's caches --- */
 
-enum report nodes_report (nodes_t *self, node_t *node, const dfs_attr_t *attr,
+enum report node_table_report_attr (node_table_t *self, node_t *node, const dfs_attr_t *attr,
                           bool from_file)
 {
     entry_t *entry = entry_of (node);
@@ -347,7 +347,7 @@ enum report nodes_report (nodes_t *self, node_t *node, const dfs_attr_t *attr,
     return result;
 }
 
-void nodes_recall (nodes_t *self, node_t *node, dfs_attr_t *attr)
+void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr)
 {
     const entry_t *entry = entry_of (node);
 
@@ -364,7 +364,7 @@ void nodes_recall (nodes_t *self, node_t *node, dfs_attr_t *attr)
     pthread_mutex_unlock (&self->lock);
 }
 
-void nodes_set_open (nodes_t *self, node_t *node, bool open, uint64_t generation)
+void node_table_set_open (node_table_t *self, node_t *node, bool open, uint64_t generation)
 {
     pthread_mutex_lock (&self->lock);
     entry_of (node)->open = open;
@@ -373,7 +373,7 @@ void nodes_set_open (nodes_t *self, node_t *node, bool open, uint64_t generation
     pthread_mutex_unlock (&self->lock);
 }
 
-bool nodes_cache_is (nodes_t *self, node_t *node, uint64_t version)
+bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)
 {
     pthread_mutex_lock (&self->lock);
     bool same =
@@ -382,7 +382,7 @@ bool nodes_cache_is (nodes_t *self, node_t *node, uint64_t version)
     return same;
 }
 
-void nodes_set_cache (nodes_t *self, node_t *node, uint64_t version)
+void node_table_set_cached (node_table_t *self, node_t *node, uint64_t version)
 {
     pthread_mutex_lock (&self->lock);
     if (version == 0 || version > entry_of (node)->cached)
@@ -390,7 +390,7 @@ void nodes_set_cache (nodes_t *self, node_t *node, uint64_t version)
     pthread_mutex_unlock (&self->lock);
 }
 
-const char *nodes_target (nodes_t *self, node_t *node, const char *target)
+const char *node_table_symlink_target (node_table_t *self, node_t *node, const char *target)
 {
     entry_t *entry = entry_of (node);
 

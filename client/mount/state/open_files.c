@@ -8,18 +8,18 @@
 #include "common/map.h"
 #include "common/memory.h"
 
-struct opens {
+struct open_files {
     dfs_t *dfs;
-    nodes_t *nodes;
-    known_t *known;         /* does not hear of what is committed here */
+    node_table_t *nodes;
+    name_cache_t *known;         /* does not hear of what is committed here */
     atomic_ullong relinked; /* monotonic: a name has gone or come */
     pthread_mutex_t lock;
     map_t *files; /* by the address of their node */
 };
 
-opens_t *opens_new (dfs_t *dfs, nodes_t *nodes, known_t *known)
+open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *known)
 {
-    opens_t *self = memory_zalloc (sizeof *self);
+    open_files_t *self = memory_zalloc (sizeof *self);
 
     self->dfs = dfs;
     self->nodes = nodes;
@@ -34,14 +34,14 @@ static void free_file (void *arg)
     open_file_t *file = arg;
 
     dfs_file_close (&file->file);
-    owners_clear (&file->owners);
+    lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
     free (file);
 }
 
-void opens_destroy (opens_t **self_p)
+void open_files_destroy (open_files_t **self_p)
 {
-    opens_t *self = *self_p;
+    open_files_t *self = *self_p;
 
     if (!self)
         return;
@@ -53,7 +53,7 @@ void opens_destroy (opens_t **self_p)
 
 /* --- references --- */
 
-open_file_t *opens_find (opens_t *self, const node_t *node)
+open_file_t *open_files_find (open_files_t *self, const node_t *node)
 {
     pthread_mutex_lock (&self->lock);
     open_file_t *file = map_get (self->files, (uintptr_t)node);
@@ -63,7 +63,7 @@ open_file_t *opens_find (opens_t *self, const node_t *node)
     return file;
 }
 
-open_file_t *opens_add (opens_t *self, node_t *node, dfs_file_t *opened, uint64_t asked)
+open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened, uint64_t asked)
 {
     dfs_attr_t attr;
 
@@ -75,11 +75,11 @@ open_file_t *opens_add (opens_t *self, node_t *node, dfs_file_t *opened, uint64_
         file->node = node;
         file->file = opened;
         file->asked = asked;
-        owners_init (&file->owners);
+        lock_owners_init (&file->owners);
         pthread_mutex_init (&file->releasing, NULL);
         map_put (self->files, (uintptr_t)node, file);
-        nodes_ref (self->nodes, node);
-        nodes_set_open (self->nodes, node, true, attr.generation);
+        node_table_ref (self->nodes, node);
+        node_table_set_open (self->nodes, node, true, attr.generation);
         opened = NULL;
     }
     file->refs++;
@@ -88,14 +88,14 @@ open_file_t *opens_add (opens_t *self, node_t *node, dfs_file_t *opened, uint64_
     return file;
 }
 
-void opens_ref (opens_t *self, open_file_t *file)
+void open_files_ref (open_files_t *self, open_file_t *file)
 {
     pthread_mutex_lock (&self->lock);
     file->refs++;
     pthread_mutex_unlock (&self->lock);
 }
 
-static int unlock (opens_t *self, const open_file_t *file, const owner_t *owner,
+static int unlock (open_files_t *self, const open_file_t *file, const lock_owner_t *owner,
                    dfs_error_t *err)
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
@@ -103,39 +103,39 @@ static int unlock (opens_t *self, const open_file_t *file, const owner_t *owner,
     return dfs_lock (self->dfs, file->node->inode, &all, false, false, err);
 }
 
-void opens_put (opens_t *self, open_file_t *file)
+void open_files_put (open_files_t *self, open_file_t *file)
 {
     node_t *node = file->node;
     size_t n;
 
     /* As long as it is open, that is asked how it is. */
     if (file->written)
-        known_forget (self->known, node->inode);
+        name_cache_invalidate (self->known, node->inode);
     pthread_mutex_lock (&self->lock);
     bool last = --file->refs == 0;
     if (last) {
-        nodes_set_open (self->nodes, node, false, 0);
+        node_table_set_open (self->nodes, node, false, 0);
         map_remove (self->files, (uintptr_t)node);
     }
     if (last && file->written) /* its pages may hold bytes that were never committed */
-        nodes_set_cache (self->nodes, node, 0);
+        node_table_set_cached (self->nodes, node, 0);
     pthread_mutex_unlock (&self->lock);
     if (!last)
         return;
     dfs_file_close (&file->file);
     if (file->written)
-        known_forget (self->known, node->inode);
-    owner_t *left = owners_take_abandoned (&file->owners, &n);
+        name_cache_invalidate (self->known, node->inode);
+    lock_owner_t *left = lock_owners_take_abandoned (&file->owners, &n);
     for (size_t i = 0; i < n; i++)
         unlock (self, file, &left[i], NULL);
     free (left);
     free_file (file);
-    nodes_put (self->nodes, node, 1);
+    node_table_put (self->nodes, node, 1);
 }
 
 /* --- other clients' changes --- */
 
-void opens_relinked (opens_t *self)
+void open_files_links_changed (open_files_t *self)
 {
     self->relinked = clock_mono ();
 }
@@ -150,7 +150,7 @@ static int revalidate (open_file_t *file, dfs_error_t *err)
     return rc;
 }
 
-int opens_refresh (opens_t *self, open_file_t *file, uint64_t age, dfs_error_t *err)
+int open_files_refresh (open_files_t *self, open_file_t *file, uint64_t age, dfs_error_t *err)
 {
     uint64_t asked = file->asked;
 
@@ -159,7 +159,7 @@ int opens_refresh (opens_t *self, open_file_t *file, uint64_t age, dfs_error_t *
                : revalidate (file, err);
 }
 
-int opens_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t *err)
+int open_files_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t *err)
 {
     dfs_attr_t known;
 
@@ -171,53 +171,53 @@ int opens_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t *err)
 
 /* --- commits --- */
 
-void opens_wrote (open_file_t *file, handle_t *handle)
+void open_files_mark_dirty (open_file_t *file, handle_t *handle)
 {
     unsigned long long none = 0;
 
     if (handle)
         handle->wrote = true;
-    atomic_compare_exchange_strong (&file->unsynced, &none, clock_mono ());
+    atomic_compare_exchange_strong (&file->dirty_since, &none, clock_mono ());
 }
 
-int opens_sync (open_file_t *file, dfs_error_t *err)
+int open_files_commit (open_file_t *file, dfs_error_t *err)
 {
-    file->unsynced = 0; /* before: who writes meanwhile says so again */
-    bool anew = atomic_exchange (&file->anew, false);
+    file->dirty_since = 0; /* before: who writes meanwhile says so again */
+    bool rewriting = atomic_exchange (&file->rewriting, false);
     int rc = dfs_file_sync (file->file, NULL, err);
     if (rc < 0 && rc != DFS_ESTALE) {
-        if (anew)
-            file->anew = true;
-        opens_wrote (file, NULL);
-    } else if (owners_any_abandoned (&file->owners))
-        opens_wrote (file, NULL); /* the writeback thread is their last resort */
+        if (rewriting)
+            file->rewriting = true;
+        open_files_mark_dirty (file, NULL);
+    } else if (lock_owners_any_abandoned (&file->owners))
+        open_files_mark_dirty (file, NULL); /* the writeback thread is their last resort */
     return rc;
 }
 
-int opens_release_locks (opens_t *self, open_file_t *file, bool commit,
+int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
                          dfs_error_t *err)
 {
     size_t n;
-    owner_t *owners = owners_take_abandoned (&file->owners, &n);
+    lock_owner_t *owners = lock_owners_take_abandoned (&file->owners, &n);
 
     for (size_t i = 0; i < n; i++)
         commit |= owners[i].exclusive;
-    int synced = commit ? opens_sync (file, err) : 0;
+    int synced = commit ? open_files_commit (file, err) : 0;
     /* After DFS_ESTALE the changes can never be committed. */
     int rc = synced == DFS_ESTALE ? 0 : synced;
     for (size_t i = 0; i < n; i++) {
         if (rc == 0)
             rc = unlock (self, file, &owners[i], err);
         if (rc < 0)
-            owners_put_back (&file->owners, &owners[i]);
+            lock_owners_put_back (&file->owners, &owners[i]);
     }
     free (owners);
     if (rc < 0)
-        opens_wrote (file, NULL);
+        open_files_mark_dirty (file, NULL);
     return synced < 0 ? synced : rc;
 }
 
-open_file_t *opens_unsynced (opens_t *self, uint64_t age)
+open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)
 {
     uint64_t now = clock_mono ();
     open_file_t *file;
@@ -225,9 +225,9 @@ open_file_t *opens_unsynced (opens_t *self, uint64_t age)
 
     pthread_mutex_lock (&self->lock);
     while ((file = map_next (self->files, &cursor))) {
-        uint64_t then = file->unsynced;
+        uint64_t then = file->dirty_since;
         if (then != 0 && then + age <= now &&
-            (!file->anew || owners_any_abandoned (&file->owners)))
+            (!file->rewriting || lock_owners_any_abandoned (&file->owners)))
             break;
     }
     if (file)

@@ -33,14 +33,14 @@ struct listed {
     size_t cursor_at; /* … and its position in its block */
 };
 
-listed_t *listed_new (void)
+readdir_index_t *readdir_index_new (void)
 {
-    return memory_zalloc (sizeof (listed_t));
+    return memory_zalloc (sizeof (readdir_index_t));
 }
 
-void listed_destroy (listed_t **self_p)
+void readdir_index_destroy (readdir_index_t **self_p)
 {
-    listed_t *self = *self_p;
+    readdir_index_t *self = *self_p;
 
     if (!self)
         return;
@@ -54,13 +54,13 @@ void listed_destroy (listed_t **self_p)
     *self_p = NULL;
 }
 
-uint64_t listed_count (const listed_t *self)
+uint64_t readdir_index_count (const readdir_index_t *self)
 {
     return self->count;
 }
 
 /* BLOCK stays in memory if the file cannot be written. */
-static void move_to_file (listed_t *self, block_t *block)
+static void move_to_file (readdir_index_t *self, block_t *block)
 {
     if (!self->file)
         self->file = tmpfile ();
@@ -73,7 +73,7 @@ static void move_to_file (listed_t *self, block_t *block)
     block->names = NULL;
 }
 
-void listed_add (listed_t *self, const char *name)
+void readdir_index_add (readdir_index_t *self, const char *name)
 {
     size_t len = strlen (name) + 1;
 
@@ -90,7 +90,7 @@ void listed_add (listed_t *self, const char *name)
         move_to_file (self, block);
 }
 
-static const char *load (listed_t *self, size_t index)
+static const char *load (readdir_index_t *self, size_t index)
 {
     const block_t *block = &self->blocks[index];
 
@@ -107,7 +107,7 @@ static const char *load (listed_t *self, size_t index)
     return self->loaded;
 }
 
-const char *listed_get (listed_t *self, uint64_t number)
+const char *readdir_index_get (readdir_index_t *self, uint64_t number)
 {
     const char *names = load (self, number / BLOCK_NAMES);
 

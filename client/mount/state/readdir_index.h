@@ -8,15 +8,15 @@
 
 #include <stdint.h>
 
-typedef struct listed listed_t;
+typedef struct listed readdir_index_t;
 
-listed_t *listed_new (void);
-void listed_destroy (listed_t **self_p);
+readdir_index_t *readdir_index_new (void);
+void readdir_index_destroy (readdir_index_t **self_p);
 
-uint64_t listed_count (const listed_t *self);
-void listed_add (listed_t *self, const char *name);
+uint64_t readdir_index_count (const readdir_index_t *self);
+void readdir_index_add (readdir_index_t *self, const char *name);
 /* Returns the name with NUMBER, valid until the next call, or NULL if the temporary
- * file cannot be read. NUMBER is less than listed_count. */
-const char *listed_get (listed_t *self, uint64_t number);
+ * file cannot be read. NUMBER is less than readdir_index_count. */
+const char *readdir_index_get (readdir_index_t *self, uint64_t number);
 
 #endif

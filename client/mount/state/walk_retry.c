@@ -24,25 +24,25 @@ typedef struct walk {
     bool idle;          /* since the last purge */
 } walk_t;
 
-struct retries {
+struct walk_retry {
     atomic_size_t n; /* lets most requests skip the lock */
     pthread_mutex_t lock;
     map_t *walks; /* by thread */
     uint64_t purge_at;
 };
 
-retries_t *retries_new (void)
+walk_retry_t *walk_retry_new (void)
 {
-    retries_t *self = memory_zalloc (sizeof *self);
+    walk_retry_t *self = memory_zalloc (sizeof *self);
 
     pthread_mutex_init (&self->lock, NULL);
     self->walks = map_new (0);
     return self;
 }
 
-void retries_destroy (retries_t **self_p)
+void walk_retry_destroy (walk_retry_t **self_p)
 {
-    retries_t *self = *self_p;
+    walk_retry_t *self = *self_p;
 
     if (!self)
         return;
@@ -52,13 +52,13 @@ void retries_destroy (retries_t **self_p)
     *self_p = NULL;
 }
 
-static void forget (retries_t *self, pid_t thread)
+static void forget (walk_retry_t *self, pid_t thread)
 {
     free (map_remove (self->walks, (uint64_t)thread));
     self->n = map_count (self->walks);
 }
 
-static void purge (retries_t *self)
+static void purge (walk_retry_t *self)
 {
     size_t n;
     void **all = map_all (self->walks, &n);
@@ -74,7 +74,7 @@ static void purge (retries_t *self)
     self->purge_at = clock_mono () + PURGE_EVERY;
 }
 
-void retry_begin (retries_t *self, pid_t thread, const node_t *node, unsigned paths)
+void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node, unsigned paths)
 {
     walk_t *walk = memory_zalloc (sizeof *walk);
 
@@ -88,7 +88,7 @@ void retry_begin (retries_t *self, pid_t thread, const node_t *node, unsigned pa
     pthread_mutex_unlock (&self->lock);
 }
 
-bool retry_lookup (retries_t *self, pid_t thread, dfs_at_t name)
+bool walk_retry_lookup (walk_retry_t *self, pid_t thread, dfs_at_t name)
 {
     if (self->n == 0)
         return false;
@@ -108,7 +108,7 @@ bool retry_lookup (retries_t *self, pid_t thread, dfs_at_t name)
     return walk != NULL;
 }
 
-void retry_found (retries_t *self, pid_t thread, const node_t *node, bool last)
+void walk_retry_found (walk_retry_t *self, pid_t thread, const node_t *node, bool last)
 {
     pthread_mutex_lock (&self->lock);
     walk_t *walk = map_get (self->walks, (uint64_t)thread);
@@ -119,7 +119,7 @@ void retry_found (retries_t *self, pid_t thread, const node_t *node, bool last)
     pthread_mutex_unlock (&self->lock);
 }
 
-bool retry_reached (retries_t *self, pid_t thread, const node_t *node, bool end)
+bool walk_retry_reached (walk_retry_t *self, pid_t thread, const node_t *node, bool end)
 {
     if (self->n == 0)
         return false;

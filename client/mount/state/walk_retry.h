@@ -10,20 +10,20 @@
 
 #include "client/mount/state/node_table.h"
 
-typedef struct retries retries_t;
+typedef struct walk_retry walk_retry_t;
 
-retries_t *retries_new (void);
-void retries_destroy (retries_t **self_p);
+walk_retry_t *walk_retry_new (void);
+void walk_retry_destroy (walk_retry_t **self_p);
 
 /* THREAD gets ESTALE for NODE, which may be NULL. Its system call has at most so many
  * PATHS. */
-void retry_begin (retries_t *self, pid_t thread, const node_t *node, unsigned paths);
+void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node, unsigned paths);
 /* THREAD looks up NAME. Returns true if the lookup is part of a second walk. */
-bool retry_lookup (retries_t *self, pid_t thread, dfs_at_t name);
+bool walk_retry_lookup (walk_retry_t *self, pid_t thread, dfs_at_t name);
 /* That lookup has found NODE, or nothing if it is NULL. LAST: no name can follow it. */
-void retry_found (retries_t *self, pid_t thread, const node_t *node, bool last);
+void walk_retry_found (walk_retry_t *self, pid_t thread, const node_t *node, bool last);
 /* Returns true if a second walk of THREAD has arrived at NODE (NULL: at a missing
  * name). With END, the walk is over. */
-bool retry_reached (retries_t *self, pid_t thread, const node_t *node, bool end);
+bool walk_retry_reached (walk_retry_t *self, pid_t thread, const node_t *node, bool end);
 
 #endif
