@@ -6,10 +6,10 @@ worker_libworker_a_SOURCES = \
 	worker/flow/admit.c worker/flow/admit.h \
 	worker/flow/assemble.c worker/flow/assemble.h \
 	worker/flow/forward.c worker/flow/forward.h \
-	worker/flow/hasher.c worker/flow/hasher.h worker/flow/small.c worker/flow/small.h \
+	worker/flow/hasher.c worker/flow/hasher.h worker/flow/single_frame.c worker/flow/single_frame.h \
 	worker/flow/ingest.c worker/flow/ingest.h \
 	worker/flow/orders.c worker/flow/orders.h \
-	worker/flow/senders.c worker/flow/senders.h \
+	worker/flow/stream_keys.c worker/flow/stream_keys.h \
 	worker/flow/session.c worker/flow/session.h \
 	worker/flow/session_private.h worker/flow/session_send.c \
 	worker/flow/settle.c worker/flow/settle.h \
@@ -26,7 +26,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/link_orders.c \
 	worker/links/link_peer.c worker/links/link_private.h \
 	worker/links/link_send.c \
-	worker/links/names.c worker/links/names.h \
+	worker/links/metadata_backup.c worker/links/metadata_backup.h \
 	worker/links/notes.c worker/links/notes.h \
 	worker/links/pulse.c worker/links/pulse.h \
 	worker/links/sequence.c worker/links/sequence.h

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "common/rng.h"
-#include "worker/store/batch.h"
-#include "worker/store/entry.h"
-#include "worker/store/scan.h"
+#include "worker/store/index/entry.h"
+#include "worker/store/records/batch.h"
+#include "worker/store/records/scan.h"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 

@@ -13,7 +13,7 @@
 
 #include "common/io.h"
 #include "t/lib/storetest.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 enum { STORED = 1, GONE = 2 };
 

@@ -16,7 +16,7 @@
 #include "common/io.h"
 #include "common/units.h"
 #include "t/lib/storetest.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 #define PIECE ((size_t)MIB)
 #define HOUR  (3600 * SEC)

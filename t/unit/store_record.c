@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "common/rng.h"
-#include "worker/store/entry.h"
-#include "worker/store/record.h"
+#include "worker/store/index/entry.h"
+#include "worker/store/records/record.h"
 
 static copykey_t some_key (uint8_t b)
 {

@@ -16,7 +16,7 @@
 #include "common/clock.h"
 #include "common/io.h"
 #include "t/lib/storetest.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 #define KIB 1024
 #define MIB (1024 * 1024)

@@ -16,7 +16,7 @@
 #include "common/io.h"
 #include "msgs/node.h"
 #include "t/lib/storetest.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 #define KIB 1024
 enum { STORED = 1 };

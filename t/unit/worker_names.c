@@ -12,7 +12,7 @@
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 #include "t/lib/remove_tree.h"
-#include "worker/links/names.h"
+#include "worker/links/metadata_backup.h"
 
 static uint8_t cluster[16] = {1};
 

@@ -10,7 +10,7 @@
 #include "common/units.h"
 #include "worker/flow/assemble.h"
 #include "worker/flow/hasher.h"
-#include "worker/flow/small.h"
+#include "worker/flow/single_frame.h"
 
 #define SILENCE_NS (30 * SEC)
 #define GRACE_NS   (1 * SEC)

@@ -13,7 +13,7 @@
 #include "msgs/transport/bad_peers.h"
 #include "msgs/frames/bundle.h"
 #include "worker/flow/ingest.h"
-#include "worker/flow/senders.h"
+#include "worker/flow/stream_keys.h"
 #include "worker/links/actor.h"
 
 enum {

@@ -17,7 +17,7 @@
 #include "msgs/transport/envelope.h"
 #include "worker/links/actor.h"
 #include "worker/links/broker_link.h"
-#include "worker/links/names.h"
+#include "worker/links/metadata_backup.h"
 #include "worker/links/pulse.h"
 #include "worker/links/sequence.h"
 

@@ -8,7 +8,7 @@
 
 #include "common/io.h"
 #include "msgs/mark.h"
-#include "worker/store/scan.h"
+#include "worker/store/records/scan.h"
 #include "worker/store/store.h"
 
 static void dump_record (FILE *out, const record_t *rec, uint64_t at,

@@ -10,7 +10,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/mark.h"
-#include "worker/store/index.h"
+#include "worker/store/index/index.h"
 #include "worker/store/store.h"
 
 static int lock_dir (const char *dir, dfs_error_t *err)

@@ -1,38 +1,38 @@
 noinst_LIBRARIES += worker/store/libstore.a
 worker_store_libstore_a_SOURCES = \
-	worker/store/append.c worker/store/append.h \
-	worker/store/batch.c worker/store/batch.h \
-	worker/store/cache.c worker/store/cache.h \
-	worker/store/changes.c worker/store/changes.h \
-	worker/store/checkpoint.c \
-	worker/store/commit.c \
-	worker/store/compact.c \
-	worker/store/direct.c \
+	worker/store/write/append.c worker/store/write/append.h \
+	worker/store/records/batch.c worker/store/records/batch.h \
+	worker/store/disk/cache.c worker/store/disk/cache.h \
+	worker/store/index/changes.c worker/store/index/changes.h \
+	worker/store/index/checkpoint.c \
+	worker/store/write/commit.c \
+	worker/store/maintenance/compact.c \
+	worker/store/disk/direct_read.c \
 	worker/store/dump.c \
 	worker/store/format.c \
 	worker/store/stopped.c \
-	worker/store/disk.c worker/store/disk.h \
-	worker/store/entry.c worker/store/entry.h \
-	worker/store/fold.c \
-	worker/store/free.c \
-	worker/store/guard.c worker/store/guard.h \
-	worker/store/index.c worker/store/index.h worker/store/index_private.h \
-	worker/store/keeper.c \
+	worker/store/disk/disk.c worker/store/disk/disk.h \
+	worker/store/index/entry.c worker/store/index/entry.h \
+	worker/store/disk/fold.c \
+	worker/store/disk/extent_free.c \
+	worker/store/index/guard.c worker/store/index/guard.h \
+	worker/store/index/index.c worker/store/index/index.h worker/store/index/index_private.h \
+	worker/store/maintenance/keeper.c \
 	worker/store/le.h \
-	worker/store/patience.c \
+	worker/store/disk/patience.c \
 	worker/store/reader.c \
-	worker/store/reclaim.c \
-	worker/store/record.c worker/store/record.h \
-	worker/store/recover.c \
-	worker/store/reserve.c \
-	worker/store/ring.c worker/store/ring.h \
-	worker/store/scan.c worker/store/scan.h \
-	worker/store/scrub.c \
-	worker/store/store.c worker/store/store.h worker/store/store_private.h \
-	worker/store/spare.c \
-	worker/store/stage.c \
-	worker/store/tail.c worker/store/tail.h \
-	worker/store/volume.c
+	worker/store/maintenance/reclaim.c \
+	worker/store/records/record.c worker/store/records/record.h \
+	worker/store/recovery/recover.c \
+	worker/store/write/reserve.c \
+	worker/store/disk/ring.c worker/store/disk/ring.h \
+	worker/store/records/scan.c worker/store/records/scan.h \
+	worker/store/maintenance/scrub.c \
+	worker/store/store.c worker/store/store.h worker/store/disk/store_private.h \
+	worker/store/disk/spare.c \
+	worker/store/write/stage.c \
+	worker/store/recovery/last_batch.c worker/store/recovery/last_batch.h \
+	worker/store/disk/volume.c
 store_libs = worker/store/libstore.a msgs/libmsgs.la $(URING_LIBS)
 
 store_test_common = t/lib/storetest.c t/lib/storetest.h

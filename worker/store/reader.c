@@ -10,8 +10,8 @@
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
-#include "worker/store/scan.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
+#include "worker/store/records/scan.h"
 
 #define VERIFY_STEP (1024 * 1024)
 

@@ -10,7 +10,7 @@
 
 #include "common/io.h"
 #include "msgs/mark.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 #define PAGE   256
 #define PREFIX 8 /* characters of a chunk's name are enough when they are unique */

@@ -7,7 +7,7 @@
 #include "common/log.h"
 #include "common/units.h"
 #include "msgs/node.h"
-#include "worker/store/store_private.h"
+#include "worker/store/disk/store_private.h"
 
 #define DISKS_MAX  64
 #define PAGE       256

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "worker/flow/single_frame.h"
+
+#include "common/clock.h"
+
+int small_store (const assemble_config_t *config, digest_t *digest,
+                 const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
+                 dfs_error_t *err)
+{
+    const void *data = zmq_msg_data (body);
+    int rc = frame_check (frame, data, zmq_msg_size (body), err);
+    if (rc == DFS_OK && admit_must_hash (frame, grant)) {
+        uint8_t sum[DIGEST_LEN];
+        digest_start (digest);
+        digest_update (digest, data, frame->length);
+        digest_finish (digest, sum);
+        rc = admit_sum (sum, &frame->key, err);
+    }
+    if (rc < 0)
+        return rc;
+    settle_t *settle = settle_arriving (config->settler, frame, grant);
+    /* Verified: its bytes may go on before they are durable here. After store_put the
+     * commit thread may own the settle, so the item is taken out before. */
+    forward_item_t *item = NULL;
+    if (settle->item && forward_item_reserve (settle->item)) {
+        item = settle->item;
+        settle->item = NULL;
+        forward_item_keep (item, body, frame);
+    }
+    store_new_t what = admit_describe (frame, grant);
+    settle->whole_at = clock_mono ();
+    rc = store_put (config->store, &what, data, frame->crcs, settle_cookie (settle),
+                    err);
+    if (rc == DFS_EEXIST)
+        settle_had (&settle);
+    else if (rc < 0 && rc != DFS_EAGAIN) {
+        settle_destroy (&settle);
+        forward_item_destroy (&item);
+        return rc;
+    }
+    settler_forward (config->settler, &item);
+    return DFS_OK;
+}

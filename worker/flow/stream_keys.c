@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "worker/flow/stream_keys.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/map.h"
+#include "common/rng.h"
+#include "common/units.h"
+#include "msgs/transport/sock.h"
+
+#define SENDERS_MAX 16384
+#define KEYS_PER_FD 8
+#define GRACE_NS    (10 * SEC)
+
+typedef struct sender_key {
+    aead_t *aead;
+    sender_t sender; /* on the connection that brought it */
+    uint8_t token[32];
+    uint64_t gone_at;         /* 0: that one lasts */
+    struct sender_key *older; /* that arrived under the same descriptor */
+} sender_key_t;
+
+struct senders {
+    zap_t *zap;
+    map_t *by_stream;
+    /* The newest key of each descriptor. A key can be read after the event that its
+     * connection has closed, and the kernel reuses the descriptor: so a descriptor can
+     * have several keys, in any order. All of them end with its next disconnect. */
+    map_t *by_fd;
+};
+
+senders_t *senders_new (zap_t *zap)
+{
+    senders_t *self = calloc (1, sizeof *self);
+
+    assert (self);
+    self->zap = zap;
+    self->by_stream = map_new (rng_secret_u64 ());
+    self->by_fd = map_new (rng_secret_u64 ());
+    return self;
+}
+
+static void drop (senders_t *self, sender_key_t *key)
+{
+    map_remove (self->by_stream, aead_stream (key->aead));
+    zap_forbid (self->zap, sock_domain (SOCK_SEALED_INGEST), key->token);
+    aead_destroy (&key->aead);
+    free (key);
+}
+
+void senders_destroy (senders_t **self_p)
+{
+    senders_t *self = *self_p;
+    size_t pos = 0;
+    sender_key_t *key;
+
+    if (!self)
+        return;
+    while ((key = map_next (self->by_stream, &pos))) {
+        drop (self, key);
+        pos = 0;
+    }
+    map_destroy (&self->by_stream, NULL);
+    map_destroy (&self->by_fd, NULL);
+    free (self);
+    *self_p = NULL;
+}
+
+/* KEY is the newest of its descriptor. Drops the oldest one beyond the limit. */
+static void limit_keys (senders_t *self, sender_key_t *key)
+{
+    for (int n = 1; n < KEYS_PER_FD && key->older; n++)
+        key = key->older;
+    if (key->older)
+        drop (self, key->older);
+    key->older = NULL;
+}
+
+int senders_add (senders_t *self, const void *message, size_t len,
+                 const sender_t *sender, dfs_error_t *err)
+{
+    aead_key_t told;
+    int rc = aead_key_unpack (message, len, &told, err);
+
+    if (rc < 0)
+        return rc;
+    if (!sender->has_key)
+        return fail (err, DFS_EPROTO,
+                     "received a stream key from an unauthenticated sender");
+    if (map_count (self->by_stream) >= SENDERS_MAX)
+        return fail (err, DFS_EAGAIN, "too many stream keys are registered");
+    sender_key_t *key = calloc (1, sizeof *key);
+    assert (key);
+    key->aead = aead_new (&told);
+    key->sender = *sender;
+    aead_token (&told, key->token);
+    if (map_get (self->by_stream, aead_stream (key->aead))) {
+        aead_destroy (&key->aead);
+        free (key);
+        return fail (err, DFS_EPROTO, "the stream key is already registered");
+    }
+    map_put (self->by_stream, aead_stream (key->aead), key);
+    key->older = map_remove (self->by_fd, (uint64_t)sender->fd);
+    map_put (self->by_fd, (uint64_t)sender->fd, key);
+    limit_keys (self, key);
+    zap_allow_once (self->zap, sock_domain (SOCK_SEALED_INGEST), key->token);
+    return DFS_OK;
+}
+
+int senders_open (senders_t *self, const void *header, size_t len, sender_t *sender,
+                  aead_body_t *body, dfs_error_t *err)
+{
+    sender_key_t *key = map_get (self->by_stream, aead_stream_of (header, len));
+
+    if (!key)
+        return fail (err, DFS_EAUTH,
+                     "received an encrypted frame for an unknown stream");
+    sender->has_key = true;
+    memcpy (sender->key, key->sender.key, sizeof sender->key);
+    return aead_open (key->aead, header, len, body, err);
+}
+
+void senders_lost (senders_t *self, int fd, uint64_t now)
+{
+    for (sender_key_t *key = map_remove (self->by_fd, (uint64_t)fd); key;
+         key = key->older)
+        key->gone_at = now;
+}
+
+bool senders_any (const senders_t *self)
+{
+    return map_count (self->by_stream) > 0;
+}
+
+void senders_expire (senders_t *self, uint64_t now)
+{
+    size_t pos = 0;
+    sender_key_t *key;
+
+    while ((key = map_next (self->by_stream, &pos)))
+        if (key->gone_at && now > key->gone_at + GRACE_NS) {
+            drop (self, key);
+            pos = 0;
+        }
+}

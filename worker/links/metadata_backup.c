@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include "worker/links/metadata_backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/io.h"
+#include "common/log.h"
+#include "common/memory.h"
+#include "common/thread/thread_pool.h"
+#include "common/units.h"
+#include "msgs/backup/backup.h"
+
+#define EVERY_NS  (10 * SEC)
+#define SOON_NS   SEC /* the first retry; the delay then doubles up to EVERY_NS */
+#define FAILED    UINT64_MAX
+#define LOST_NS   (30 * SEC) /* a question without an answer */
+/* Entries take so much more than the state: then it is better begun anew. */
+#define GROWN (64 * MIB)
+
+struct names {
+    const char *const *dirs;
+    size_t n;
+    thread_pool_t *jobs;
+    pthread_mutex_t lock; /* guards what the link looks at */
+    Dfs__Backup next;
+    uint64_t next_at;
+    bool asked; /* and no answer came */
+    bool resting; /* the thread has no reply to process */
+    bool busy;
+    /* the thread's: */
+    char path[PATH_MAX], part[PATH_MAX + 8];
+    int fd; /* -1: none is open */
+    backup_t *backup;
+    bool whole;     /* it is PATH, and not PART */
+    uint64_t retry; /* the last delay after a failure; 0: the last request succeeded */
+    uint64_t state; /* bytes it had when it became whole */
+};
+
+/* --- the file --- */
+
+static void shut (names_t *self)
+{
+    backup_destroy (&self->backup);
+    if (self->fd >= 0)
+        io_close (self->fd);
+    self->fd = -1;
+}
+
+static int begin (names_t *self, dfs_error_t *err)
+{
+    shut (self);
+    self->whole = false;
+    self->fd = io_open (self->part, O_RDWR | O_CREAT | O_TRUNC, 0600, err);
+    if (self->fd < 0)
+        return self->fd;
+    self->backup = backup_new (self->fd);
+    return DFS_OK;
+}
+
+/* Goes on with the one of the last run, where there is one. */
+static int open_file (names_t *self, dfs_error_t *err)
+{
+    int rc = DFS_ENOENT;
+
+    for (size_t i = 0; i < self->n && rc < 0; i++) {
+        if (snprintf (self->path, sizeof self->path, "%s/names", self->dirs[i]) >=
+            (int)sizeof self->path)
+            continue;
+        snprintf (self->part, sizeof self->part, "%s.part", self->path);
+        self->fd = io_open (self->path, O_RDWR, 0, err);
+        self->backup = self->fd < 0 ? NULL : backup_resume (self->fd, err);
+        self->whole = self->backup != NULL;
+        if (self->whole) {
+            self->state = backup_written (self->backup);
+            return DFS_OK;
+        }
+        rc = begin (self, err);
+    }
+    return rc;
+}
+
+/* All that there was is here: it is safe, and takes the place of an older one. */
+static int keep (names_t *self, dfs_error_t *err)
+{
+    int rc = io_fdatasync (self->fd, err);
+
+    if (rc < 0 || self->whole)
+        return rc;
+    rc = io_rename (self->part, self->path, err);
+    if (rc == DFS_OK) {
+        self->whole = true;
+        self->state = backup_written (self->backup);
+        log_info ("names_kept", "index=%llu bytes=%llu",
+                  (unsigned long long)backup_index (self->backup),
+                  (unsigned long long)self->state);
+    }
+    return rc;
+}
+
+/* The leader has less metadata than the backup, for example because all brokers were
+ * started on empty disks. Its log entries would corrupt the backup, which may be the
+ * only copy of the lost metadata. So the file gets a permanent name, and a new backup
+ * begins. */
+static int set_aside (names_t *self, dfs_error_t *err)
+{
+    char aside[PATH_MAX + 24];
+
+    snprintf (aside, sizeof aside, "%s.%llu", self->path,
+              (unsigned long long)backup_index (self->backup));
+    if (link (self->path, aside) < 0 && errno != EEXIST)
+        return fail (err, DFS_EIO, "cannot create %s: %s", aside, strerror (errno));
+    log_warn ("names_set_aside",
+              "path=\"%s\" err=\"the brokers have older metadata than this backup\"",
+              aside);
+    return begin (self, err);
+}
+
+/* --- the thread --- */
+
+/* Returns the delay until the next request, or FAILED. */
+static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+{
+    int rc = DFS_OK;
+
+    if (!self->backup)
+        rc = open_file (self, err);
+    if (rc < 0 || !reply)
+        return rc < 0 ? FAILED : 0;
+    if (reply->has_code && reply->code == DFS_EEXIST)
+        return EVERY_NS; /* an old backup is better than none, so it stays */
+    if (reply->has_code && reply->code == DFS_EPRUNED)
+        return begin (self, err) < 0 ? FAILED : 0;
+    if (reply->has_code && (reply->code == DFS_ENOTLEADER || reply->code == DFS_EAGAIN))
+        return SOON_NS;
+    if (reply->has_code && reply->code < 0)
+        return fail (err, reply->code, "the leader cannot send the metadata: %s",
+                     dfs_error_text (reply->code))
+                   ? FAILED
+                   : 0;
+    if (self->whole && reply->last < backup_index (self->backup))
+        return set_aside (self, err) < 0 ? FAILED : 0;
+    rc = backup_take (self->backup, reply, err);
+    if (rc > 0)
+        return 0;
+    const bool first = !self->whole;
+    if (rc == 0)
+        rc = keep (self, err);
+    if (rc < 0) { /* it is looked at again: the next question is for what it has */
+        dfs_error_t why;
+        shut (self);
+        open_file (self, &why);
+        return FAILED;
+    }
+    if (backup_written (self->backup) > 2 * self->state + GROWN)
+        return begin (self, err) < 0 ? FAILED : 0;
+    return first ? 0 : EVERY_NS; /* the next request confirms the copy to the leader */
+}
+
+static void work (void *job, void *arg)
+{
+    Dfs__BackupReply *reply = job;
+    names_t *self = arg;
+    dfs_error_t err = {0};
+    Dfs__Backup next = DFS__BACKUP__INIT;
+
+    if (self->backup && !reply->has_code && !backup_expects (self->backup, reply)) {
+        dfs__backup_reply__free_unpacked (reply, NULL);
+        return; /* the answer to the last question is still to come */
+    }
+    uint64_t wait =
+        take (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
+    if (wait == FAILED) {
+        if (self->retry < EVERY_NS) /* a lasting failure is logged a few times only */
+            log_warn ("names_not_kept", "err=\"%s\"", err.text);
+        wait = self->retry = !self->retry                 ? SOON_NS
+                             : 2 * self->retry < EVERY_NS ? 2 * self->retry
+                                                          : EVERY_NS;
+    } else if (wait > 0)
+        self->retry = 0;
+    if (self->backup)
+        backup_ask (self->backup, &next);
+    pthread_mutex_lock (&self->lock);
+    self->next = next;
+    self->next_at = clock_mono () + wait;
+    self->busy = wait == 0;
+    self->resting = true;
+    pthread_mutex_unlock (&self->lock);
+    dfs__backup_reply__free_unpacked (reply, NULL);
+}
+
+static void free_reply (void *job)
+{
+    dfs__backup_reply__free_unpacked (job, NULL);
+}
+
+/* --- the link's --- */
+
+bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask)
+{
+    pthread_mutex_lock (&self->lock);
+    bool due = now >= self->next_at;
+    if (due) {
+        *ask = self->next;
+        self->next_at = now + LOST_NS;
+        self->asked = true;
+    }
+    pthread_mutex_unlock (&self->lock);
+    return due;
+}
+
+void names_elsewhere (names_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    if (self->asked || self->resting)
+        self->next_at = 0;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void names_answer (names_t *self, const Dfs__BackupReply *reply)
+{
+    size_t len = dfs__backup_reply__get_packed_size (reply);
+    uint8_t *packed = memory_zalloc (len + 1);
+
+    pthread_mutex_lock (&self->lock);
+    self->asked = false; /* it is written now: the next question comes behind it */
+    self->resting = false;
+    pthread_mutex_unlock (&self->lock);
+    dfs__backup_reply__pack (reply, packed);
+    Dfs__BackupReply *copy = dfs__backup_reply__unpack (NULL, len, packed);
+    free (packed);
+    if (copy)
+        thread_pool_submit (self->jobs, copy);
+}
+
+bool names_busy (names_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    bool busy = self->busy;
+    pthread_mutex_unlock (&self->lock);
+    return busy;
+}
+
+names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
+{
+    static uint8_t nobody[16];
+    names_t *self = memory_zalloc (sizeof *self);
+    Dfs__BackupReply first = DFS__BACKUP_REPLY__INIT;
+
+    self->dirs = dirs;
+    self->n = n;
+    self->fd = -1;
+    self->next_at = UINT64_MAX;
+    pthread_mutex_init (&self->lock, NULL);
+    self->jobs = thread_pool_new_serial (work, free_reply, self, err);
+    if (!self->jobs) {
+        names_destroy (&self);
+        return NULL;
+    }
+    /* Looks at what is there before anything is asked. */
+    first.cluster_id.data = nobody;
+    first.cluster_id.len = sizeof nobody;
+    first.has_code = true;
+    first.code = 1;
+    names_answer (self, &first);
+    return self;
+}
+
+void names_destroy (names_t **self_p)
+{
+    names_t *self = *self_p;
+
+    if (!self)
+        return;
+    thread_pool_destroy (&self->jobs);
+    shut (self);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "common/io.h"
+#include "worker/store/recovery/last_batch.h"
+
+#define REWRITE_STEP (1024 * 1024)
+
+int tail_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err)
+{
+    dfs_error_t mine = {0};
+    volume_t *vol = volume_use (disk, rec->place_volume, &mine);
+    if (!vol)
+        return error_kind (mine.code) == ERROR_DAMAGE
+                   ? DFS_EDAMAGED
+                   : fail (err, mine.code, "%s", mine.text);
+    scan_item_t item;
+    int rc = scan_at (vol->fd, disk->id, vol->number, rec->place_offset, &item, err);
+    if (rc == 0 && (item.kind != SCAN_EXTENT || item.extent.state != EXTENT_RESERVED ||
+                    copykey_cmp (&item.extent.key, &rec->key) != 0 ||
+                    item.extent.stored_len != rec->stored_len))
+        rc = DFS_EDAMAGED;
+    uint8_t *block = bytes ? malloc (DIGEST_BLOCK) : NULL;
+    uint64_t left = bytes ? rec->stored_len : 0;
+    uint64_t at = rec->place_offset + EXTENT_DATA;
+    for (size_t i = 0; rc == 0 && left; i++) {
+        size_t n = left < DIGEST_BLOCK ? (size_t)left : DIGEST_BLOCK;
+        rc = io_pread (vol->fd, block, n, at, err);
+        if (rc == 0 && digest_crc32c (0, block, n) != record_crc (rec, i))
+            rc = DFS_EDAMAGED;
+        at += n;
+        left -= n;
+    }
+    free (block);
+    volume_done (disk, vol);
+    /* A bad sector was written once: the chunk is found damaged by who reads it. */
+    return error_kind (rc) == ERROR_DEVICE ? DFS_OK : rc;
+}
+
+int tail_whole (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
+                dfs_error_t *err)
+{
+    record_t rec;
+    uint64_t at;
+    uint32_t n = 0;
+    while (scan_record (batch, head, &rec, &at) == 1) {
+        n++;
+        if (record_check_payload (&rec, batch->data + at + rec.head_len) < 0)
+            return 0;
+        int rc = rec.type == RECORD_SEAL ? tail_extent (disk, &rec, true, err) : 0;
+        if (rc < 0)
+            return rc == DFS_EDAMAGED ? 0 : rc;
+    }
+    return n == head->count && batch->lost == 0;
+}
+
+/* After an fdatasync that failed the kernel takes the pages for clean, and a second one
+ * succeeds without them: what is to be durable is written again first. */
+static int write_again (const volume_t *vol, uint64_t offset, uint64_t len,
+                        dfs_error_t *err)
+{
+    uint8_t *piece = malloc (REWRITE_STEP);
+    assert (piece);
+    int rc = DFS_OK;
+    for (uint64_t done = 0; rc == 0 && done < len;) {
+        size_t n = len - done < REWRITE_STEP ? (size_t)(len - done) : REWRITE_STEP;
+        rc = io_pread (vol->fd, piece, n, offset + done, err);
+        if (rc == 0)
+            rc = io_pwrite (vol->fd, piece, n, offset + done, err);
+        else if (error_kind (rc) == ERROR_DEVICE)
+            rc = DFS_OK;
+        done += n;
+    }
+    free (piece);
+    return rc;
+}
+
+int tail_settle (disk_t *disk, scan_batch_t *batch, const volume_t *home,
+                 const batch_head_t *head, dfs_error_t *err)
+{
+    record_t rec;
+    uint64_t at;
+    batch->at = BATCH_HEAD_PACKED;
+    batch->seen = 0;
+    int rc = DFS_OK;
+    while (rc == 0 && scan_record (batch, head, &rec, &at) == 1) {
+        if (rec.type != RECORD_SEAL)
+            continue;
+        volume_t *vol = volume_use (disk, rec.place_volume, err);
+        if (!vol)
+            return err->code;
+        rc = write_again (vol, 0, VOLUME_HEAD_LEN, err);
+        if (rc == 0)
+            rc = write_again (vol, rec.place_offset, EXTENT_DATA + rec.stored_len, err);
+        if (rc == 0 && vol != home)
+            rc = io_fdatasync (vol->fd, err);
+        volume_done (disk, vol);
+    }
+    /* The first batch of a volume makes its header durable, too. */
+    if (rc == 0)
+        rc = write_again (home, 0, VOLUME_HEAD_LEN, err);
+    if (rc == 0)
+        rc = write_again (home, head->offset, head->length, err);
+    return rc == 0 ? io_fdatasync (home->fd, err) : rc;
+}
