@@ -14,10 +14,10 @@ typedef struct gateway {
     const cluster_t *cluster;
     const cluster_node_t *node;
     uint8_t key[32]; /* of its user: what tokens and secrets are made from */
-    store_t *store;  /* for whom a request is; else the gateway's own */
-    stores_t *stores; /* of all who come */
-    watch_t *watch;
-    counts_t *counts;
+    backend_t *store;  /* for whom a request is; else the gateway's own */
+    backend_pool_t *backend_pool; /* of all who come */
+    status_cache_t *status_cache;
+    request_stats_t *counts;
     keyring_t *keyring;
     uint16_t s3_port;
 } gateway_t;

@@ -36,12 +36,12 @@ typedef struct daemon {
 
 static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns)
 {
-    counts_add (((gateway_t *)arg)->counts, "web", operation, status, ns);
+    request_stats_add (((gateway_t *)arg)->counts, "web", operation, status, ns);
 }
 
 static void count_s3 (void *arg, const char *operation, unsigned status, uint64_t ns)
 {
-    counts_add (((gateway_t *)arg)->counts, "s3", operation, status, ns);
+    request_stats_add (((gateway_t *)arg)->counts, "s3", operation, status, ns);
 }
 
 static int start_cluster (void *ctx, dfs_error_t *err)
@@ -53,10 +53,10 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     /* Of the command line's parts the watch knows the cluster by these. */
     tool_common.config = g->cluster->path;
     tool_common.user = g->node->gateway.user;
-    g->store = store_new (g->cluster->path, g->node->gateway.user, NULL);
-    g->stores = stores_new (g->cluster->path, g->node->gateway.user);
-    g->watch = watch_new ();
-    g->counts = counts_new ();
+    g->store = backend_new (g->cluster->path, g->node->gateway.user, NULL);
+    g->backend_pool = backend_pool_new (g->cluster->path, g->node->gateway.user);
+    g->status_cache = status_cache_new ();
+    g->counts = request_stats_new ();
     g->keyring = keyring_new (g->store, g->key);
     return 0;
 }
@@ -66,11 +66,11 @@ static void stop_cluster (void *ctx)
     daemon_t *self = ctx;
     if (self->stuck) /* it may use them still: the process is about to end */
         return;
-    self->stuck = !watch_destroy (&self->gateway.watch);
+    self->stuck = !status_cache_destroy (&self->gateway.status_cache);
     keyring_destroy (&self->gateway.keyring);
-    stores_destroy (&self->gateway.stores);
-    store_destroy (&self->gateway.store);
-    counts_destroy (&self->gateway.counts);
+    backend_pool_destroy (&self->gateway.backend_pool);
+    backend_destroy (&self->gateway.store);
+    request_stats_destroy (&self->gateway.counts);
 }
 
 static server_options_t options_for (gateway_t *g, unsigned offset)

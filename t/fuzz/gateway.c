@@ -62,8 +62,8 @@ static void try_signed (char *text)
 {
     static const char secret[] = "secret";
     field_t fields[32];
-    sign_claim_t claim;
-    sign_chain_t chain;
+    signature_claim_t claim;
+    signature_chain_t chain;
     char *rest = strchr (text, '\n'), *path, *query;
     if (rest)
         *rest++ = 0;
@@ -80,11 +80,11 @@ static void try_signed (char *text)
             fields[head.n_fields++] = (field_t){line, colon};
         }
     }
-    if (sign_read (&head, NOW, &claim))
+    if (signature_parse (&head, NOW, &claim))
         return;
     taken[SIGNED]++;
-    (void)(claim.version_2 ? sign2_check (&head, NULL, &claim, secret)
-                           : sign_check (&head, &claim, secret, &chain));
+    (void)(claim.version_2 ? signature_v2_check (&head, NULL, &claim, secret)
+                           : signature_check (&head, &claim, secret, &chain));
 }
 
 /* In pieces as they might come from the network: what comes out is the same. */
@@ -100,14 +100,14 @@ static void try_chunks (const uint8_t *data, size_t size)
         for (size_t at = 1; at < size && !failure;) {
             size_t n = step == 1 ? size - at : 1 + (at * 7) % 5;
             n = n < size - at ? n : size - at;
-            ssize_t got = chunked_take (chunked, copy + at, n, &failure);
+            ssize_t got = chunked_decode (chunked, copy + at, n, &failure);
             assert (got <= (ssize_t)n && (got >= 0) == !failure);
             lengths[step - 1] += got > 0 && !failure ? (size_t)got : 0;
             at += n;
         }
         if (failure)
             lengths[step - 1] = SIZE_MAX;
-        taken[CHUNKS] += !failure && chunked_is_over (chunked);
+        taken[CHUNKS] += !failure && chunked_is_complete (chunked);
         chunked_destroy (&chunked);
         free (copy);
     }
@@ -118,8 +118,8 @@ static void try_chunks (const uint8_t *data, size_t size)
  * taken is what was signed. */
 static void try_signed_chunks (const uint8_t *data, size_t size)
 {
-    static const sign_chain_t begin = {.date = "20130524T000000Z", .scope = "x"};
-    sign_chain_t signing = begin, checking = begin;
+    static const signature_chain_t begin = {.date = "20130524T000000Z", .scope = "x"};
+    signature_chain_t signing = begin, checking = begin;
     size_t where = (size_t)data[0] << 8 | data[1], cut = data[2], n = size - 4, len = 0;
     uint8_t body[2048], hash[DIGEST_LEN];
     const uint8_t *content = data + 4;
@@ -129,7 +129,7 @@ static void try_signed_chunks (const uint8_t *data, size_t size)
     for (size_t at = 0, part = 1; part > 0; at += part) {
         part = cut < n - at && at == 0 && cut > 0 ? cut : n - at;
         digest_sha256 (content + at, part, hash);
-        (void)sign_next (&signing, hash, false, "");
+        (void)signature_check_next (&signing, hash, false, "");
         len += (size_t)sprintf ((char *)body + len, "%zx;chunk-signature=%s\r\n", part,
                                 signing.last);
         memcpy (body + len, content + at, part);
@@ -139,8 +139,8 @@ static void try_signed_chunks (const uint8_t *data, size_t size)
     }
     body[where % len] ^= (uint8_t)(data[3] - 1);
     chunked_t *chunked = chunked_new (&checking, false);
-    ssize_t got = chunked_take (chunked, body, len, &failure);
-    if (!failure && chunked_is_over (chunked)) {
+    ssize_t got = chunked_decode (chunked, body, len, &failure);
+    if (!failure && chunked_is_complete (chunked)) {
         assert (got == (ssize_t)n && memcmp (body, content, n) == 0);
         taken[SIGNED_CHUNKS]++;
     }
@@ -199,11 +199,11 @@ static void try_xml (char *text, const uint8_t *data, size_t size)
 static void try_key_text (const char *name)
 {
     for (int for_xml = 0; for_xml < 2; for_xml++) {
-        char *text = key_text_encode (name, for_xml);
-        for (const char *p = text; for_xml && p && *p; p += xml_character (p))
-            assert (xml_character (p) > 0);
+        char *text = key_escape_encode (name, for_xml);
+        for (const char *p = text; for_xml && p && *p; p += xml_char_length (p))
+            assert (xml_char_length (p) > 0);
         taken[KEY_TEXT] += text && strcmp (text, name) != 0;
-        key_text_decode (text);
+        key_escape_decode (text);
         assert (!text || strcmp (text, name) == 0);
         free (text);
     }
@@ -276,10 +276,10 @@ static void try_settings (int kind, const char *text)
 {
     const failure_t *failure;
     char *stored = kind == CORS
-                       ? cors_of_document (text, strlen (text), &failure)
-                       : tags_of_document (text, strlen (text), "Tagging/TagSet/Tag",
-                                           TAGS_OF_OBJECT, &failure);
-    char *again = stored && kind == TAGS ? tags_of_header (stored, &failure) : NULL;
+                       ? cors_from_document (text, strlen (text), &failure)
+                       : tags_from_document (text, strlen (text), "Tagging/TagSet/Tag",
+                                           TAGS_MAX_OBJECT, &failure);
+    char *again = stored && kind == TAGS ? tags_from_header (stored, &failure) : NULL;
 
     assert (!stored || kind == CORS || (again && strcmp (again, stored) == 0));
     taken[kind] += stored != NULL;
@@ -292,9 +292,9 @@ static void try_key (const char *key)
     bool directory, goes_on;
     if (!*key || strlen (key) > KEY_MAX)
         return;
-    char *path = keys_path (key, &directory);
+    char *path = key_path_encode (key, &directory);
     for (char *name = strtok (path, "/"); name; name = strtok (NULL, "/")) {
-        const char *part = keys_part (name, &goes_on);
+        const char *part = key_path_decode_name (name, &goes_on);
         assert (part && strlen (name) <= 255);
     }
     free (path);
@@ -306,13 +306,13 @@ static void try_content (const char *text)
 {
     content_t content;
     uint64_t offset, length;
-    content_read (text, 20, 1, &content);
+    content_parse (text, 20, 1, &content);
     assert (content.n_parts <= PARTS_MAX && strlen (content.etag) >= 34);
-    if (content_part (&content, 2, 20, &offset, &length)) {
+    if (content_find_part (&content, 2, 20, &offset, &length)) {
         assert (offset + length <= 20);
         taken[CONTENT]++;
     }
-    char *again = content_write (&content);
+    char *again = content_format (&content);
     assert (strlen (again) <= CONTENT_MAX);
     free (again);
     content_clear (&content);
@@ -325,21 +325,21 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
     char *text = strndup ((const char *)data + 1, size - 1);
     field_t *fields;
     uint64_t offset, length;
-    parts_goal_t goal;
+    multipart_target_t goal;
     assert (text);
     switch (data[0] % KINDS) {
     case URL:
         try_url (text);
         break;
     case QUERY: {
-        int n = url_query (text, 64, true, &fields);
+        int n = url_parse_query (text, 64, true, &fields);
         taken[QUERY] += n >= 0;
         if (n >= 0)
             fields_free (fields, (size_t)n);
         break;
     }
     case RANGE:
-        if (range_read (text, 1000, &offset, &length) == RANGE_PART) {
+        if (range_parse (text, 1000, &offset, &length) == RANGE_PART) {
             assert (length > 0 && offset + length <= 1000);
             taken[RANGE]++;
         }
@@ -383,9 +383,9 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
         taken[LINK] += token_read (text, &offset, &length);
         break;
     case GOAL:
-        if (parts_read_goal (text, &goal)) {
+        if (multipart_parse_target (text, &goal)) {
             taken[GOAL]++;
-            parts_clear_goal (&goal);
+            multipart_clear_target (&goal);
         }
     }
     free (text);

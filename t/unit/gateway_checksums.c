@@ -37,7 +37,7 @@ static void checksums_are_those_that_all_compute (void **state)
             checksum_update (checksum, "123456789", cut);
             checksum_update (checksum, "123456789" + cut, 9 - cut);
             size_t len = checksum_finish (checksum, raw);
-            checksum_text (raw, len, text);
+            checksum_to_base64 (raw, len, text);
             assert_string_equal (text, cases[i].text);
             checksum_destroy (&checksum);
         }
@@ -105,7 +105,7 @@ static void md5_of_so_many (size_t n, rng_t *rng)
     }
     for (uint64_t steps = rng_below (rng, 4); steps > 0; steps--) {
         size_t len = rng_below (rng, 14) * MD5_BLOCK;
-        md5_update_all (md5, next, n, len);
+        md5_update_batch (md5, next, n, len);
         for (size_t i = 0; i < n; i++)
             next[i] += len;
     }

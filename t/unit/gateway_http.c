@@ -61,16 +61,16 @@ static void queries_are_taken_apart (void **state)
     field_t *fields;
     (void)state;
     assert_int_equal (
-        url_query ("list-type=2&&prefix=a%26b%3d&acl&x=", 8, true, &fields), 4);
+        url_parse_query ("list-type=2&&prefix=a%26b%3d&acl&x=", 8, true, &fields), 4);
     assert_string_equal (field_find (fields, 4, "prefix"), "a&b=");
     assert_string_equal (field_find (fields, 4, "acl"), "");
     assert_string_equal (field_find (fields, 4, "x"), "");
     assert_null (field_find (fields, 4, "X"));
     fields_free (fields, 4);
-    assert_int_equal (url_query ("", 8, true, &fields), 0);
+    assert_int_equal (url_parse_query ("", 8, true, &fields), 0);
     fields_free (fields, 0);
-    assert_int_equal (url_query ("a=%zz", 8, true, &fields), -1);
-    assert_int_equal (url_query ("a&b&c", 2, true, &fields), -1);
+    assert_int_equal (url_parse_query ("a=%zz", 8, true, &fields), -1);
+    assert_int_equal (url_parse_query ("a&b&c", 2, true, &fields), -1);
     assert_null (fields);
 }
 
@@ -78,8 +78,8 @@ static void range_is (const char *text, uint64_t size, enum range wanted,
                       uint64_t offset, uint64_t length)
 {
     uint64_t at, len;
-    assert_int_equal (range_read (text, size, &at, &len), wanted);
-    if (wanted == RANGE_OUTSIDE)
+    assert_int_equal (range_parse (text, size, &at, &len), wanted);
+    if (wanted == RANGE_UNSATISFIABLE)
         return;
     assert_int_equal (at, offset);
     assert_int_equal (len, length);
@@ -95,9 +95,9 @@ static void ranges_are_within_the_file (void **state)
     range_is ("bytes=2-999", 10, RANGE_PART, 2, 8);
     range_is ("bytes=-3", 10, RANGE_PART, 7, 3);
     range_is ("bytes=-30", 10, RANGE_PART, 0, 10);
-    range_is ("bytes=10-", 10, RANGE_OUTSIDE, 0, 0);
-    range_is ("bytes=-0", 10, RANGE_OUTSIDE, 0, 0);
-    range_is ("bytes=0-", 0, RANGE_OUTSIDE, 0, 0);
+    range_is ("bytes=10-", 10, RANGE_UNSATISFIABLE, 0, 0);
+    range_is ("bytes=-0", 10, RANGE_UNSATISFIABLE, 0, 0);
+    range_is ("bytes=0-", 0, RANGE_UNSATISFIABLE, 0, 0);
     range_is ("bytes=5-2", 10, RANGE_ALL, 0, 10);
     range_is ("bytes=0-1,4-5", 10, RANGE_ALL, 0, 10);
     range_is ("bytes=a-", 10, RANGE_ALL, 0, 10);

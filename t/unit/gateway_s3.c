@@ -96,60 +96,60 @@ static void signatures_of_the_manual_hold (void **state)
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         field_t fields[8];
         head_t head = head_of (&examples[i], fields);
-        sign_claim_t claim;
-        sign_chain_t chain;
-        assert_null (sign_read (&head, NOW + 60, &claim));
+        signature_claim_t claim;
+        signature_chain_t chain;
+        assert_null (signature_parse (&head, NOW + 60, &claim));
         assert_string_equal (claim.id, "AKIAIOSFODNN7EXAMPLE");
-        assert_true (sign_check (&head, &claim, SECRET, &chain));
-        assert_false (sign_check (&head, &claim, SECRET "x", &chain));
+        assert_true (signature_check (&head, &claim, SECRET, &chain));
+        assert_false (signature_check (&head, &claim, SECRET "x", &chain));
         head.method = (char *)(uintptr_t) "DELETE";
-        assert_false (sign_check (&head, &claim, SECRET, &chain));
+        assert_false (signature_check (&head, &claim, SECRET, &chain));
         head.method = (char *)(uintptr_t)examples[i].method;
         head.path = (char *)(uintptr_t) "/test.txt2";
-        assert_false (sign_check (&head, &claim, SECRET, &chain));
+        assert_false (signature_check (&head, &claim, SECRET, &chain));
     }
 }
 
 static void headers_with_a_meaning_are_signed (void **state)
 {
     field_t fields[8];
-    sign_claim_t claim;
+    signature_claim_t claim;
     (void)state;
     head_t head = head_of (&examples[4], fields);
     fields[head.n_fields++] = (field_t){(char *)(uintptr_t) "x-amz-copy-source",
                                         (char *)(uintptr_t) "/secret/file"};
-    assert_ptr_equal (sign_read (&head, NOW, &claim), &FAILURE_NOT_SIGNED);
+    assert_ptr_equal (signature_parse (&head, NOW, &claim), &FAILURE_NOT_SIGNED);
 }
 
 static void the_plain_date_is_good_as_well (void **state)
 {
     field_t fields[8];
-    sign_claim_t claim;
+    signature_claim_t claim;
     (void)state;
     head_t head = head_of (&examples[1], fields);
     for (size_t i = 0; i < head.n_fields; i++)
         if (strcmp (fields[i].name, "x-amz-date") == 0)
             fields[i].name = (char *)(uintptr_t) "x-other";
-    assert_null (sign_read (&head, NOW, &claim));
+    assert_null (signature_parse (&head, NOW, &claim));
     assert_string_equal (claim.date, DATE);
     for (size_t i = 0; i < head.n_fields; i++)
         if (strcmp (fields[i].name, "date") == 0) /* as boto3 writes it */
             fields[i].value = (char *)(uintptr_t) "Fri, 24 May 2013 00:00:00 -0000";
-    assert_null (sign_read (&head, NOW, &claim));
-    assert_ptr_equal (sign_read (&head, NOW + 16 * 60, &claim), &FAILURE_SKEWED);
+    assert_null (signature_parse (&head, NOW, &claim));
+    assert_ptr_equal (signature_parse (&head, NOW + 16 * 60, &claim), &FAILURE_SKEWED);
 }
 
 static void signatures_hold_for_their_time (void **state)
 {
     field_t fields[8];
-    sign_claim_t claim;
+    signature_claim_t claim;
     (void)state;
     head_t head = head_of (&examples[0], fields);
-    assert_ptr_equal (sign_read (&head, NOW + 16 * 60, &claim), &FAILURE_SKEWED);
-    assert_ptr_equal (sign_read (&head, NOW - 16 * 60, &claim), &FAILURE_SKEWED);
+    assert_ptr_equal (signature_parse (&head, NOW + 16 * 60, &claim), &FAILURE_SKEWED);
+    assert_ptr_equal (signature_parse (&head, NOW - 16 * 60, &claim), &FAILURE_SKEWED);
     head = head_of (&examples[4], fields);
-    assert_null (sign_read (&head, NOW + 86400, &claim));
-    assert_ptr_equal (sign_read (&head, NOW + 86401, &claim), &FAILURE_EXPIRED);
+    assert_null (signature_parse (&head, NOW + 86400, &claim));
+    assert_ptr_equal (signature_parse (&head, NOW + 86401, &claim), &FAILURE_EXPIRED);
 }
 
 static void other_requests_are_refused_by_name (void **state)
@@ -172,14 +172,14 @@ static void other_requests_are_refused_by_name (void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         field_t fields[8];
-        sign_claim_t claim;
+        signature_claim_t claim;
         example_t e = {"GET", "/", cases[i].query, {"x-amz-date", DATE}};
         if (cases[i].authorization) {
             e.fields[2] = "authorization";
             e.fields[3] = cases[i].authorization;
         }
         head_t head = head_of (&e, fields);
-        assert_ptr_equal (sign_read (&head, NOW, &claim), cases[i].failure);
+        assert_ptr_equal (signature_parse (&head, NOW, &claim), cases[i].failure);
     }
 }
 
@@ -187,7 +187,7 @@ static void other_requests_are_refused_by_name (void **state)
 static void version_2_signs_the_resource (void **state)
 {
     field_t fields[8];
-    sign_claim_t claim;
+    signature_claim_t claim;
     example_t e = {"GET",
                    "/photos/puppy.jpg",
                    "AWSAccessKeyId=AKIAIOSFODNN7EXAMPLE&Signature=NpgCjnDzrM%"
@@ -195,10 +195,10 @@ static void version_2_signs_the_resource (void **state)
                    {NULL}};
     head_t head = head_of (&e, fields);
     (void)state;
-    assert_null (sign_read (&head, 1175139620, &claim));
-    assert_true (sign2_check (&head, "johnsmith", &claim, SECRET));
-    assert_false (sign2_check (&head, "johnsmit", &claim, SECRET));
-    assert_ptr_equal (sign_read (&head, 1175139621, &claim), &FAILURE_EXPIRED);
+    assert_null (signature_parse (&head, 1175139620, &claim));
+    assert_true (signature_v2_check (&head, "johnsmith", &claim, SECRET));
+    assert_false (signature_v2_check (&head, "johnsmit", &claim, SECRET));
+    assert_ptr_equal (signature_parse (&head, 1175139621, &claim), &FAILURE_EXPIRED);
 }
 
 static int count_element (const char *path, const char *text, void *count)
@@ -239,20 +239,20 @@ static const char *const signed_pieces[] = {
     "0055627c9e194cb4542bae2aa5492e3c1575bbb81b612b7d234b86a503ef5497",
     "b6c6ea8a5354eaf15b3cb7646744f4275b71ea724fed81ceb9323e279d449df9"};
 
-static sign_chain_t chain_of (const example_t *e, const char *authorization)
+static signature_chain_t chain_of (const example_t *e, const char *authorization)
 {
     field_t fields[9];
-    sign_claim_t claim;
-    sign_chain_t chain;
+    signature_claim_t claim;
+    signature_chain_t chain;
     head_t head = head_of (e, fields);
     fields[head.n_fields++] = (field_t){(char *)(uintptr_t) "authorization",
                                         (char *)(uintptr_t)authorization};
-    assert_null (sign_read (&head, NOW, &claim));
-    assert_true (sign_check (&head, &claim, SECRET, &chain));
+    assert_null (signature_parse (&head, NOW, &claim));
+    assert_true (signature_check (&head, &claim, SECRET, &chain));
     return chain;
 }
 
-static sign_chain_t chain_of_the_manual (void)
+static signature_chain_t chain_of_the_manual (void)
 {
     static const example_t e = {
         "PUT",
@@ -278,7 +278,7 @@ static ssize_t feed (chunked_t *chunked, const char *body, size_t len, size_t st
     for (size_t at = 0; at < len; at += step) {
         size_t n = len - at < step ? len - at : step;
         memcpy (buf, body + at, n);
-        ssize_t got = chunked_take (chunked, buf, n, failure);
+        ssize_t got = chunked_decode (chunked, buf, n, failure);
         if (got < 0)
             return -1;
         out += (size_t)got;
@@ -295,14 +295,14 @@ static void signed_pieces_are_checked_one_by_one (void **state)
     len += 2;
     (void)state;
     for (size_t step = 1; step < 70000; step = step * 7 + 3) {
-        sign_chain_t chain = chain_of_the_manual ();
+        signature_chain_t chain = chain_of_the_manual ();
         chunked_t *chunked = chunked_new (&chain, false);
         assert_int_equal (feed (chunked, body, len, step, &failure), 66560);
-        assert_true (chunked_is_over (chunked));
+        assert_true (chunked_is_complete (chunked));
         chunked_destroy (&chunked);
     }
     /* One other byte in the second piece, and a body that ends early. */
-    sign_chain_t chain = chain_of_the_manual ();
+    signature_chain_t chain = chain_of_the_manual ();
     chunked_t *chunked = chunked_new (&chain, false);
     body[len - 200] = 'b';
     assert_int_equal (feed (chunked, body, len, 4096, &failure), -1);
@@ -311,7 +311,7 @@ static void signed_pieces_are_checked_one_by_one (void **state)
     chain = chain_of_the_manual ();
     chunked = chunked_new (&chain, false);
     assert_int_equal (feed (chunked, body, 65536, 4096, &failure), 65448);
-    assert_false (chunked_is_over (chunked));
+    assert_false (chunked_is_complete (chunked));
     chunked_destroy (&chunked);
 }
 
@@ -342,7 +342,7 @@ static void signed_trailers_are_checked (void **state)
     const char *text;
     (void)state;
     for (int i = 0; i < 3; i++) {
-        sign_chain_t chain = chain_of (
+        signature_chain_t chain = chain_of (
             &e,
             AUTH ("content-encoding;host;x-amz-content-sha256;x-amz-date;"
                   "x-amz-decoded-content-length;x-amz-storage-class;x-amz-trailer",
@@ -352,7 +352,7 @@ static void signed_trailers_are_checked (void **state)
         strcpy (body + len, trailers[i]);
         ssize_t got = feed (chunked, body, len + strlen (trailers[i]), 4096, &failure);
         assert_int_equal (got, i == 0 ? 66560 : -1);
-        assert_true (i == 0 ? chunked_is_over (chunked)
+        assert_true (i == 0 ? chunked_is_complete (chunked)
                             : failure == &FAILURE_SIGNATURE);
         if (i == 0) {
             assert_int_equal (chunked_checksum (chunked, &text), CHECKSUM_CRC32C);
@@ -372,7 +372,7 @@ static void trailers_bring_a_checksum (void **state)
     for (size_t step = 1; step < sizeof body; step++) {
         chunked_t *chunked = chunked_new (NULL, true);
         assert_int_equal (feed (chunked, body, sizeof body - 1, step, &failure), 11);
-        assert_true (chunked_is_over (chunked));
+        assert_true (chunked_is_complete (chunked));
         assert_int_equal (chunked_checksum (chunked, &text), CHECKSUM_CRC32);
         assert_string_equal (text, "DUoRhQ==");
         chunked_destroy (&chunked);
@@ -402,7 +402,7 @@ static char *key_of (const char *path, bool directory)
         size_t len = strlen (name);
         assert_true (len > 0 && len <= 255 && strcmp (name, ".") &&
                      strcmp (name, ".."));
-        const char *part = keys_part (name, &goes_on);
+        const char *part = key_path_decode_name (name, &goes_on);
         assert_non_null (part);
         strcat (key, part);
         if (next && !goes_on)
@@ -417,7 +417,7 @@ static char *key_of (const char *path, bool directory)
 static void there_and_back (const char *key)
 {
     bool directory;
-    char *path = keys_path (key, &directory);
+    char *path = key_path_encode (key, &directory);
     char *again = key_of (path, directory);
     assert_string_equal (again, key);
     free (path);
@@ -461,7 +461,7 @@ static void names_of_nobody_are_no_keys (void **state)
     bool goes_on;
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        assert_null (keys_part (names[i], &goes_on));
+        assert_null (key_path_decode_name (names[i], &goes_on));
 }
 
 /* --- what is known of contents --- */
@@ -487,7 +487,7 @@ static void etags_are_of_the_content_or_the_version (void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        char etag[ETAG_ROOM];
+        char etag[ETAG_SIZE];
         const char *text = cases[i].text;
         content_etag (text, text ? strlen (text) : 0, cases[i].size, 42, etag);
         assert_string_equal (etag, cases[i].etag);
@@ -510,23 +510,23 @@ static void join_parts (enum checksum_kind kind, const size_t *sizes, size_t n)
         checksum_t *own = checksum_new (kind);
         checksum_update (own, data, sizes[i]);
         checksum_update (whole, data, sizes[i]);
-        checksum_text (raw, checksum_finish (own, raw), part.checksum);
+        checksum_to_base64 (raw, checksum_finish (own, raw), part.checksum);
         checksum_destroy (&own);
         content_join_add (join, "\"0123456789abcdef0123456789abcdef\"", &part);
         size += sizes[i];
     }
     content_join_finish (&join);
-    checksum_text (raw, checksum_finish (whole, raw), text);
+    checksum_to_base64 (raw, checksum_finish (whole, raw), text);
     assert_string_equal (content.checksum, text);
-    char *written = content_write (&content);
-    content_read (written, size, 1, &again);
+    char *written = content_format (&content);
+    content_parse (written, size, 1, &again);
     assert_string_equal (again.checksum, text);
     assert_string_equal (again.etag, content.etag);
     assert_int_equal (again.n_parts, n);
-    assert_true (content_part (&again, 2, size, &offset, &length));
+    assert_true (content_find_part (&again, 2, size, &offset, &length));
     assert_int_equal (offset, sizes[0]);
     assert_int_equal (length, sizes[1]);
-    assert_false (content_part (&again, (unsigned)n + 1, size, &offset, &length));
+    assert_false (content_find_part (&again, (unsigned)n + 1, size, &offset, &length));
     assert_string_equal (again.parts[1].checksum, content.parts[1].checksum);
     content_clear (&again);
     content_clear (&content);
@@ -556,7 +556,7 @@ static void parts_that_cannot_be_are_none (void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         content_t content;
-        content_read (cases[i], 10, 1, &content);
+        content_parse (cases[i], 10, 1, &content);
         assert_int_equal (content.n_parts, 0);
         content_clear (&content);
     }
@@ -575,12 +575,12 @@ static void what_does_not_fit_is_left_out (void **state)
         size += part.size;
     }
     content_join_finish (&join);
-    char *text = content_write (&content);
+    char *text = content_format (&content);
     assert_true (strlen (text) <= CONTENT_MAX);
-    content_read (text, size, 1, &again);
+    content_parse (text, size, 1, &again);
     assert_string_equal (again.etag, content.etag);
     assert_int_equal (again.n_parts, 0);
-    assert_false (content_part (&again, 1, size, &offset, &length));
+    assert_false (content_find_part (&again, 1, size, &offset, &length));
     content_clear (&again);
     content_clear (&content);
     free (text);
@@ -655,7 +655,7 @@ static void failures_say_what_happened (void **state)
     (void)state;
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
         dfs_error_t err = {.code = codes[i].code, .text = "of store1.example.org"};
-        const failure_t *failure = failure_of (&err, &FAILURE_NO_KEY);
+        const failure_t *failure = failure_from_error (&err, &FAILURE_NO_KEY);
         bool silent = err.code == DFS_EUNAVAIL || err.code == DFS_ETIMEOUT ||
                       err.code == DFS_ENOTLEADER;
         assert_int_equal (failure->status == 503, codes[i].status == 6);

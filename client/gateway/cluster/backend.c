@@ -19,9 +19,9 @@ struct store {
     dfs_error_t why;
 };
 
-store_t *store_new (const char *config, const char *user, const char *as)
+backend_t *backend_new (const char *config, const char *user, const char *as)
 {
-    store_t *self = calloc (1, sizeof *self);
+    backend_t *self = calloc (1, sizeof *self);
     assert (self);
     self->config = config;
     self->user = user;
@@ -30,9 +30,9 @@ store_t *store_new (const char *config, const char *user, const char *as)
     return self;
 }
 
-void store_destroy (store_t **self_p)
+void backend_destroy (backend_t **self_p)
 {
-    store_t *self = *self_p;
+    backend_t *self = *self_p;
     if (!self)
         return;
     dfs_t *dfs = self->dfs;
@@ -42,7 +42,7 @@ void store_destroy (store_t **self_p)
     free (self);
 }
 
-dfs_t *store_dfs (store_t *self, dfs_error_t *err)
+dfs_t *backend_dfs (backend_t *self, dfs_error_t *err)
 {
     dfs_options_t options = {.config = self->config, .user = self->user};
     uint64_t began = clock_mono ();
@@ -61,13 +61,13 @@ dfs_t *store_dfs (store_t *self, dfs_error_t *err)
     return dfs;
 }
 
-void store_limit_reads (store_t *self, uint64_t bytes)
+void backend_limit_reads (backend_t *self, uint64_t bytes)
 {
     self->most_read = bytes;
     dfs_limit_reads (self->dfs, bytes);
 }
 
-dfs_t *store_dfs_at (const store_t *self, uint64_t version, dfs_error_t *err)
+dfs_t *backend_dfs_at (const backend_t *self, uint64_t version, dfs_error_t *err)
 {
     const dfs_options_t options = {.config = self->config, .user = self->user};
     dfs_t *dfs = dfs_open_as (&options, self->as, err);
@@ -77,14 +77,14 @@ dfs_t *store_dfs_at (const store_t *self, uint64_t version, dfs_error_t *err)
     return dfs;
 }
 
-dfs_file_t *store_open_file (store_t *self, const char *path, dfs_error_t *err)
+dfs_file_t *backend_open_file (backend_t *self, const char *path, dfs_error_t *err)
 {
-    dfs_t *dfs = store_dfs (self, err);
+    dfs_t *dfs = backend_dfs (self, err);
     return dfs ? dfs_file_open (dfs, path, err) : NULL;
 }
 
-dfs_upload_t *store_upload (store_t *self, const char *path,
-                            const upload_options_t *options, dfs_error_t *err)
+dfs_upload_t *backend_upload (backend_t *self, const char *path,
+                            const backend_put_options_t *options, dfs_error_t *err)
 {
     const dfs_put_item_t item = {.dest = path,
                                  .mode = (options->mode ? options->mode : 0644) |
@@ -92,6 +92,6 @@ dfs_upload_t *store_upload (store_t *self, const char *path,
                                  .mtime_ns = options->mtime_ns,
                                  .if_version = options->if_version};
     const dfs_put_options_t how = {.flags = options->flags};
-    dfs_t *dfs = store_dfs (self, err);
+    dfs_t *dfs = backend_dfs (self, err);
     return dfs ? dfs_upload_start (dfs, &item, &how, err) : NULL;
 }

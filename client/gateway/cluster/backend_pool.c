@@ -16,21 +16,21 @@
 
 typedef struct guest {
     char *as; /* owned */
-    store_t *store;
+    backend_t *store;
     unsigned users; /* requests that have it */
     uint64_t left;  /* when the last one gave it back */
 } guest_t;
 
-struct stores {
+struct backend_pool {
     const char *config, *user;
     pthread_mutex_t lock; /* what follows */
     guest_t *all;
     size_t n, cap;
 };
 
-stores_t *stores_new (const char *config, const char *user)
+backend_pool_t *backend_pool_new (const char *config, const char *user)
 {
-    stores_t *self = calloc (1, sizeof *self);
+    backend_pool_t *self = calloc (1, sizeof *self);
     assert (self);
     self->config = config;
     self->user = user;
@@ -40,15 +40,15 @@ stores_t *stores_new (const char *config, const char *user)
 
 static void clear (guest_t *guest)
 {
-    store_destroy (&guest->store);
+    backend_destroy (&guest->store);
     if (guest->as)
         explicit_bzero (guest->as, strlen (guest->as));
     free (guest->as);
 }
 
-void stores_destroy (stores_t **self_p)
+void backend_pool_destroy (backend_pool_t **self_p)
 {
-    stores_t *self = *self_p;
+    backend_pool_t *self = *self_p;
     if (!self)
         return;
     *self_p = NULL;
@@ -61,7 +61,7 @@ void stores_destroy (stores_t **self_p)
 
 /* With the lock: takes out the one that has been idle for longest, if that is too long;
  * else there is none in it. */
-static guest_t take_idle (stores_t *self)
+static guest_t take_idle (backend_pool_t *self)
 {
     guest_t found = {0};
     size_t oldest = self->n;
@@ -78,16 +78,16 @@ static guest_t take_idle (stores_t *self)
 }
 
 /* With the lock: who reads now has an equal share of the memory for it. */
-static void share_reads (const stores_t *self)
+static void share_reads (const backend_pool_t *self)
 {
     size_t n = 0;
     for (size_t i = 0; i < self->n; i++)
         n += self->all[i].users > 0;
     for (size_t i = 0; i < self->n; i++)
-        store_limit_reads (self->all[i].store, READS / (n ? n : 1));
+        backend_limit_reads (self->all[i].store, READS / (n ? n : 1));
 }
 
-store_t *stores_take (stores_t *self, const char *as)
+backend_t *backend_pool_acquire (backend_pool_t *self, const char *as)
 {
     size_t i = 0;
     pthread_mutex_lock (&self->lock);
@@ -102,26 +102,26 @@ store_t *stores_take (stores_t *self, const char *as)
         guest_t *guest = &self->all[self->n++];
         *guest = (guest_t){.as = strdup (as)};
         assert (guest->as);
-        guest->store = store_new (self->config, self->user, guest->as);
+        guest->store = backend_new (self->config, self->user, guest->as);
     }
-    store_t *store = self->all[i].store;
+    backend_t *store = self->all[i].store;
     if (self->all[i].users++ == 0)
         share_reads (self);
     pthread_mutex_unlock (&self->lock);
     return store;
 }
 
-void stores_give (stores_t *self, store_t **store_p)
+void backend_pool_release (backend_pool_t *self, backend_t **backend_p)
 {
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n; i++)
-        if (self->all[i].store == *store_p) {
+        if (self->all[i].store == *backend_p) {
             self->all[i].left = clock_mono ();
             if (--self->all[i].users == 0)
                 share_reads (self);
         }
     guest_t idle = take_idle (self);
     pthread_mutex_unlock (&self->lock);
-    *store_p = NULL;
+    *backend_p = NULL;
     clear (&idle); /* it may take a while: others go on */
 }

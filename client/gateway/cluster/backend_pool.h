@@ -6,15 +6,15 @@
 
 #include "client/gateway/cluster/backend.h"
 
-typedef struct stores stores_t;
+typedef struct backend_pool backend_pool_t;
 
 /* CONFIG and USER are borrowed for its life. */
-stores_t *stores_new (const char *config, const char *user);
+backend_pool_t *backend_pool_new (const char *config, const char *user);
 /* Nobody may have one any more. */
-void stores_destroy (stores_t **self_p);
-/* That of AS (dfs_open_as), until stores_give. Nothing is connected before it is
+void backend_pool_destroy (backend_pool_t **self_p);
+/* That of AS (dfs_open_as), until backend_pool_release. Nothing is connected before it is
  * used. */
-store_t *stores_take (stores_t *self, const char *as);
-void stores_give (stores_t *self, store_t **store_p);
+backend_t *backend_pool_acquire (backend_pool_t *self, const char *as);
+void backend_pool_release (backend_pool_t *self, backend_t **backend_p);
 
 #endif

@@ -19,7 +19,7 @@ typedef struct known_key {
 } known_key_t;
 
 struct keyring {
-    store_t *store;
+    backend_t *store;
     const uint8_t *master;
     pthread_mutex_t lock; /* what follows */
     access_keys_t keys;   /* of the file */
@@ -28,7 +28,7 @@ struct keyring {
     size_t n_known;
 };
 
-keyring_t *keyring_new (store_t *store, const uint8_t master[32])
+keyring_t *keyring_new (backend_t *store, const uint8_t master[32])
 {
     keyring_t *self = calloc (1, sizeof *self);
     assert (self);
@@ -58,7 +58,7 @@ static int load (const keyring_t *self, uint64_t version, access_keys_t *keys,
                  dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    dfs_t *dfs = store_dfs (self->store, err);
+    dfs_t *dfs = backend_dfs (self->store, err);
     if (!dfs)
         return err->code;
     int rc = dfs_stat (dfs, ACCESS_KEYS_FILE, true, &st, err);
@@ -133,7 +133,7 @@ static known_key_t *place_of (keyring_t *self, const char *id)
 static int ask (keyring_t *self, const char *id, dfs_error_t *err)
 {
     dfs_access_t access = {0};
-    dfs_t *dfs = store_dfs (self->store, err);
+    dfs_t *dfs = backend_dfs (self->store, err);
     int rc = dfs ? dfs_access_find (dfs, id, &access, err) : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
@@ -168,7 +168,7 @@ static bool recall (keyring_t *self, const char *id, uint64_t began, keyring_key
         key->dir = strdup (known->access.dir);
         assert (key->dir);
         key->read_only = known->access.right < DFS_RIGHT_ADD;
-        key->speaks = true;
+        key->impersonate = true;
     }
     pthread_mutex_unlock (&self->lock);
     return found;

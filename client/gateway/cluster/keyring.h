@@ -14,11 +14,11 @@ typedef struct keyring_key {
     char secret[TOKEN_SECRET];
     char *dir; /* owned: free it */
     bool read_only;
-    bool speaks; /* its id is for dfs_open_as; else it is a key in the file */
+    bool impersonate; /* its id is for dfs_open_as; else it is a key in the file */
 } keyring_key_t;
 
 /* Borrows STORE and MASTER, from which the secrets of keys in the file follow. */
-keyring_t *keyring_new (store_t *store, const uint8_t master[32]);
+keyring_t *keyring_new (backend_t *store, const uint8_t master[32]);
 void keyring_destroy (keyring_t **self_p);
 /* DFS_ENOENT: there is no key ID. */
 int keyring_find (keyring_t *self, const char *id, keyring_key_t *key,

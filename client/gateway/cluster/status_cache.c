@@ -22,7 +22,7 @@ typedef struct count {
     uint64_t in, out;
 } count_t;
 
-struct watch {
+struct status_cache {
     look_t *look;
     pthread_t thread;
     pthread_mutex_t lock; /* what follows */
@@ -32,11 +32,11 @@ struct watch {
     count_t *counts; /* of the thread alone */
     size_t n_counts;
     uint64_t in, out, since; /* of the sample that is not full yet */
-    watch_speed_t speeds[WATCH_SPEEDS];
+    status_cache_sample_t speeds[STATUS_CACHE_SAMPLES];
     size_t n_speeds, next_speed;
 };
 
-static count_t *find_count (watch_t *self, const dfs_worker_info_t *worker)
+static count_t *find_count (status_cache_t *self, const dfs_worker_info_t *worker)
 {
     for (size_t i = 0; i < self->n_counts; i++)
         if (self->counts[i].id == worker->id)
@@ -50,7 +50,7 @@ static count_t *find_count (watch_t *self, const dfs_worker_info_t *worker)
     return &self->counts[self->n_counts++];
 }
 
-static void add_up (watch_t *self, const dfs_status_t *status)
+static void add_up (status_cache_t *self, const dfs_status_t *status)
 {
     uint64_t now = clock_mono ();
     for (size_t i = 0; i < status->n_workers; i++) {
@@ -67,19 +67,19 @@ static void add_up (watch_t *self, const dfs_status_t *status)
     }
     if (!self->since)
         self->since = now;
-    if (now - self->since < WATCH_STEP * SEC)
+    if (now - self->since < STATUS_CACHE_STEP * SEC)
         return;
     double seconds = (double)(now - self->since) / (double)SEC;
-    self->speeds[self->next_speed++ % WATCH_SPEEDS] = (watch_speed_t){
+    self->speeds[self->next_speed++ % STATUS_CACHE_SAMPLES] = (status_cache_sample_t){
         clock_wall (), (double)self->in / seconds, (double)self->out / seconds};
-    self->n_speeds += self->n_speeds < WATCH_SPEEDS;
+    self->n_speeds += self->n_speeds < STATUS_CACHE_SAMPLES;
     self->in = self->out = 0;
     self->since = now;
 }
 
 static void *run_watch (void *arg)
 {
-    watch_t *self = arg;
+    status_cache_t *self = arg;
     struct pollfd item = {.fd = look_fd (self->look), .events = POLLIN};
     pthread_mutex_lock (&self->lock);
     while (!self->stop) {
@@ -97,9 +97,9 @@ static void *run_watch (void *arg)
     return NULL;
 }
 
-watch_t *watch_new (void)
+status_cache_t *status_cache_new (void)
 {
-    watch_t *self = calloc (1, sizeof *self);
+    status_cache_t *self = calloc (1, sizeof *self);
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     self->look = look_new (INTERVAL, LEADER_MS);
@@ -109,9 +109,9 @@ watch_t *watch_new (void)
     return self;
 }
 
-bool watch_destroy (watch_t **self_p)
+bool status_cache_destroy (status_cache_t **self_p)
 {
-    watch_t *self = *self_p;
+    status_cache_t *self = *self_p;
     if (!self)
         return true;
     *self_p = NULL;
@@ -127,7 +127,7 @@ bool watch_destroy (watch_t **self_p)
     return over;
 }
 
-void watch_use (watch_t *self, watch_use_f *use, void *arg)
+void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg)
 {
     pthread_mutex_lock (&self->lock);
     bool fresh = self->news.at && clock_mono () - self->news.at < FRESH;
@@ -138,12 +138,12 @@ void watch_use (watch_t *self, watch_use_f *use, void *arg)
     pthread_mutex_unlock (&self->lock);
 }
 
-size_t watch_speeds (watch_t *self, watch_speed_t speeds[WATCH_SPEEDS])
+size_t status_cache_samples (status_cache_t *self, status_cache_sample_t speeds[STATUS_CACHE_SAMPLES])
 {
     pthread_mutex_lock (&self->lock);
     size_t n = self->n_speeds;
     for (size_t i = 0; i < n; i++)
-        speeds[i] = self->speeds[(self->next_speed - n + i) % WATCH_SPEEDS];
+        speeds[i] = self->speeds[(self->next_speed - n + i) % STATUS_CACHE_SAMPLES];
     pthread_mutex_unlock (&self->lock);
     return n;
 }

@@ -3,7 +3,7 @@
 
 #include "dfs_error.h"
 
-unsigned status_of_error (int code)
+unsigned errors_http_status (int code)
 {
     switch (code) {
     case DFS_ENOENT:

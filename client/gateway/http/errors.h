@@ -3,6 +3,6 @@
 #define GATEWAY_ERRORS_H
 
 /* The HTTP status that says what the DFS_E… CODE says. */
-unsigned status_of_error (int code);
+unsigned errors_http_status (int code);
 
 #endif

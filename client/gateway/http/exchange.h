@@ -17,7 +17,7 @@ enum exchange_phase {
     EXCHANGE_NEW,  /* headers are not read */
     EXCHANGE_HEAD, /* the handler has not said whether it wants the body */
     EXCHANGE_BODY, /* the body comes */
-    EXCHANGE_OVER  /* it has come */
+    EXCHANGE_RECEIVED  /* it has come */
 };
 
 struct request {
@@ -51,13 +51,13 @@ struct request {
 
 request_t *exchange_new (const char *target);
 /* One of the two has ended. */
-void exchange_leave (request_t *self);
+void exchange_unref (request_t *self);
 /* The handler's thread is about to end: there is a reply then. */
 void exchange_finish (request_t *self);
 /* Under the lock. */
 void exchange_suspend (request_t *self);
 void exchange_resume (request_t *self);
 /* Same: the next bytes of the reply's body, at most CAP. Returns how many. */
-size_t exchange_take (request_t *self, void *buf, size_t cap);
+size_t exchange_read_reply (request_t *self, void *buf, size_t cap);
 
 #endif

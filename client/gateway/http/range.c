@@ -17,7 +17,7 @@ static bool take_number (const char **text, uint64_t *number)
     return errno == 0;
 }
 
-enum range range_read (const char *text, uint64_t size, uint64_t *offset,
+enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
                        uint64_t *length)
 {
     uint64_t first, last = UINT64_MAX;
@@ -31,7 +31,7 @@ enum range range_read (const char *text, uint64_t size, uint64_t *offset,
         if (!take_number (&text, &last) || *text)
             return RANGE_ALL;
         if (last == 0 || size == 0)
-            return RANGE_OUTSIDE;
+            return RANGE_UNSATISFIABLE;
         *length = last < size ? last : size;
         *offset = size - *length;
         return RANGE_PART;
@@ -41,7 +41,7 @@ enum range range_read (const char *text, uint64_t size, uint64_t *offset,
     if (*text && (!take_number (&text, &last) || *text || last < first))
         return RANGE_ALL;
     if (first >= size)
-        return RANGE_OUTSIDE;
+        return RANGE_UNSATISFIABLE;
     *offset = first;
     *length = (last < size ? last + 1 : size) - first;
     return RANGE_PART;

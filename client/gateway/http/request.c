@@ -55,7 +55,7 @@ static void free_request (request_t *self)
     free (self);
 }
 
-void exchange_leave (request_t *self)
+void exchange_unref (request_t *self)
 {
     pthread_mutex_lock (&self->lock);
     bool last = --self->holders == 0;
@@ -64,7 +64,7 @@ void exchange_leave (request_t *self)
         free_request (self);
 }
 
-size_t exchange_take (request_t *self, void *buf, size_t cap)
+size_t exchange_read_reply (request_t *self, void *buf, size_t cap)
 {
     size_t n = ring_take (&self->out, buf, cap);
     if (n > 0 || self->n_lent == 0)
@@ -135,7 +135,7 @@ ssize_t request_read (request_t *self, uint8_t **data, size_t most)
         exchange_resume (self);
         pthread_cond_wait (&self->changed, &self->lock);
     }
-    size_t n = self->shown = ring_look (&self->in, data, most);
+    size_t n = self->shown = ring_peek (&self->in, data, most);
     bool lost = n == 0 && !self->body_over;
     if (self->in.len - n < self->in.cap / 2)
         exchange_resume (self);
@@ -143,7 +143,7 @@ ssize_t request_read (request_t *self, uint8_t **data, size_t most)
     return lost ? -1 : (ssize_t)n;
 }
 
-char *request_slurp (request_t *self, size_t max, size_t *len)
+char *request_read_all (request_t *self, size_t max, size_t *len)
 {
     uint64_t said = head_length (&self->head);
     size_t room = said < max ? (size_t)said + 2 : max + 2;
@@ -165,7 +165,7 @@ char *request_slurp (request_t *self, size_t max, size_t *len)
     return NULL;
 }
 
-void request_operation (request_t *self, const char *name)
+void request_set_operation (request_t *self, const char *name)
 {
     self->operation = name;
 }
@@ -194,12 +194,12 @@ const char *reply_find (const request_t *self, const char *name)
     return field_find (self->fields, self->n_fields, name);
 }
 
-size_t reply_fields (const request_t *self)
+size_t reply_field_count (const request_t *self)
 {
     return self->n_fields;
 }
 
-void reply_take_back (request_t *self, size_t n)
+void reply_truncate_fields (request_t *self, size_t n)
 {
     assert (!self->status);
     while (self->n_fields > n) {
@@ -226,7 +226,7 @@ void reply_begin (request_t *self, unsigned status, uint64_t length)
     begin (self, status, length, NULL);
 }
 
-void reply_own (request_t *self, unsigned status, const char *type, void *data,
+void reply_send_owned (request_t *self, unsigned status, const char *type, void *data,
                 size_t len)
 {
     if (type)
@@ -241,13 +241,13 @@ void reply_own (request_t *self, unsigned status, const char *type, void *data,
     pthread_mutex_unlock (&self->lock);
 }
 
-void reply_whole (request_t *self, unsigned status, const char *type, const void *data,
+void reply_send (request_t *self, unsigned status, const char *type, const void *data,
                   size_t len)
 {
     void *copy = malloc (len ? len : 1);
     assert (copy);
     memcpy (copy, data, len);
-    reply_own (self, status, type, copy, len);
+    reply_send_owned (self, status, type, copy, len);
 }
 
 void reply_text (request_t *self, unsigned status, const char *fmt, ...)
@@ -258,7 +258,7 @@ void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     int len = vasprintf (&text, fmt, args);
     va_end (args);
     assert (len >= 0);
-    reply_whole (self, status, "text/plain; charset=utf-8", text, (size_t)len);
+    reply_send (self, status, "text/plain; charset=utf-8", text, (size_t)len);
     free (text);
 }
 
@@ -280,7 +280,7 @@ int reply_write (request_t *self, const void *data, size_t len)
     return lost ? -1 : 0;
 }
 
-void reply_break (request_t *self)
+void reply_abort (request_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->broken = true;

@@ -38,9 +38,9 @@ uint64_t head_length (const head_t *head);
 ssize_t request_read (request_t *self, uint8_t **data, size_t most);
 /* The whole body, at most MAX bytes and a NUL behind them. Returns owned, NULL when it
  * is longer or does not come whole. */
-char *request_slurp (request_t *self, size_t max, size_t *len);
+char *request_read_all (request_t *self, size_t max, size_t *len);
 /* What it does, for the counters: a constant. */
-void request_operation (request_t *self, const char *name);
+void request_set_operation (request_t *self, const char *name);
 
 /* --- the reply: fields, then whole, or begun and written --- */
 
@@ -52,13 +52,13 @@ void reply_field (request_t *self, const char *name, const char *fmt, ...)
 const char *reply_find (const request_t *self, const char *name);
 /* How many there are; takes back all but the first N, for a reply that is another one
  * now. */
-size_t reply_fields (const request_t *self);
-void reply_take_back (request_t *self, size_t n);
+size_t reply_field_count (const request_t *self);
+void reply_truncate_fields (request_t *self, size_t n);
 /* A reply without type or body has TYPE NULL. */
-void reply_whole (request_t *self, unsigned status, const char *type, const void *data,
+void reply_send (request_t *self, unsigned status, const char *type, const void *data,
                   size_t len);
 /* The same with DATA from malloc, which is the reply's from now on. */
-void reply_own (request_t *self, unsigned status, const char *type, void *data,
+void reply_send_owned (request_t *self, unsigned status, const char *type, void *data,
                 size_t len);
 void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
@@ -67,7 +67,7 @@ void reply_begin (request_t *self, unsigned status, uint64_t length);
 /* Waits while the client is slow; -1 when it is gone. */
 int reply_write (request_t *self, const void *data, size_t len);
 /* The rest cannot be had: the client is to notice. */
-void reply_break (request_t *self);
+void reply_abort (request_t *self);
 /* Whether the reply was begun, and its status. */
 unsigned reply_status (const request_t *self);
 

@@ -37,7 +37,7 @@ size_t ring_take (ring_t *self, void *buf, size_t cap)
     return len;
 }
 
-size_t ring_look (const ring_t *self, uint8_t **bytes, size_t cap)
+size_t ring_peek (const ring_t *self, uint8_t **bytes, size_t cap)
 {
     size_t len = least (cap, self->len);
     if (len == 0)

@@ -17,7 +17,7 @@ size_t ring_put (ring_t *self, const void *data, size_t len);
 size_t ring_take (ring_t *self, void *buf, size_t cap);
 /* The same without a copy: *BYTES has those that lie together, until they are dropped.
  */
-size_t ring_look (const ring_t *self, uint8_t **bytes, size_t cap);
+size_t ring_peek (const ring_t *self, uint8_t **bytes, size_t cap);
 void ring_drop (ring_t *self, size_t len);
 
 #endif

@@ -32,7 +32,7 @@ static void broke_off (request_t *request, int64_t n, const dfs_error_t *err)
         "read", "path=%s err=%s",
         log_quote (path, sizeof path, request_head (request)->path),
         log_quote (text, sizeof text, n < 0 ? err->text : "unexpected end of file"));
-    reply_break (request);
+    reply_abort (request);
 }
 
 static int send_bytes (request_t *request, dfs_file_t *file, unsigned status,
@@ -74,7 +74,7 @@ const char *send_range (const request_t *request)
 int send_file (request_t *request, dfs_file_t *file, uint64_t size, dfs_error_t *err)
 {
     uint64_t offset, length;
-    enum range range = range_read (send_range (request), size, &offset, &length);
+    enum range range = range_parse (send_range (request), size, &offset, &length);
     reply_field (request, "Accept-Ranges", "bytes");
     if (range == RANGE_PART)
         return send_part (request, file, size, offset, length, err);

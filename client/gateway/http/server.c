@@ -48,7 +48,7 @@ static void run_request (void *task, void *unused)
     if (options->count)
         options->count (options->arg, request->operation, request->status,
                         clock_mono () - request->begun);
-    exchange_leave (request);
+    exchange_unref (request);
 }
 
 /* False when there are too many. */
@@ -85,7 +85,7 @@ static ssize_t give_reply (void *arg, uint64_t position, char *buf, size_t cap)
     request_t *request = arg;
     (void)position;
     pthread_mutex_lock (&request->lock);
-    ssize_t n = (ssize_t)exchange_take (request, buf, cap);
+    ssize_t n = (ssize_t)exchange_read_reply (request, buf, cap);
     if (n == 0 && request->broken)
         n = MHD_CONTENT_READER_END_WITH_ERROR;
     else if (n == 0 && !request->written)
@@ -192,7 +192,7 @@ static enum MHD_Result between (server_t *self, request_t *request)
     }
     if (!request->body_over) {
         request->body_over = true;
-        request->phase = EXCHANGE_OVER;
+        request->phase = EXCHANGE_RECEIVED;
         pthread_cond_signal (&request->changed);
         end_prefetch (self, request);
     }
@@ -255,7 +255,7 @@ static void on_completed (void *arg, struct MHD_Connection *connection, void **c
     request->suspended = false;
     pthread_cond_signal (&request->changed);
     pthread_mutex_unlock (&request->lock);
-    exchange_leave (request);
+    exchange_unref (request);
 }
 
 static void on_log (void *arg, const char *fmt, va_list args)

@@ -56,7 +56,7 @@ char *url_encode (const char *text, bool slash)
     return out;
 }
 
-int url_query (const char *query, size_t max, bool plus, field_t **fields)
+int url_parse_query (const char *query, size_t max, bool plus, field_t **fields)
 {
     size_t n = 0;
     *fields = calloc (max ? max : 1, sizeof **fields);

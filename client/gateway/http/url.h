@@ -22,7 +22,7 @@ char *url_encode (const char *text, bool slash);
 /* The parts of QUERY ("a=1&b"), decoded, in order; a part without '=' has the value "".
  * At most MAX of them: more, or a bad %XX, is -1. Returns their number. *FIELDS is
  * owned (fields_free). */
-int url_query (const char *query, size_t max, bool plus, field_t **fields);
+int url_parse_query (const char *query, size_t max, bool plus, field_t **fields);
 void fields_free (field_t *fields, size_t n);
 /* Value of the first field called NAME, case counts; NULL when there is none. */
 const char *field_find (const field_t *fields, size_t n, const char *name);

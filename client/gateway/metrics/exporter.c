@@ -12,7 +12,7 @@ static const char *const states[] = {"joining", "up",       "suspect",
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 
-bool page_takes_copies (const dfs_worker_info_t *worker)
+bool exporter_accepts_replicas (const dfs_worker_info_t *worker)
 {
     return strcmp (worker->state, "up") == 0 && strcmp (worker->condition, "ok") == 0;
 }
@@ -118,7 +118,7 @@ static void write_workers (const dfs_status_t *s, FILE *file)
             const dfs_worker_info_t *w = &s->workers[i];
             const double values[FIGURES] = {
                 [USED] = (double)w->bytes_used,
-                [FREE] = page_takes_copies (w) ? (double)w->bytes_free : 0,
+                [FREE] = exporter_accepts_replicas (w) ? (double)w->bytes_free : 0,
                 [BUSY] = w->disk_permille / 1000.0,
                 [SENT] = (double)w->bytes_out,
                 [RECEIVED] = (double)w->bytes_in,
@@ -150,13 +150,13 @@ static void write_cluster (const dfs_status_t *s, bool fresh, const char *why,
     write_workers (s, file);
 }
 
-void page_write (const cluster_t *cluster, watch_t *watch, counts_t *counts, FILE *file)
+void exporter_write (const cluster_t *cluster, status_cache_t *status_cache, request_stats_t *counts, FILE *file)
 {
     metrics_family (
         file, "dfs_build_info", "gauge",
         "Always 1. The version label holds the dfs version of this gateway.");
     metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
-    watch_use (watch, write_cluster, &(metrics_page_t){cluster, file});
-    counts_write (counts, file);
+    status_cache_read (status_cache, write_cluster, &(metrics_page_t){cluster, file});
+    request_stats_write (counts, file);
     metrics_process (file);
 }

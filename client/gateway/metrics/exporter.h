@@ -9,9 +9,9 @@
 #include "msgs/config/cluster.h"
 
 /* All that /metrics shows. */
-void page_write (const cluster_t *cluster, watch_t *watch, counts_t *counts,
+void exporter_write (const cluster_t *cluster, status_cache_t *status_cache, request_stats_t *counts,
                  FILE *file);
 /* Whether a copy can be put on WORKER now. */
-bool page_takes_copies (const dfs_worker_info_t *worker);
+bool exporter_accepts_replicas (const dfs_worker_info_t *worker);
 
 #endif

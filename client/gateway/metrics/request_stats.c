@@ -24,15 +24,15 @@ struct counts {
     size_t n;
 };
 
-counts_t *counts_new (void)
+request_stats_t *request_stats_new (void)
 {
-    counts_t *self = calloc (1, sizeof *self);
+    request_stats_t *self = calloc (1, sizeof *self);
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void counts_destroy (counts_t **self_p)
+void request_stats_destroy (request_stats_t **self_p)
 {
     if (!*self_p)
         return;
@@ -41,7 +41,7 @@ void counts_destroy (counts_t **self_p)
     *self_p = NULL;
 }
 
-static row_t *find_row (counts_t *self, const char *door, const char *operation,
+static row_t *find_row (request_stats_t *self, const char *door, const char *operation,
                         unsigned status)
 {
     for (size_t i = 0; i < self->n; i++) {
@@ -59,7 +59,7 @@ static row_t *find_row (counts_t *self, const char *door, const char *operation,
     return row;
 }
 
-void counts_add (counts_t *self, const char *door, const char *operation,
+void request_stats_add (request_stats_t *self, const char *door, const char *operation,
                  unsigned status, uint64_t ns)
 {
     pthread_mutex_lock (&self->lock);
@@ -69,7 +69,7 @@ void counts_add (counts_t *self, const char *door, const char *operation,
     pthread_mutex_unlock (&self->lock);
 }
 
-void counts_write (counts_t *self, FILE *file)
+void request_stats_write (request_stats_t *self, FILE *file)
 {
     char code[16];
     pthread_mutex_lock (&self->lock);

@@ -6,13 +6,13 @@
 #include <stdint.h>
 #include <stdio.h>
 
-typedef struct counts counts_t;
+typedef struct counts request_stats_t;
 
-counts_t *counts_new (void);
-void counts_destroy (counts_t **self_p);
+request_stats_t *request_stats_new (void);
+void request_stats_destroy (request_stats_t **self_p);
 /* DOOR and OPERATION are constants. */
-void counts_add (counts_t *self, const char *door, const char *operation,
+void request_stats_add (request_stats_t *self, const char *door, const char *operation,
                  unsigned status, uint64_t ns);
-void counts_write (counts_t *self, FILE *file);
+void request_stats_write (request_stats_t *self, FILE *file);
 
 #endif

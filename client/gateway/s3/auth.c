@@ -19,22 +19,22 @@ static const failure_t *find_key (s3_t *s3, const char *id)
 
     snprintf (s3->key_id, sizeof s3->key_id, "%s", id);
     return keyring_find (s3->gateway->keyring, id, &s3->access, &err) < 0
-               ? failure_of (&err, &FAILURE_INVALID_KEY_ID)
+               ? failure_from_error (&err, &FAILURE_INVALID_KEY_ID)
                : NULL;
 }
 
 static const failure_t *use_key (s3_t *s3)
 {
-    if (s3->access.speaks)
-        s3->gateway->store = stores_take (s3->gateway->stores, s3->key_id);
+    if (s3->access.impersonate)
+        s3->gateway->store = backend_pool_acquire (s3->gateway->backend_pool, s3->key_id);
     return NULL;
 }
 
 const failure_t *auth_request (s3_t *s3, bool by_host)
 {
     const head_t *sent = request_head (s3->request);
-    sign_claim_t claim;
-    const failure_t *failure = sign_read (sent, clock_wall () / SEC, &claim);
+    signature_claim_t claim;
+    const failure_t *failure = signature_parse (sent, clock_wall () / SEC, &claim);
 
     s3->anonymous = failure == &FAILURE_ACCESS_DENIED;
     if (s3->anonymous)
@@ -42,12 +42,12 @@ const failure_t *auth_request (s3_t *s3, bool by_host)
     if (failure || (failure = find_key (s3, claim.id)))
         return failure;
     if (claim.version_2)
-        return sign2_check (s3->head, by_host ? s3->bucket : NULL, &claim,
+        return signature_v2_check (s3->head, by_host ? s3->bucket : NULL, &claim,
                             s3->access.secret)
                    ? use_key (s3)
                    : &FAILURE_SIGNATURE;
     s3->signs_no_body = !claim.in_url && !head_field (sent, "x-amz-content-sha256");
-    if (sign_check (sent, &claim, s3->access.secret, &s3->chain))
+    if (signature_check (sent, &claim, s3->access.secret, &s3->chain))
         return use_key (s3);
     /* The client may have signed the hash of a body without sending that header. */
     return s3->signs_no_body && head_length (sent) > 0 ? &FAILURE_NO_CONTENT_HASH
@@ -61,21 +61,21 @@ const failure_t *auth_form (s3_t *s3)
     const char *id = form_field (s3->form, "awsaccesskeyid");
     const char *signature =
         form_field (s3->form, credential ? "x-amz-signature" : "signature");
-    sign_claim_t claim = {.version_2 = !credential};
+    signature_claim_t claim = {.version_2 = !credential};
 
     s3->anonymous = !policy && !credential && !id && !signature;
     if (s3->anonymous)
         return NULL;
     if (!policy || !signature || (!credential && !id) ||
         (credential &&
-         !sign_read_form (form_field (s3->form, "x-amz-algorithm"), credential,
+         !signature_parse_form (form_field (s3->form, "x-amz-algorithm"), credential,
                           form_field (s3->form, "x-amz-date"), &claim)))
         return &FAILURE_FORM_AUTH;
     const failure_t *failure = find_key (s3, credential ? claim.id : id);
     if (failure)
         return failure;
-    return (credential ? sign_check_text (&claim, s3->access.secret, policy, signature)
-                       : sign2_check_text (s3->access.secret, policy, signature))
+    return (credential ? signature_check_text (&claim, s3->access.secret, policy, signature)
+                       : signature_v2_check_text (s3->access.secret, policy, signature))
                ? use_key (s3)
                : &FAILURE_SIGNATURE;
 }
@@ -85,7 +85,7 @@ const failure_t *auth_form (s3_t *s3)
 static const failure_t *take_grant (s3_t *s3, const char *path, const char *subject,
                                     enum acl_level needed, char **grant)
 {
-    const failure_t *failure = place_setting (s3, path, ACL_XATTR, grant);
+    const failure_t *failure = object_get_setting (s3, path, ACL_XATTR, grant);
 
     if (*grant && acl_verify (s3, *grant, subject, s3->key_id, &s3->access) >= needed)
         return use_key (s3);
@@ -97,16 +97,16 @@ static const failure_t *take_grant (s3_t *s3, const char *path, const char *subj
 
 static const failure_t *take_object_grant (s3_t *s3)
 {
-    place_t place;
+    object_t place;
 
-    place_name (s3, s3->bucket, s3->key, &place);
-    char *inside = keys_join (place.bytes, "/", OBJECT_PLAIN);
+    object_init (s3, s3->bucket, s3->key, &place);
+    char *inside = key_path_concat (place.bytes, "/", OBJECT_PLAIN);
     const failure_t *failure =
         take_grant (s3, place.bytes, place.object, ACL_READ, &s3->grant);
     if (failure == &FAILURE_ACCESS_DENIED)
         failure = take_grant (s3, inside, place.object, ACL_READ, &s3->grant);
     free (inside);
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }
 
@@ -123,7 +123,7 @@ const failure_t *auth_anonymous (s3_t *s3)
         return failure;
     /* A public listing also reveals that a key is missing. s3_get refuses the others.
      */
-    char *path = place_join (s3, s3->bucket, NULL);
+    char *path = s3_path_join (s3, s3->bucket, NULL);
     failure = take_grant (s3, path, path, kind == PUBLIC_WRITE ? ACL_WRITE : ACL_READ,
                           &grant);
     free (grant);

@@ -43,13 +43,13 @@ static const failure_t *read_names (s3_t *s3)
         if (!s3->bucket)
             return &FAILURE_INVALID_BUCKET;
     }
-    if (s3->bucket && !place_is_bucket (s3->bucket))
+    if (s3->bucket && !s3_is_bucket_name (s3->bucket))
         return strcmp (s3->head->method, "PUT") == 0 ? &FAILURE_INVALID_BUCKET
                                                      : &FAILURE_NO_BUCKET;
     s3->key = s3->bucket && *path ? url_decode (path, strlen (path), false) : NULL;
     if (*path && !s3->key)
         return &FAILURE_INVALID_ARGUMENT;
-    key_text_decode (s3->key);
+    key_escape_decode (s3->key);
     return s3->key && strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : NULL;
 }
 
@@ -60,27 +60,27 @@ static void read_query (s3_t *s3)
 
     for (size_t i = 0; i < s3->n_query; i++) {
         field_t *field = &s3->query[i];
-        if (sign_is_header (field))
+        if (signature_is_header (field))
             s3_add_header (s3, field->name, field->value);
         for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
             if (strcmp (field->name, keys[k]) == 0)
-                key_text_decode (field->value);
+                key_escape_decode (field->value);
     }
 }
 
 /* Operations that read a bucket, and DeleteObjects, check each key themselves. */
 static const failure_t *check_permission (const s3_t *s3)
 {
-    if (!s3_reads (s3) && s3->access.read_only)
+    if (!s3_is_read (s3) && s3->access.read_only)
         return &FAILURE_ACCESS_DENIED;
-    if (!s3->bucket || (s3_reads (s3) && !s3->key) || s3->route->run == s3_delete_many)
+    if (!s3->bucket || (s3_is_read (s3) && !s3->key) || s3->route->run == s3_delete_many)
         return NULL;
-    return place_reaches_key (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
+    return s3_key_in_scope (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
 }
 
 static const failure_t *serve (s3_t *s3)
 {
-    int n = url_query (s3->head->query, QUERY_MAX, true, &s3->query);
+    int n = url_parse_query (s3->head->query, QUERY_MAX, true, &s3->query);
     if (n < 0)
         return &FAILURE_INVALID_ARGUMENT;
     s3->n_query = (size_t)n;
@@ -105,10 +105,10 @@ static const failure_t *serve (s3_t *s3)
         failure = check_permission (s3);
     if (failure)
         return failure;
-    request_operation (s3->request, s3->route->operation);
+    request_set_operation (s3->request, s3->route->operation);
     dfs_error_t err = {0};
-    s3->dfs = store_dfs (s3->gateway->store, &err);
-    return s3->dfs ? s3->route->run (s3) : failure_of (&err, &FAILURE_INTERNAL);
+    s3->dfs = backend_dfs (s3->gateway->store, &err);
+    return s3->dfs ? s3->route->run (s3) : failure_from_error (&err, &FAILURE_INTERNAL);
 }
 
 size_t s3_prefetch (const head_t *head)
@@ -133,7 +133,7 @@ void s3_serve (void *arg, request_t *request)
     if (failure)
         failure_reply (request, failure);
     if (own.store != gateway->store)
-        stores_give (own.stores, &own.store);
+        backend_pool_release (own.backend_pool, &own.store);
     for (size_t i = sent->n_fields; i < head.n_fields; i++) {
         free (head.fields[i].name);
         free (head.fields[i].value);

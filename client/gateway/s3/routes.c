@@ -38,7 +38,7 @@
 /* clang-format off */
 static const route_t routes[] = {
     {"GetObjectAcl", "GET", OBJECT, s3_get_acl, .query = "acl", .parameters = "versionId"},
-    {"GetObjectAttributes", "GET", OBJECT, s3_attributes, .query = "attributes", .parameters = "versionId",
+    {"GetObjectAttributes", "GET", OBJECT, s3_get_attributes, .query = "attributes", .parameters = "versionId",
      .headers = "x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"},
     {"GetObjectLegalHold", "GET", OBJECT, s3_get_setting, .query = "legal-hold", .parameters = "versionId"},
     {"GetObjectRetention", "GET", OBJECT, s3_get_setting, .query = "retention", .parameters = "versionId"},
@@ -56,15 +56,15 @@ static const route_t routes[] = {
     {"CopyObject", "PUT", OBJECT, s3_copy, .header = "x-amz-copy-source",
      .headers = CONDITIONS SOURCE "x-amz-tagging x-amz-tagging-directive x-amz-object-annotation-directive"},
     {"PutObject", "PUT", OBJECT, s3_put, .headers = CONDITIONS "x-amz-tagging", .public = PUBLIC_WRITE},
-    {"CreateMultipartUpload", "POST", OBJECT, s3_begin_parts, .query = "uploads", .headers = "x-amz-tagging"},
-    {"CompleteMultipartUpload", "POST", OBJECT, s3_finish_parts, .query = "uploadId",
+    {"CreateMultipartUpload", "POST", OBJECT, s3_create_multipart, .query = "uploads", .headers = "x-amz-tagging"},
+    {"CompleteMultipartUpload", "POST", OBJECT, s3_complete_multipart, .query = "uploadId",
      .headers = CONDITIONS "x-amz-mp-object-size"},
     {"DeleteObjectTagging", "DELETE", OBJECT, s3_delete_tags, .query = "tagging", .parameters = "versionId"},
-    {"AbortMultipartUpload", "DELETE", OBJECT, s3_abort_parts, .query = "uploadId"},
+    {"AbortMultipartUpload", "DELETE", OBJECT, s3_abort_multipart, .query = "uploadId"},
     {"DeleteObject", "DELETE", OBJECT, s3_delete, .parameters = "versionId", .headers = UNLOCKED "if-match",
      .public = PUBLIC_WRITE},
 
-    {"ListObjectsV2", "GET", BUCKET, s3_list_2, .query = "list-type",
+    {"ListObjectsV2", "GET", BUCKET, s3_list_objects_v2, .query = "list-type",
      .parameters = LISTING "max-keys continuation-token start-after fetch-owner marker", .headers = OPTIONAL,
      .public = PUBLIC_LIST},
     {"ListObjectVersions", "GET", BUCKET, s3_list_versions, .query = "versions",
@@ -89,7 +89,7 @@ static const route_t routes[] = {
     {"GetBucketWebsite", "GET", BUCKET, s3_get_setting, .query = "website"},
     {"GetObjectLockConfiguration", "GET", BUCKET, s3_get_setting, .query = "object-lock"},
     {"GetPublicAccessBlock", "GET", BUCKET, s3_get_setting, .query = "publicAccessBlock"},
-    {"ListObjects", "GET", BUCKET, s3_list_1, .parameters = LISTING "max-keys marker", .headers = OPTIONAL,
+    {"ListObjects", "GET", BUCKET, s3_list_objects, .parameters = LISTING "max-keys marker", .headers = OPTIONAL,
      .public = PUBLIC_LIST},
     {"HeadBucket", "HEAD", BUCKET, s3_head_bucket, .public = PUBLIC_LIST},
 
@@ -158,7 +158,7 @@ static bool knows_parameter (const s3_t *s3, const field_t *field)
     return (route->query && strcmp (field->name, route->query) == 0) ||
            is_listed (route->parameters, field->name) ||
            is_listed (ANY_PARAMETER, field->name) || begins (field->name, "x-") ||
-           (s3_reads (s3) && *field->value);
+           (s3_is_read (s3) && *field->value);
 }
 
 /* A write must also obey, or refuse, the conditions and ranges of HTTP. */
@@ -168,7 +168,7 @@ static bool knows_header (const s3_t *s3, const field_t *field)
     const char *name = field->name;
 
     if (!begins (name, "x-amz-") &&
-        (s3_reads (s3) || (!begins (name, "if-") && !begins (name, "content-range"))))
+        (s3_is_read (s3) || (!begins (name, "if-") && !begins (name, "content-range"))))
         return true;
     return (route->header && strcmp (name, route->header) == 0) ||
            is_listed (route->headers, name) || is_listed (ANY_HEADER, name) ||

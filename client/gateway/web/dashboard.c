@@ -24,7 +24,7 @@ static void name_lost (const gateway_t *gateway, json_t *status)
     json_t *names = json_array ();
     dfs_status_t own = {0};
     if (json_integer_value (json_object_get (status, "files_lost")) > 0) {
-        dfs_t *dfs = store_dfs (gateway->store, NULL);
+        dfs_t *dfs = backend_dfs (gateway->store, NULL);
         if (dfs && dfs_status (dfs, &own, NULL) == 0)
             for (size_t i = 0; i < own.n_lost_files; i++)
                 json_array_append_new (names, out_text (own.lost_files[i]));
@@ -33,21 +33,21 @@ static void name_lost (const gateway_t *gateway, json_t *status)
     json_object_set_new (status, "lost_files", names);
 }
 
-void state_show (const gateway_t *gateway, request_t *request)
+void dashboard_status (const gateway_t *gateway, request_t *request)
 {
     json_t *o = json_object ();
-    watch_use (gateway->watch, describe, o);
+    status_cache_read (gateway->status_cache, describe, o);
     json_t *status = json_object_get (o, "status");
     if (json_is_object (status))
         name_lost (gateway, status);
-    files_json (request, 200, o);
+    api_reply_json (request, 200, o);
 }
 
-void state_speeds (const gateway_t *gateway, request_t *request)
+void dashboard_throughput (const gateway_t *gateway, request_t *request)
 {
-    watch_speed_t *speeds = calloc (WATCH_SPEEDS, sizeof *speeds);
+    status_cache_sample_t *speeds = calloc (STATUS_CACHE_SAMPLES, sizeof *speeds);
     assert (speeds);
-    size_t n = watch_speeds (gateway->watch, speeds);
+    size_t n = status_cache_samples (gateway->status_cache, speeds);
     json_t *array = json_array ();
     for (size_t i = 0; i < n; i++)
         json_array_append_new (array, json_pack ("{s:I, s:I, s:I}", "at",
@@ -55,10 +55,10 @@ void state_speeds (const gateway_t *gateway, request_t *request)
                                                  "written", (json_int_t)speeds[i].in,
                                                  "read", (json_int_t)speeds[i].out));
     json_t *o = json_object ();
-    json_object_set_new (o, "seconds", json_integer (WATCH_STEP));
+    json_object_set_new (o, "seconds", json_integer (STATUS_CACHE_STEP));
     json_object_set_new (o, "speeds", array);
     free (speeds);
-    files_json (request, 200, o);
+    api_reply_json (request, 200, o);
 }
 
 /* --- what if --- */
@@ -86,7 +86,7 @@ static void weigh (const dfs_status_t *status, bool fresh, const char *why, void
             loss->known = true;
             loss->copies = w->copies;
             loss->bytes = w->bytes_live;
-        } else if (page_takes_copies (w)) {
+        } else if (exporter_accepts_replicas (w)) {
             loss->others++;
             loss->room += w->bytes_free;
         }
@@ -98,7 +98,7 @@ static json_t *single_copies (const gateway_t *gateway, dfs_error_t *err)
 {
     dfs_policy_t *policies = NULL;
     size_t n = 0;
-    dfs_t *dfs = store_dfs (gateway->store, err);
+    dfs_t *dfs = backend_dfs (gateway->store, err);
     int rc = dfs ? dfs_policies (dfs, &policies, &n, err) : err->code;
     if (rc < 0 && rc != DFS_EPERM) /* only administrators are told */
         return NULL;
@@ -110,12 +110,12 @@ static json_t *single_copies (const gateway_t *gateway, dfs_error_t *err)
     return names;
 }
 
-void state_what_if (const gateway_t *gateway, request_t *request)
+void dashboard_what_if (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
-    char *name = files_query (request, "worker");
+    char *name = api_query (request, "worker");
     loss_t loss = {.worker = name};
-    watch_use (gateway->watch, weigh, &loss);
+    status_cache_read (gateway->status_cache, weigh, &loss);
     json_t *single = NULL;
     if (!loss.fresh)
         fail (&err, DFS_EUNAVAIL, "no broker is responding");
@@ -125,7 +125,7 @@ void state_what_if (const gateway_t *gateway, request_t *request)
         single = single_copies (gateway, &err);
     free (name);
     if (!single) {
-        files_failed (request, &err);
+        api_reply_error (request, &err);
         return;
     }
     json_t *o = json_object ();
@@ -137,23 +137,23 @@ void state_what_if (const gateway_t *gateway, request_t *request)
     json_object_set_new (o, "min_replicas", json_integer (loss.min_replicas));
     json_object_set_new (o, "at_risk", out_number (loss.at_risk));
     json_object_set_new (o, "single_copy_policies", single);
-    files_json (request, 200, o);
+    api_reply_json (request, 200, o);
 }
 
-void state_drain (const gateway_t *gateway, request_t *request)
+void dashboard_drain (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
-    char *name = files_query (request, "worker"),
-         *empty = files_query (request, "empty");
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    char *name = api_query (request, "worker"),
+         *empty = api_query (request, "empty");
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc =
         dfs ? dfs_worker_drain (dfs, name, strcmp (empty, "no") != 0, &err) : err.code;
     free (name);
     free (empty);
     if (rc < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else
-        reply_whole (request, 204, NULL, "", 0);
+        reply_send (request, 204, NULL, "", 0);
 }
 
 /* --- for programs --- */
@@ -166,24 +166,24 @@ static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
     *(bool *)arg = fresh;
 }
 
-void state_health (const gateway_t *gateway, request_t *request)
+void dashboard_health (const gateway_t *gateway, request_t *request)
 {
     bool fresh;
-    watch_use (gateway->watch, note_fresh, &fresh);
+    status_cache_read (gateway->status_cache, note_fresh, &fresh);
     if (fresh)
         reply_text (request, 200, "ok\n");
     else
         reply_text (request, 503, "the cluster is unavailable\n");
 }
 
-void state_metrics (const gateway_t *gateway, request_t *request)
+void dashboard_metrics (const gateway_t *gateway, request_t *request)
 {
     char *text = NULL;
     size_t len;
     FILE *file = open_memstream (&text, &len);
     assert (file);
-    page_write (gateway->cluster, gateway->watch, gateway->counts, file);
+    exporter_write (gateway->cluster, gateway->status_cache, gateway->counts, file);
     fclose (file);
-    reply_whole (request, 200, "text/plain; version=0.0.4; charset=utf-8", text, len);
+    reply_send (request, 200, "text/plain; version=0.0.4; charset=utf-8", text, len);
     free (text);
 }

@@ -16,28 +16,28 @@
 #define QUERY_MAX 16
 #define PIECE     (256 * 1024)
 
-void files_json (request_t *request, unsigned status, json_t *value)
+void api_reply_json (request_t *request, unsigned status, json_t *value)
 {
     char *text = json_dumps (value, JSON_COMPACT);
     assert (text);
-    reply_whole (request, status, "application/json", text, strlen (text));
+    reply_send (request, status, "application/json", text, strlen (text));
     free (text);
     json_decref (value);
 }
 
-void files_failed (request_t *request, const dfs_error_t *err)
+void api_reply_error (request_t *request, const dfs_error_t *err)
 {
     const char *text = *err->text ? err->text : dfs_error_text (err->code);
     json_t *o = json_object ();
     json_object_set_new (o, "error", json_string (dfs_error_name (err->code)));
     json_object_set_new (o, "text", out_text (text));
-    files_json (request, status_of_error (err->code), o);
+    api_reply_json (request, errors_http_status (err->code), o);
 }
 
-char *files_query (request_t *request, const char *name)
+char *api_query (request_t *request, const char *name)
 {
     field_t *fields;
-    int n = url_query (request_head (request)->query, QUERY_MAX, true, &fields);
+    int n = url_parse_query (request_head (request)->query, QUERY_MAX, true, &fields);
     const char *value = n > 0 ? field_find (fields, (size_t)n, name) : NULL;
     char *copy = strdup (value ? value : "");
     assert (copy);
@@ -46,10 +46,10 @@ char *files_query (request_t *request, const char *name)
     return copy;
 }
 
-char *files_path (request_t *request, const char *name)
+char *api_path (request_t *request, const char *name)
 {
     dfs_error_t err = {0};
-    char *path = malloc (PATH_MAX_LEN + 1), *value = files_query (request, name);
+    char *path = malloc (PATH_MAX_LEN + 1), *value = api_query (request, name);
     assert (path);
     if (!*value)
         fail (&err, DFS_EINVAL, "the query parameter '%s' is missing", name);
@@ -59,7 +59,7 @@ char *files_path (request_t *request, const char *name)
     if (err.code == 0)
         return path;
     free (path);
-    files_failed (request, &err);
+    api_reply_error (request, &err);
     return NULL;
 }
 
@@ -90,7 +90,7 @@ static char *path_in (const char *directory, const char *name)
     return path;
 }
 
-bool files_hidden (const char *directory, const char *name)
+bool files_is_hidden (const char *directory, const char *name)
 {
     return !directory[1] && strcmp (name, OWN_DIR) == 0;
 }
@@ -98,9 +98,9 @@ bool files_hidden (const char *directory, const char *name)
 static int list_one (const char *name, const dfs_stat_t *st, void *arg)
 {
     listing_t *listing = arg;
-    if (files_hidden (listing->path, name))
+    if (files_is_hidden (listing->path, name))
         return 0;
-    if (json_array_size (listing->entries) == FILES_SHOWN) {
+    if (json_array_size (listing->entries) == FILES_MAX_LISTED) {
         listing->more = true;
         return 1;
     }
@@ -145,11 +145,11 @@ void files_list (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
     listing_t listing = {.path = path, .entries = json_array ()};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_list (dfs, path, NULL, list_one, &listing, &err) : err.code;
     if (rc < 0) {
         json_decref (listing.entries);
-        files_failed (request, &err);
+        api_reply_error (request, &err);
         return;
     }
     if (listing.folders)
@@ -157,17 +157,17 @@ void files_list (const gateway_t *gateway, request_t *request, const char *path)
     json_t *o = json_object ();
     json_object_set_new (o, "entries", listing.entries);
     json_object_set_new (o, "more", json_boolean (listing.more));
-    files_json (request, 200, o);
+    api_reply_json (request, 200, o);
 }
 
 void files_send (request_t *request, const char *path, dfs_file_t *file,
                  const dfs_error_t *err)
 {
-    size_t fields = reply_fields (request);
+    size_t fields = reply_field_count (request);
     dfs_error_t why = {0};
     dfs_attr_t attr;
     if (!file) {
-        files_failed (request, err);
+        api_reply_error (request, err);
         return;
     }
     files_attach (request, path, "");
@@ -176,8 +176,8 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
         reply_field (request, "ETag", "\"%" PRIx64 "-%" PRIx64 "\"", attr.inode,
                      attr.version);
     if (send_file (request, file, dfs_file_size (file), &why) < 0) {
-        reply_take_back (request, fields);
-        files_failed (request, &why);
+        reply_truncate_fields (request, fields);
+        api_reply_error (request, &why);
     }
     dfs_file_close (&file);
 }
@@ -185,11 +185,11 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
 void files_download (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
-    char *version = files_query (request, "version");
+    char *version = api_query (request, "version");
     if (*version)
         files_download_version (gateway, request, path, version);
     else
-        files_send (request, path, store_open_file (gateway->store, path, &err), &err);
+        files_send (request, path, backend_open_file (gateway->store, path, &err), &err);
     free (version);
 }
 
@@ -212,19 +212,19 @@ static int check_upload (const head_t *head, dfs_error_t *err)
 void files_upload (const gateway_t *gateway, request_t *request, const char *path)
 {
     const char *keep = head_field (request_head (request), "if-none-match");
-    upload_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_PARENTS,
+    backend_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_PARENTS,
                                 .mtime_ns = UINT64_MAX};
     dfs_error_t err = {0};
     if (!keep)
         options.flags |= DFS_PUT_REPLACE;
     uint8_t *piece;
     uint64_t length = head_length (request_head (request));
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? check_upload (request_head (request), &err) : err.code;
     if (rc == 0 && length != UINT64_MAX)
         rc = dfs_quota_fits (dfs, path, length, false, &err);
     dfs_upload_t *upload =
-        rc == 0 ? store_upload (gateway->store, path, &options, &err) : NULL;
+        rc == 0 ? backend_upload (gateway->store, path, &options, &err) : NULL;
     ssize_t n;
     if (rc == 0 && !upload)
         rc = err.code;
@@ -235,37 +235,37 @@ void files_upload (const gateway_t *gateway, request_t *request, const char *pat
         rc = dfs_upload_commit (&upload, NULL, &err);
     dfs_upload_discard (&upload);
     if (rc < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else
-        reply_whole (request, 204, NULL, "", 0);
+        reply_send (request, 204, NULL, "", 0);
 }
 
-void files_done (request_t *request, int rc, const dfs_error_t *err)
+void api_reply_result (request_t *request, int rc, const dfs_error_t *err)
 {
     if (rc < 0)
-        files_failed (request, err);
+        api_reply_error (request, err);
     else
-        reply_whole (request, 204, NULL, "", 0);
+        reply_send (request, 204, NULL, "", 0);
 }
 
 void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path)
 {
     dfs_error_t err = {0};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_mkdir (dfs, path, 0755, false, &err) : err.code;
-    files_done (request, rc, &err);
+    api_reply_result (request, rc, &err);
 }
 
 void files_rename (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
-    char *to = files_path (request, "to");
+    char *to = api_path (request, "to");
     if (!to)
         return;
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
-    files_done (request, rc, &err);
+    api_reply_result (request, rc, &err);
     free (to);
 }
 
@@ -274,10 +274,10 @@ void files_remove (const gateway_t *gateway, request_t *request, const char *pat
     dfs_error_t err = {0};
     if (strcmp (path, "/") == 0) {
         fail (&err, DFS_EINVAL, "cannot delete the root directory");
-        files_failed (request, &err);
+        api_reply_error (request, &err);
         return;
     }
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_unlink (dfs, path, true, &err) : err.code;
-    files_done (request, rc, &err);
+    api_reply_result (request, rc, &err);
 }

@@ -25,26 +25,26 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
 void files_history (const gateway_t *gateway, request_t *request, const char *path);
 void files_removed (const gateway_t *gateway, request_t *request, const char *path);
 /* For how long what is removed can come back. */
-void files_kept (const gateway_t *gateway, request_t *request, const char *path);
+void files_retention (const gateway_t *gateway, request_t *request, const char *path);
 /* What was removed comes back, or the version of a file that the query names. */
 void files_restore (const gateway_t *gateway, request_t *request, const char *path);
 void files_download_version (const gateway_t *gateway, request_t *request,
                              const char *path, const char *number);
 
-#define FILES_SHOWN 10000 /* entries of one directory */
+#define FILES_MAX_LISTED 10000 /* entries of one directory */
 /* Whether NAME is what gateways keep for themselves. */
-bool files_hidden (const char *directory, const char *name);
+bool files_is_hidden (const char *directory, const char *name);
 /* The value of NAME in REQUEST's query as a path. Returns owned, or NULL: the request
  * was answered then. */
-char *files_path (request_t *request, const char *name);
+char *api_path (request_t *request, const char *name);
 /* Value of NAME in REQUEST's query; returns owned, "" when it is not there. */
-char *files_query (request_t *request, const char *name);
+char *api_query (request_t *request, const char *name);
 /* Answers with VALUE (taken). */
-void files_json (request_t *request, unsigned status, json_t *value);
+void api_reply_json (request_t *request, unsigned status, json_t *value);
 /* Answers with what went wrong, as JSON. */
-void files_failed (request_t *request, const dfs_error_t *err);
+void api_reply_error (request_t *request, const dfs_error_t *err);
 /* Answers after a change that returned RC. */
-void files_done (request_t *request, int rc, const dfs_error_t *err);
+void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
 /* Answers with FILE, and closes it; NULL: with what went wrong. */
 void files_send (request_t *request, const char *path, dfs_file_t *file,
                  const dfs_error_t *err);

@@ -32,7 +32,7 @@ void files_history (const gateway_t *gateway, request_t *request, const char *pa
     dfs_error_t err = {0};
     dfs_stat_t st = {0};
     teller_t teller = {.events = json_array ()};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     if (dfs && dfs_stat (dfs, path, false, &st, NULL) == 0)
         teller.version = st.version;
     dfs_stat_clear (&st);
@@ -40,9 +40,9 @@ void files_history (const gateway_t *gateway, request_t *request, const char *pa
         dfs ? dfs_history (dfs, path, false, 0, tell_event, &teller, &err) : err.code;
     if (rc < 0) {
         json_decref (teller.events);
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     } else
-        files_json (request, 200, teller.events);
+        api_reply_json (request, 200, teller.events);
 }
 
 typedef struct removals {
@@ -54,9 +54,9 @@ typedef struct removals {
 static int tell_removed (const dfs_removed_t *removed, void *arg)
 {
     removals_t *all = arg;
-    if (files_hidden (all->path, removed->path))
+    if (files_is_hidden (all->path, removed->path))
         return 0;
-    if (json_array_size (all->entries) == FILES_SHOWN) {
+    if (json_array_size (all->entries) == FILES_MAX_LISTED) {
         all->more = true;
         return 1;
     }
@@ -73,13 +73,13 @@ void files_removed (const gateway_t *gateway, request_t *request, const char *pa
 {
     dfs_error_t err = {0};
     removals_t all = {.path = path, .entries = json_array ()};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_removed (dfs, path, false, tell_removed, &all, &err) : err.code;
     if (rc < 0) {
         json_decref (all.entries);
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     } else
-        files_json (request, 200,
+        api_reply_json (request, 200,
                     json_pack ("{s:o, s:b}", "entries", all.entries, "more", all.more));
 }
 
@@ -130,12 +130,12 @@ static int measure_stay (dfs_t *dfs, const char *path, stay_t *stay, dfs_error_t
     return rc;
 }
 
-void files_kept (const gateway_t *gateway, request_t *request, const char *path)
+void files_retention (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
     dfs_policy_t *policies = NULL;
     stay_t stay = {0};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_policies (dfs, &policies, &stay.n, &err) : err.code;
     stay.policies = policies;
     if (rc == DFS_EPERM) /* only administrators know: nothing is promised */
@@ -144,9 +144,9 @@ void files_kept (const gateway_t *gateway, request_t *request, const char *path)
         rc = measure_stay (dfs, path, &stay, &err);
     free (policies);
     if (rc < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else
-        files_json (request, 200,
+        api_reply_json (request, 200,
                     json_pack ("{s:o}", "seconds", out_number (stay.ns / SEC)));
 }
 
@@ -248,14 +248,14 @@ static int version_find (const gateway_t *gateway, const char *path, const char 
     if (*end || self->number == 0)
         return fail (err, DFS_EINVAL,
                      "the query parameter 'version' must be a positive integer");
-    dfs_t *now = store_dfs (gateway->store, err);
+    dfs_t *now = backend_dfs (gateway->store, err);
     int rc = now ? dfs_history (now, path, false, EVENTS_MAX, find_moment, self, err)
                  : err->code;
     if (rc == 0)
         rc = fail (err, DFS_ENOENT, "this version is not in the file's history");
     if (rc < 0)
         return rc;
-    self->dfs = store_dfs_at (gateway->store, self->at, err);
+    self->dfs = backend_dfs_at (gateway->store, self->at, err);
     if (!self->dfs)
         return err->code;
     unsigned steps = self->at ? MOVES_MAX : 0;
@@ -284,9 +284,9 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
 {
     dfs_error_t err = {0};
     version_t version = {0};
-    char *number = files_query (request, "version");
+    char *number = api_query (request, "version");
     dfs_restore_options_t options = {.to = path, .no_replace = !*number};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? 0 : err.code;
     if (rc == 0 && *number)
         rc = version_find (gateway, path, number, &version, &err);
@@ -297,5 +297,5 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
             dfs_restore (dfs, version.path ? version.path : path, &options, NULL, &err);
     version_clear (&version);
     free (number);
-    files_done (request, rc, &err);
+    api_reply_result (request, rc, &err);
 }

@@ -152,7 +152,7 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
     dfs_file_t *file = NULL;
     int rc = 0;
     if (member->type == DFS_FILE &&
-        !(file = store_open_file (gateway->store, path, err)))
+        !(file = backend_open_file (gateway->store, path, err)))
         rc = err->code == DFS_ENOENT ? 0 : err->code; /* removed meanwhile */
     else {
         struct archive_entry *entry = archive_entry_new ();
@@ -210,7 +210,7 @@ static void send_archive (const gateway_t *gateway, request_t *request, const ch
         char text[600];
         log_warn ("archive", "err=%s", log_quote (text, sizeof text, err.text));
         archive_write_fail (archive); /* else its end would be written all the same */
-        reply_break (request);
+        reply_abort (request);
     }
     archive_write_free (archive);
 }
@@ -220,7 +220,7 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
     dfs_error_t err = {0};
     names_t names = {0};
     const dfs_list_options_t options = {.recursive = true};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     names.omitted = open_memstream (&names.omitted_text, &names.omitted_len);
     assert (names.omitted);
     int rc = dfs ? dfs_list (dfs, path, &options, keep_name, &names, &err) : err.code;
@@ -232,7 +232,7 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
               "the folder has too many files for one archive: download its subfolders "
               "separately");
     if (rc < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else {
         files_attach (request, path, ".tar");
         reply_begin (request, 200, REPLY_UNKNOWN);

@@ -20,10 +20,10 @@ void keys_list (const gateway_t *gateway, request_t *request)
 {
     access_keys_t keys = {0};
     dfs_error_t err = {0};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? access_keys_list (dfs, &keys, &err) : err.code;
     if (rc < 0) {
-        files_failed (request, &err);
+        api_reply_error (request, &err);
         return;
     }
     json_t *array = json_array ();
@@ -34,31 +34,31 @@ void keys_list (const gateway_t *gateway, request_t *request)
                                              keys.all[i].dir,
                                              keys.all[i].most));
     access_keys_clear (&keys);
-    files_json (request, 200,
+    api_reply_json (request, 200,
                 json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
 }
 
 void keys_add (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
-    char *dir = files_path (request, "dir");
+    char *dir = api_path (request, "dir");
     if (!dir)
         return;
-    char *name = files_query (request, "name"), *may = files_query (request, "may");
+    char *name = api_query (request, "name"), *may = api_query (request, "may");
     const dfs_program_options_t options = {
         .dir = dir,
         .most = strcmp (may, "read") == 0 ? DFS_RIGHT_READ : DFS_RIGHT_WRITE,
         .access = true};
     dfs_access_t access = {0};
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else {
         json_t *o = key_json (name, access.id, dir, options.most);
         json_object_set_new (o, "secret", json_string (access.secret));
         explicit_bzero (access.secret, sizeof access.secret);
         free (access.dir);
-        files_json (request, 200, o);
+        api_reply_json (request, 200, o);
     }
     free (dir);
     free (name);
@@ -68,11 +68,11 @@ void keys_add (const gateway_t *gateway, request_t *request)
 void keys_remove (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
-    char *name = files_query (request, "name");
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    char *name = api_query (request, "name");
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     if (!dfs || access_keys_remove (dfs, name, &err) < 0)
-        files_failed (request, &err);
+        api_reply_error (request, &err);
     else
-        reply_whole (request, 204, NULL, "", 0);
+        reply_send (request, 204, NULL, "", 0);
     free (name);
 }

@@ -103,14 +103,14 @@ static bool has_cookie (const gateway_t *gateway, const head_t *head,
     return found == 1 && read_cookie (gateway, text, as);
 }
 
-bool login_holds (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER])
+bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER])
 {
     bool reads =
         strcmp (head->method, "GET") == 0 || strcmp (head->method, "HEAD") == 0;
     return (reads || head_field (head, "x-dfs")) && has_cookie (gateway, head, as);
 }
 
-bool login_reads_metrics (const gateway_t *gateway, const head_t *head)
+bool login_check_metrics (const gateway_t *gateway, const head_t *head)
 {
     const char *given = head_field (head, "authorization");
     char as[TOKEN_USER];
@@ -132,22 +132,22 @@ static void set_cookie (const gateway_t *gateway, request_t *request, const char
                  seconds, request_head (request)->tls ? "; Secure" : "");
 }
 
-void login_enter (const gateway_t *gateway, request_t *request)
+void login_begin (const gateway_t *gateway, request_t *request)
 {
     char purpose[COOKIE], session[TOKEN_TEXT], cookie[COOKIE];
     uint64_t id = 0, expires = 0, now = clock_wall () / SEC;
     dfs_login_t login = {0};
     dfs_error_t err = {0};
     size_t len;
-    char *text = request_slurp (request, TOKEN_USER, &len);
+    char *text = request_read_all (request, TOKEN_USER, &len);
     bool good = text && head_field (request_head (request), "x-dfs") &&
                 token_read (text, &id, &expires);
-    dfs_t *dfs = good ? store_dfs (gateway->store, &err) : NULL;
+    dfs_t *dfs = good ? backend_dfs (gateway->store, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
     free (text);
     if (good && err.code < 0 && err.code != DFS_EPERM) {
-        files_failed (request, &err);
+        api_reply_error (request, &err);
         return;
     }
     if (!good || err.code < 0 || expires - LOGIN_SECONDS < started ||
@@ -162,7 +162,7 @@ void login_enter (const gateway_t *gateway, request_t *request)
     token_make (gateway->key, purpose, now + SESSION_SECONDS, session);
     snprintf (cookie, sizeof cookie, "%s.%s", session, login.token);
     set_cookie (gateway, request, cookie, SESSION_SECONDS);
-    reply_whole (request, 204, NULL, "", 0);
+    reply_send (request, 204, NULL, "", 0);
 }
 
 static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
@@ -178,11 +178,11 @@ bool login_is_refused (const gateway_t *gateway)
     dfs_error_t err = {0};
     bool fresh = false;
 
-    watch_use (gateway->watch, note_fresh, &fresh);
-    return fresh && !store_dfs (gateway->store, &err) && err.code == DFS_EAUTH;
+    status_cache_read (gateway->status_cache, note_fresh, &fresh);
+    return fresh && !backend_dfs (gateway->store, &err) && err.code == DFS_EAUTH;
 }
 
-void login_leave (const gateway_t *gateway, request_t *request)
+void login_end (const gateway_t *gateway, request_t *request)
 {
     char as[TOKEN_USER] = "";
     uint64_t id = 0, expires = 0;
@@ -192,9 +192,9 @@ void login_leave (const gateway_t *gateway, request_t *request)
         token_read (as, &id, &expires))
         spend (&ended_sessions, id, expires);
     set_cookie (gateway, request, "", 0);
-    dfs_t *dfs = store_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->store, &err);
     int rc = dfs ? dfs_logout (dfs, as, &err) : err.code;
     /* The brokers may close the session before they reply. Below format level 3 they
      * keep no record, and the session ends only here. */
-    files_done (request, rc == DFS_EAUTH || rc == DFS_EVERSION ? 0 : rc, &err);
+    api_reply_result (request, rc == DFS_EAUTH || rc == DFS_EVERSION ? 0 : rc, &err);
 }

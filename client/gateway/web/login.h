@@ -15,16 +15,16 @@
 /* Whether REQUEST comes from one that is logged in, for whom AS is (dfs_open_as). What
  * changes something must have the header X-Dfs as well, which no form or link of
  * another site can send. */
-bool login_holds (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER]);
+bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER]);
 /* Whether it may read the figures. */
-bool login_reads_metrics (const gateway_t *gateway, const head_t *head);
+bool login_check_metrics (const gateway_t *gateway, const head_t *head);
 /* POST of a token: answers with the cookie. */
-void login_enter (const gateway_t *gateway, request_t *request);
+void login_begin (const gateway_t *gateway, request_t *request);
 /* Returns true if the brokers refuse the session of GATEWAY's store, for example
  * because it was ended at another gateway. It does not wait for a cluster that is down.
  */
 bool login_is_refused (const gateway_t *gateway);
 /* Ends the session on all gateways, and clears the cookie. */
-void login_leave (const gateway_t *gateway, request_t *request);
+void login_end (const gateway_t *gateway, request_t *request);
 
 #endif

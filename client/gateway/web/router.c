@@ -27,14 +27,14 @@ typedef struct route {
 } route_t;
 
 static const route_t routes[] = {
-    {"GET", "/health", "health", OPEN, state_health, NULL},
-    {"GET", "/metrics", "metrics", METRICS, state_metrics, NULL},
-    {"POST", "/api/1/login", "login", OPEN, login_enter, NULL},
-    {"POST", "/api/1/logout", "logout", LOGIN, login_leave, NULL},
-    {"GET", "/api/1/status", "status", LOGIN, state_show, NULL},
-    {"GET", "/api/1/speeds", "speeds", LOGIN, state_speeds, NULL},
-    {"GET", "/api/1/what-if", "what-if", LOGIN, state_what_if, NULL},
-    {"POST", "/api/1/drain", "drain", LOGIN, state_drain, NULL},
+    {"GET", "/health", "health", OPEN, dashboard_health, NULL},
+    {"GET", "/metrics", "metrics", METRICS, dashboard_metrics, NULL},
+    {"POST", "/api/1/login", "login", OPEN, login_begin, NULL},
+    {"POST", "/api/1/logout", "logout", LOGIN, login_end, NULL},
+    {"GET", "/api/1/status", "status", LOGIN, dashboard_status, NULL},
+    {"GET", "/api/1/speeds", "speeds", LOGIN, dashboard_throughput, NULL},
+    {"GET", "/api/1/what-if", "what-if", LOGIN, dashboard_what_if, NULL},
+    {"POST", "/api/1/drain", "drain", LOGIN, dashboard_drain, NULL},
     {"GET", "/api/1/keys", "keys", LOGIN, keys_list, NULL},
     {"POST", "/api/1/keys", "key-add", LOGIN, keys_add, NULL},
     {"DELETE", "/api/1/keys", "key-remove", LOGIN, keys_remove, NULL},
@@ -48,7 +48,7 @@ static const route_t routes[] = {
     {"POST", "/api/1/restore", "restore", LOGIN, NULL, files_restore},
     {"GET", "/api/1/history", "history", LOGIN, NULL, files_history},
     {"GET", "/api/1/removed", "removed", LOGIN, NULL, files_removed},
-    {"GET", "/api/1/kept", "kept", LOGIN, NULL, files_kept},
+    {"GET", "/api/1/kept", "kept", LOGIN, NULL, files_retention},
 };
 
 static const char *type_of (const char *name)
@@ -69,10 +69,10 @@ static bool send_asset (request_t *request, const char *path)
     const char *name = strcmp (path, "/") == 0 ? "index.html" : path + 1;
     for (const asset_t *asset = assets; asset->name; asset++)
         if (strcmp (asset->name, name) == 0) {
-            request_operation (request, "page");
+            request_set_operation (request, "page");
             /* After an update of the program it is another one. */
             reply_field (request, "Cache-Control", "no-cache");
-            reply_whole (request, 200, type_of (name), asset->text, asset->len);
+            reply_send (request, 200, type_of (name), asset->text, asset->len);
             return true;
         }
     return false;
@@ -82,8 +82,8 @@ static bool send_asset (request_t *request, const char *path)
 static bool may (const gateway_t *gateway, const head_t *head, enum right right,
                  char as[TOKEN_USER])
 {
-    return right == OPEN || (right == METRICS ? login_reads_metrics (gateway, head)
-                                              : login_holds (gateway, head, as));
+    return right == OPEN || (right == METRICS ? login_check_metrics (gateway, head)
+                                              : login_check (gateway, head, as));
 }
 
 static void ask_for_login (request_t *request, enum right right)
@@ -100,7 +100,7 @@ static void take_route (const gateway_t *gateway, request_t *request,
                         const route_t *route)
 {
     char as[TOKEN_USER] = "";
-    request_operation (request, route->operation);
+    request_set_operation (request, route->operation);
     reply_field (request, "Cache-Control", "no-store");
     if (!may (gateway, request_head (request), route->right, as)) {
         ask_for_login (request, route->right);
@@ -109,20 +109,20 @@ static void take_route (const gateway_t *gateway, request_t *request,
     /* What the page does is done by who has logged in. */
     gateway_t own = *gateway;
     if (*as)
-        own.store = stores_take (own.stores, as);
+        own.store = backend_pool_acquire (own.backend_pool, as);
     if (*as && login_is_refused (&own)) {
         ask_for_login (request, route->right);
-        stores_give (own.stores, &own.store);
+        backend_pool_release (own.backend_pool, &own.store);
         return;
     }
-    char *path = route->with_path ? files_path (request, "path") : NULL;
+    char *path = route->with_path ? api_path (request, "path") : NULL;
     if (route->answer)
         route->answer (&own, request);
     else if (path)
         route->with_path (&own, request, path);
     free (path);
     if (*as)
-        stores_give (own.stores, &own.store);
+        backend_pool_release (own.backend_pool, &own.store);
 }
 
 size_t web_prefetch (const head_t *head)

@@ -27,9 +27,9 @@ typedef struct buckets {
 static int show_bucket (const char *name, const dfs_stat_t *st, void *arg)
 {
     buckets_t *list = arg;
-    if (st->type != DFS_DIRECTORY || !place_is_bucket (name) ||
+    if (st->type != DFS_DIRECTORY || !s3_is_bucket_name (name) ||
         strncmp (name, list->prefix, strlen (list->prefix)) != 0 ||
-        strcmp (name, list->after) <= 0 || !place_leads (list->s3, name))
+        strcmp (name, list->after) <= 0 || !s3_bucket_is_visible (list->s3, name))
         return 0;
     if (list->n == list->max) {
         list->more = true;
@@ -51,7 +51,7 @@ const failure_t *s3_list_buckets (s3_t *s3)
     dfs_error_t err = {0};
     const char *prefix = s3_query (s3, "prefix");
     const char *after = s3_query (s3, "continuation-token");
-    long max = s3_number (s3, "max-buckets", BUCKETS_MOST, BUCKETS_MOST);
+    long max = s3_query_number (s3, "max-buckets", BUCKETS_MOST, BUCKETS_MOST);
     if (max < 1)
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
@@ -60,14 +60,14 @@ const failure_t *s3_list_buckets (s3_t *s3)
                       .prefix = prefix ? prefix : "",
                       .after = after ? after : "",
                       .max = (size_t)max};
-    xml_open (list.xml, "ListAllMyBucketsResult", XML_SPACE);
+    xml_open (list.xml, "ListAllMyBucketsResult", XML_S3_NAMESPACE);
     xml_owner (list.xml, "Owner");
     xml_open (list.xml, "Buckets", NULL);
     int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, show_bucket,
                        &list, &err);
     if (rc < 0 && rc != DFS_ENOENT) { /* the root comes with the first bucket */
         xml_destroy (&list.xml);
-        return failure_of (&err, &FAILURE_INTERNAL);
+        return failure_from_error (&err, &FAILURE_INTERNAL);
     }
     xml_close (list.xml, "Buckets");
     if (prefix)
@@ -104,21 +104,21 @@ static char *read_configuration (s3_t *s3, const failure_t **failure)
 {
     size_t len;
     bool unknown = false;
-    char *text = body_slurp (s3, BODY_MAX, &len, failure), *tags = NULL;
+    char *text = body_read_all (s3, BODY_MAX, &len, failure), *tags = NULL;
 
     if (!text || len == 0)
         return text;
     if (xml_read (text, len, check_element, &unknown) < 0 || unknown)
         *failure = unknown ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_MALFORMED_XML;
     else
-        tags = tags_of_document (text, len, "CreateBucketConfiguration/Tags/Tag",
-                                 TAGS_OF_BUCKET, failure);
+        tags = tags_from_document (text, len, "CreateBucketConfiguration/Tags/Tag",
+                                 TAGS_MAX_BUCKET, failure);
     free (text);
     return tags;
 }
 
 static const failure_t *make_bucket (s3_t *s3, const char *path,
-                                     const attached_t *attached)
+                                     const metadata_t *metadata)
 {
     dfs_error_t err = {0};
     int rc = dfs_mkdir (s3->dfs, path, 0755, false, &err);
@@ -126,13 +126,13 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
     if (rc == DFS_ENOENT) /* the root */
         rc = dfs_mkdir (s3->dfs, path, 0755, true, &err);
     if (rc == DFS_EEXIST) { /* in this region it may be made again */
-        const failure_t *failure = place_bucket (s3, s3->dfs);
+        const failure_t *failure = object_check_bucket (s3, s3->dfs);
         if (failure)
             return failure == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : failure;
     } else if (rc < 0)
-        return failure_of (&err, &FAILURE_INTERNAL);
-    return attached_write (s3->dfs, (dfs_at_t){0, path}, attached, NULL, &err) < 0
-               ? failure_of (&err, &FAILURE_NO_BUCKET)
+        return failure_from_error (&err, &FAILURE_INTERNAL);
+    return metadata_write (s3->dfs, (dfs_at_t){0, path}, metadata, NULL, &err) < 0
+               ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                : NULL;
 }
 
@@ -143,32 +143,32 @@ const failure_t *s3_create_bucket (s3_t *s3)
 
     if (!tags)
         return failure;
-    char *path = place_join (s3, s3->bucket, NULL), *grant = acl_take (s3), none[] = "";
+    char *path = s3_path_join (s3, s3->bucket, NULL), *grant = acl_from_request (s3), none[] = "";
     failure = make_bucket (s3, path,
-                           &(attached_t){{[ATTACHED_HEADERS] = none,
-                                          [ATTACHED_TAGS] = tags,
-                                          [ATTACHED_GRANT] = grant}});
+                           &(metadata_t){{[METADATA_HEADERS] = none,
+                                          [METADATA_TAGS] = tags,
+                                          [METADATA_GRANT] = grant}});
     free (path);
     free (grant);
     free (tags);
     if (failure)
         return failure;
     reply_field (s3->request, "Location", "/%s", s3->bucket);
-    reply_whole (s3->request, 200, NULL, "", 0);
+    reply_send (s3->request, 200, NULL, "", 0);
     return NULL;
 }
 
 const failure_t *s3_head_bucket (s3_t *s3)
 {
-    const failure_t *failure = place_exists (s3);
+    const failure_t *failure = object_check_exists (s3);
     if (failure)
         return failure;
     reply_field (s3->request, "x-amz-bucket-region", REGION);
-    reply_whole (s3->request, 200, NULL, "", 0);
+    reply_send (s3->request, 200, NULL, "", 0);
     return NULL;
 }
 
-static void note_key (const walk_object_t *object, void *found)
+static void note_key (const key_walk_item_t *object, void *found)
 {
     (void)object;
     *(bool *)found = true;
@@ -178,9 +178,9 @@ static const failure_t *why_not_empty (const s3_t *s3)
 {
     dfs_error_t err = {0};
     bool found = false, more;
-    const walk_ask_t ask = {s3->bucket, "", "", "", 1, note_key, &found};
+    const key_walk_query_t ask = {s3->bucket, "", "", "", 1, note_key, &found};
 
-    return walk_keys (s3, s3->dfs, &ask, &more, &err) < 0 || found
+    return key_walk (s3, s3->dfs, &ask, &more, &err) < 0 || found
                ? &FAILURE_BUCKET_NOT_EMPTY
                : &FAILURE_BUCKET_HAS_OTHERS;
 }
@@ -189,13 +189,13 @@ const failure_t *s3_delete_bucket (s3_t *s3)
 {
     dfs_error_t err = {0};
     dfs_t *dfs = s3->dfs;
-    char *path = place_join (s3, s3->bucket, NULL);
+    char *path = s3_path_join (s3, s3->bucket, NULL);
     int rc = dfs_rmdir (dfs, path, &err);
     free (path);
     if (rc == DFS_ENOTEMPTY)
         return why_not_empty (s3);
     if (rc < 0)
-        return failure_of (&err, &FAILURE_NO_BUCKET);
-    reply_whole (s3->request, 204, NULL, "", 0);
+        return failure_from_error (&err, &FAILURE_NO_BUCKET);
+    reply_send (s3->request, 204, NULL, "", 0);
     return NULL;
 }

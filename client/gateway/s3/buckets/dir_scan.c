@@ -19,7 +19,7 @@
 
 /* Where the names of a listing go. */
 typedef struct sink {
-    gather_t *to;
+    dir_scan_t *to;
     const char *way;  /* "" or the path from the directory, with a slash behind */
     const char *lead; /* beginning of a part that is too long for one name */
     /* Directories that sort behind names which are still to come, such as `a` before
@@ -39,9 +39,9 @@ static bool begins (const char *text, const char *with)
     return strncmp (text, with, strlen (with)) == 0;
 }
 
-gather_entry_t gather_entry (const dfs_attr_t *attr, const char *text, size_t len)
+dir_scan_entry_t dir_scan_entry (const dfs_attr_t *attr, const char *text, size_t len)
 {
-    gather_entry_t entry = {.directory = S_ISDIR (attr->mode),
+    dir_scan_entry_t entry = {.directory = S_ISDIR (attr->mode),
                             .passing = attr->implicit,
                             .size = S_ISDIR (attr->mode) ? 0 : attr->size,
                             .changed_ns = (uint64_t)attr->ctime_ns};
@@ -50,7 +50,7 @@ gather_entry_t gather_entry (const dfs_attr_t *attr, const char *text, size_t le
 }
 
 /* Whether keys that begin with KEY, or KEY itself, are asked for. */
-static bool is_wanted (const gather_t *self, const char *key, bool directory)
+static bool is_wanted (const dir_scan_t *self, const char *key, bool directory)
 {
     if (strlen (key) > KEY_MAX)
         return false;
@@ -60,15 +60,15 @@ static bool is_wanted (const gather_t *self, const char *key, bool directory)
            (strcmp (key, self->after) > 0 || begins (self->after, key));
 }
 
-static const char *keep (gather_t *self, const char *text)
+static const char *keep (dir_scan_t *self, const char *text)
 {
     const char *kept = arena_dup (self->texts, text, strlen (text));
     assert (kept);
     return kept;
 }
 
-static void add (gather_t *self, const char *key, const char *name,
-                 gather_entry_t entry)
+static void add (dir_scan_t *self, const char *key, const char *name,
+                 dir_scan_entry_t entry)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 64;
@@ -85,7 +85,7 @@ static void add (gather_t *self, const char *key, const char *name,
  */
 static bool is_enough (sink_t *sink, const char *name)
 {
-    const gather_t *to = sink->to;
+    const dir_scan_t *to = sink->to;
     while (sink->n_open > 0) {
         const char *part = to->entries[sink->open[sink->n_open - 1]].part;
         size_t len = strlen (part) - 1;
@@ -105,9 +105,9 @@ static bool is_special (const char *name)
 
 /* Takes NAME, of which ENTRY tells the rest; IS_FILE: it can be a key. */
 static int take_name (sink_t *sink, const char *name, bool is_file,
-                      gather_entry_t entry)
+                      dir_scan_entry_t entry)
 {
-    gather_t *to = sink->to;
+    dir_scan_t *to = sink->to;
     bool goes_on, directory = entry.directory;
     if (sink->special ? !is_special (name) : sink->plain && is_special (name))
         return 0;
@@ -119,7 +119,7 @@ static int take_name (sink_t *sink, const char *name, bool is_file,
         to->cut = true;
         return ENDED;
     }
-    const char *own = keys_part (name, &goes_on);
+    const char *own = key_path_decode_name (name, &goes_on);
     if (!own || strlen (own) > NAME_BYTES || (!directory && (!is_file || goes_on)))
         return 0;
     if (goes_on) {
@@ -136,7 +136,7 @@ static int take_name (sink_t *sink, const char *name, bool is_file,
         return 0;
     if (directory && sink->n_open < OPEN_MAX_DEPTH)
         sink->open[sink->n_open++] = to->n;
-    char *path = *sink->way ? keys_join (sink->way, name, "") : NULL;
+    char *path = *sink->way ? key_path_concat (sink->way, name, "") : NULL;
     add (to, key, path ? path : name, entry);
     free (path);
     return 0;
@@ -158,14 +158,14 @@ static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
     dfs_attr_t self;
     int rc = names ? dfs_dir_stat (names, &self, err) : err->code;
     if (rc == 0 && !*sink->way)
-        sink->to->self = gather_entry (&self, NULL, 0);
+        sink->to->self = dir_scan_entry (&self, NULL, 0);
     rc = rc < 0 ? rc : 1;
     while (rc > 0 && (rc = dfs_dir_read (names, &entry, err)) > 0) {
         size_t len = 0;
         sink->to->has_names = true;
         const char *text = dfs_dir_xattr (names, CONTENT_XATTR, &len);
         if (take_name (sink, entry->path, S_ISREG (entry->attr.mode),
-                       gather_entry (&entry->attr, text, len)) == ENDED)
+                       dir_scan_entry (&entry->attr, text, len)) == ENDED)
             break;
     }
     dfs_dir_close (&names);
@@ -196,7 +196,7 @@ static int read_passed (dfs_t *dfs, const char *path, const char *part, size_t l
                                  .ctime_ns = (int64_t)st[i].ctime_ns,
                                  .version = st[i].version};
         if (codes[i] == 0 && st[i].type == DFS_DIRECTORY)
-            take_name (sink, name, false, gather_entry (&attr, NULL, 0));
+            take_name (sink, name, false, dir_scan_entry (&attr, NULL, 0));
         else if (codes[i] < 0 && codes[i] != DFS_ENOENT)
             rc = codes[i];
         dfs_stat_clear (&st[i]);
@@ -209,7 +209,7 @@ static int read_passed (dfs_t *dfs, const char *path, const char *part, size_t l
  * anywhere: they are looked for in any case. */
 static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *err)
 {
-    const gather_t *to = sink->to;
+    const dir_scan_t *to = sink->to;
     size_t base = strlen (to->base);
     const char *prefix = begins (to->prefix, to->base) ? to->prefix + base : "";
     const char *part = to->behind                     ? to->behind
@@ -245,13 +245,13 @@ static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
 }
 
 /* Lists DIR/WAY; the rests of long parts are in directories of their own. */
-static int list (dfs_t *dfs, const char *dir, gather_t *to, const char *way,
+static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *way,
                  const char *lead, char **cut_at, dfs_error_t *err)
 {
     sink_t *sink = calloc (1, sizeof *sink);
     assert (sink);
     *sink = (sink_t){.to = to, .way = way, .lead = lead};
-    char *path = keys_join (dir, *way ? "/" : "", way);
+    char *path = key_path_concat (dir, *way ? "/" : "", way);
     if (*way)
         path[strlen (path) - 1] = 0;
     int rc = *way ? read_names (open_names (dfs, path, (dfs_dir_options_t){0}, err),
@@ -261,8 +261,8 @@ static int list (dfs_t *dfs, const char *dir, gather_t *to, const char *way,
         *cut_at = sink->cut_at;
     free (path);
     for (size_t i = 0; i < sink->n_longer; i++) {
-        char *further = keys_join (way, sink->longer[i], "/");
-        char *longer = keys_join (lead, sink->longer[i] + 2, "");
+        char *further = key_path_concat (way, sink->longer[i], "/");
+        char *longer = key_path_concat (lead, sink->longer[i] + 2, "");
         if (rc == 0 && strlen (to->base) + strlen (longer) <= KEY_MAX)
             rc = list (dfs, dir, to, further, longer, cut_at, err);
         free (further);
@@ -276,17 +276,17 @@ static int list (dfs_t *dfs, const char *dir, gather_t *to, const char *way,
 
 /* Adds the key that has the name of the directory entry IN and no slash, if it exists.
  */
-static int add_one_plain (dfs_t *dfs, const char *dir, gather_t *self, size_t in,
+static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t in,
                           const char *name, dfs_error_t *err)
 {
     dfs_attr_t attr;
-    char text[CONTENT_MAX], *path = keys_join (dir, "/", self->entries[in].name);
+    char text[CONTENT_MAX], *path = key_path_concat (dir, "/", self->entries[in].name);
     ssize_t len = 0;
     int rc, tries = 16; /* the file can be replaced between the look-ups */
 
     do {
         dfs_stat_t st = {0};
-        rc = place_seek_file (dfs, path, &st, err);
+        rc = object_find_file (dfs, path, &st, err);
         const dfs_at_t file = {st.inode, ""};
         dfs_stat_clear (&st);
         if (rc == 0 && (rc = dfs_at_stat (dfs, file, false, &attr, err)) == 0)
@@ -301,13 +301,13 @@ static int add_one_plain (dfs_t *dfs, const char *dir, gather_t *self, size_t in
     size_t known = len < 0 ? 0 : (size_t)len < sizeof text ? (size_t)len : sizeof text;
     /* It did not come before. */
     if (!self->behind || strcmp (key + strlen (self->base), self->behind) > 0)
-        add (self, key, name, gather_entry (&attr, len < 0 ? NULL : text, known));
+        add (self, key, name, dir_scan_entry (&attr, len < 0 ? NULL : text, known));
     free (key);
     return 0;
 }
 
 /* A directory may hold the key that has its name and no slash. */
-static int add_plain (dfs_t *dfs, const char *dir, gather_t *self, dfs_error_t *err)
+static int add_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, dfs_error_t *err)
 {
     size_t n = 0, all = self->n, folders = 0;
     for (size_t i = 0; i < all; i++)
@@ -323,8 +323,8 @@ static int add_plain (dfs_t *dfs, const char *dir, gather_t *self, dfs_error_t *
     for (size_t i = 0; i < all; i++)
         if (self->entries[i].directory) {
             of[n] = i;
-            names[n] = keys_join (self->entries[i].name, "/", OBJECT_PLAIN);
-            paths[n] = keys_join (dir, "/", names[n]);
+            names[n] = key_path_concat (self->entries[i].name, "/", OBJECT_PLAIN);
+            paths[n] = key_path_concat (dir, "/", names[n]);
             n++;
         }
     dfs_stat_many (dfs, (const char *const *)paths, n, true, st, codes, err);
@@ -347,12 +347,12 @@ static int add_plain (dfs_t *dfs, const char *dir, gather_t *self, dfs_error_t *
 
 static int by_part (const void *a, const void *b)
 {
-    return strcmp (((const gather_entry_t *)a)->part,
-                   ((const gather_entry_t *)b)->part);
+    return strcmp (((const dir_scan_entry_t *)a)->part,
+                   ((const dir_scan_entry_t *)b)->part);
 }
 
 /* Without directories they come in order. */
-static void sort (gather_t *self)
+static void sort (dir_scan_t *self)
 {
     for (size_t i = 1; i < self->n; i++)
         if (by_part (&self->entries[i - 1], &self->entries[i]) > 0) {
@@ -361,7 +361,7 @@ static void sort (gather_t *self)
         }
 }
 
-int gather (dfs_t *dfs, const char *dir, gather_t *self, dfs_error_t *err)
+int dir_scan (dfs_t *dfs, const char *dir, dir_scan_t *self, dfs_error_t *err)
 {
     char *cut_at = NULL;
     self->texts = arena_new (SIZE_MAX);
@@ -376,7 +376,7 @@ int gather (dfs_t *dfs, const char *dir, gather_t *self, dfs_error_t *err)
     return rc;
 }
 
-void gather_clear (gather_t *self)
+void dir_scan_clear (dir_scan_t *self)
 {
     arena_destroy (&self->texts);
     free (self->entries);

@@ -14,7 +14,7 @@
 typedef struct walk {
     const s3_t *s3;
     dfs_t *dfs;
-    const walk_ask_t *ask;
+    const key_walk_query_t *ask;
     size_t n;
     bool more;
     char common[KEY_MAX + 1]; /* the last one that was told */
@@ -27,10 +27,10 @@ static bool begins (const char *text, const char *with)
 }
 
 /* Tells of KEY, or of the beginning that stands for it. 1: there is no more room. */
-static int tell (walk_t *w, const char *key, const gather_entry_t *entry)
+static int tell (walk_t *w, const char *key, const dir_scan_entry_t *entry)
 {
-    const walk_ask_t *ask = w->ask;
-    walk_object_t object = {key, false, entry->size, entry->changed_ns, entry->etag};
+    const key_walk_query_t *ask = w->ask;
+    key_walk_item_t object = {key, false, entry->size, entry->changed_ns, entry->etag};
     char common[KEY_MAX + 1];
     if (!begins (key, ask->prefix) || strcmp (key, ask->after) <= 0)
         return 0;
@@ -41,7 +41,7 @@ static int tell (walk_t *w, const char *key, const gather_entry_t *entry)
                   (int)(at - key + (ptrdiff_t)strlen (ask->delimiter)), key);
         if (strcmp (common, w->common) == 0 || strcmp (common, ask->after) == 0)
             return 0;
-        object = (walk_object_t){.key = common, .common = true};
+        object = (key_walk_item_t){.key = common, .common = true};
     }
     if (w->n == ask->max) {
         w->more = true;
@@ -58,26 +58,26 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top);
 
 /* The directory ENTRY, whose keys begin with KEY. */
 static int enter (walk_t *w, const char *dir, const char *key,
-                  const gather_entry_t *entry)
+                  const dir_scan_entry_t *entry)
 {
-    const walk_ask_t *ask = w->ask;
+    const key_walk_query_t *ask = w->ask;
     /* One answer for all that is in it, unless that asks where in it to begin. */
     if (strcmp (ask->delimiter, "/") == 0 && begins (key, ask->prefix) &&
         strlen (key) > strlen (ask->prefix) &&
         (!begins (ask->after, key) || strcmp (ask->after, key) == 0))
         return tell (w, key, entry);
-    char *path = keys_join (dir, "/", entry->name);
+    char *path = key_path_concat (dir, "/", entry->name);
     int rc = walk (w, path, key, false);
     free (path);
     return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc; /* it was removed just now */
 }
 
 /* One by one what GATHERED has. */
-static int visit (walk_t *w, const char *dir, const gather_t *gathered)
+static int visit (walk_t *w, const char *dir, const dir_scan_t *gathered)
 {
     int rc = 0;
     for (size_t i = 0; i < gathered->n && rc == 0; i++) {
-        const gather_entry_t *entry = &gathered->entries[i];
+        const dir_scan_entry_t *entry = &gathered->entries[i];
         rc = entry->directory ? enter (w, dir, entry->key, entry)
                               : tell (w, entry->key, entry);
     }
@@ -97,12 +97,12 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top)
     int rc = 0;
     bool first = true, cut = true;
     while (rc == 0 && cut) {
-        gather_t gathered = {.base = base,
+        dir_scan_t gathered = {.base = base,
                              .prefix = w->ask->prefix,
                              .after = w->ask->after,
                              .behind = behind,
                              .limit = most (w->ask->max - w->n + 1, ENTRIES_MIN)};
-        rc = gather (w->dfs, dir, &gathered, w->err);
+        rc = dir_scan (w->dfs, dir, &gathered, w->err);
         cut = gathered.cut;
         bool own = gathered.n > 0 && !*gathered.entries[0].part;
         if (rc == 0 && first && !top && !own &&
@@ -115,14 +115,14 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top)
             behind = strdup (gathered.entries[gathered.n - 1].part);
             assert (behind);
         }
-        gather_clear (&gathered);
+        dir_scan_clear (&gathered);
         first = false;
     }
     free (behind);
     return rc;
 }
 
-int walk_keys (const s3_t *s3, dfs_t *dfs, const walk_ask_t *ask, bool *more,
+int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *ask, bool *more,
                dfs_error_t *err)
 {
     walk_t *w = calloc (1, sizeof *w);
@@ -132,13 +132,13 @@ int walk_keys (const s3_t *s3, dfs_t *dfs, const walk_ask_t *ask, bool *more,
     const char *slash = strrchr (ask->prefix, '/');
     char *base = strndup (ask->prefix, slash ? (size_t)(slash - ask->prefix) + 1 : 0);
     bool folder;
-    char *name = keys_path (base, &folder);
-    char *dir = place_join (s3, ask->bucket, name);
+    char *name = key_path_encode (base, &folder);
+    char *dir = s3_path_join (s3, ask->bucket, name);
     int rc = ask->max > 0 ? walk (w, dir, base, !slash) : DFS_ENOENT;
     if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) {
         dfs_attr_t bucket;
         free (dir);
-        dir = place_join (s3, ask->bucket, NULL); /* is there the bucket at least? */
+        dir = s3_path_join (s3, ask->bucket, NULL); /* is there the bucket at least? */
         rc = dfs_at_stat (dfs, (dfs_at_t){0, dir}, true, &bucket, err);
     }
     *more = w->more;

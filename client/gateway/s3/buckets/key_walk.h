@@ -7,26 +7,26 @@
 #include "client/gateway/s3/request/context.h"
 
 /* Borrowed during the call. */
-typedef struct walk_object {
+typedef struct key_walk_item {
     const char *key; /* or a common prefix */
     bool common;     /* it is one: the rest means nothing */
     uint64_t size, changed_ns;
     const char *etag; /* in quotes */
-} walk_object_t;
+} key_walk_item_t;
 
-typedef struct walk_ask {
+typedef struct key_walk_query {
     const char *bucket;
     const char *prefix;    /* keys that begin so */
     const char *delimiter; /* "": none; else keys that have it behind the prefix are
                             * told by their beginning up to it, once */
     const char *after;     /* only what comes behind this key or common prefix */
     size_t max;
-    void (*each) (const walk_object_t *object, void *arg);
+    void (*each) (const key_walk_item_t *object, void *arg);
     void *arg;
-} walk_ask_t;
+} key_walk_query_t;
 
 /* *MORE: there are more than MAX. DFS_ENOENT: there is no such bucket. */
-int walk_keys (const s3_t *s3, dfs_t *dfs, const walk_ask_t *ask, bool *more,
+int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *ask, bool *more,
                dfs_error_t *err);
 
 #endif

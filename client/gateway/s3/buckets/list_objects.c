@@ -22,7 +22,7 @@ typedef struct list {
     bool encode; /* keys as in URLs */
     bool owner, versions;
     xml_t *xml;
-    walk_ask_t ask;
+    key_walk_query_t ask;
     char last[KEY_MAX + 1]; /* key or common prefix */
     char **commons;
     size_t n, n_commons;
@@ -30,7 +30,7 @@ typedef struct list {
 
 static void put_key (const list_t *self, const char *key)
 {
-    char *text = key_text_encode (key, !self->encode);
+    char *text = key_escape_encode (key, !self->encode);
     const char *shown = text ? text : key;
     char *encoded = self->encode ? url_encode (shown, true) : NULL;
 
@@ -46,7 +46,7 @@ static void write_key (const list_t *self, const char *name, const char *key)
     xml_close (self->xml, name);
 }
 
-static void write_object (const list_t *self, const walk_object_t *object)
+static void write_object (const list_t *self, const key_walk_item_t *object)
 {
     xml_t *xml = self->xml;
     if (self->versions)
@@ -72,7 +72,7 @@ static void write_object (const list_t *self, const walk_object_t *object)
 }
 
 /* Amazon tells of objects first, then of common prefixes. */
-static void take (const walk_object_t *object, void *arg)
+static void take (const key_walk_item_t *object, void *arg)
 {
     list_t *self = arg;
     strcpy (self->last, object->key);
@@ -92,7 +92,7 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
     const char *encoding = s3_query (s3, "encoding-type");
     const char *prefix = s3_query (s3, "prefix"),
                *delimiter = s3_query (s3, "delimiter");
-    long max = s3_number (s3, "max-keys", KEYS_MOST, INT32_MAX);
+    long max = s3_query_number (s3, "max-keys", KEYS_MOST, INT32_MAX);
     if (max < 0 || (encoding && *encoding && strcasecmp (encoding, "url") != 0))
         return &FAILURE_INVALID_ARGUMENT;
     *self = (list_t){.s3 = s3,
@@ -105,12 +105,12 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
                              .each = take}};
     if (strlen (self->ask.prefix) > KEY_MAX || strlen (self->ask.delimiter) > KEY_MAX)
         return &FAILURE_INVALID_ARGUMENT;
-    if (!place_reaches_prefix (s3, s3->bucket, self->ask.prefix))
+    if (!s3_prefix_in_scope (s3, s3->bucket, self->ask.prefix))
         return &FAILURE_ACCESS_DENIED;
     self->commons = calloc (KEYS_MOST, sizeof *self->commons);
     assert (self->commons);
     self->xml = xml_new ();
-    xml_open (self->xml, element, XML_SPACE);
+    xml_open (self->xml, element, XML_S3_NAMESPACE);
     xml_text (self->xml, "Name", s3->bucket);
     if (s3_query (s3, "list-type") || s3_query (s3, "versions"))
         write_key (self, "Prefix", self->ask.prefix);
@@ -129,9 +129,9 @@ static const failure_t *run (list_t *self, bool *more)
     dfs_error_t err = {0};
     dfs_t *dfs = self->s3->dfs;
     self->ask.arg = self;
-    int rc = walk_keys (self->s3, dfs, &self->ask, more, &err);
+    int rc = key_walk (self->s3, dfs, &self->ask, more, &err);
     xml_text (self->xml, "IsTruncated", *more ? "true" : "false");
-    return rc < 0 ? failure_of (&err, &FAILURE_NO_BUCKET) : NULL;
+    return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET) : NULL;
 }
 
 static const failure_t *end (list_t *self, const failure_t *failure)
@@ -149,7 +149,7 @@ static const failure_t *end (list_t *self, const failure_t *failure)
     return failure;
 }
 
-const failure_t *s3_list_1 (s3_t *s3)
+const failure_t *s3_list_objects (s3_t *s3)
 {
     list_t list = {0};
     bool more = false;
@@ -176,7 +176,7 @@ static bool read_token (const char *token, char key[KEY_MAX + 1])
     return true;
 }
 
-const failure_t *s3_list_2 (s3_t *s3)
+const failure_t *s3_list_objects_v2 (s3_t *s3)
 {
     list_t list = {0};
     bool more = false;

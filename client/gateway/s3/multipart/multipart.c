@@ -30,7 +30,7 @@
 
 #define GOAL_FIELDS 8
 
-static char *write_goal (const s3_t *s3, const parts_goal_t *goal)
+static char *write_goal (const s3_t *s3, const multipart_target_t *goal)
 {
     char *key = url_encode (s3->key, false), *text = NULL;
     const char *checksum = checksum_element (goal->kind);
@@ -43,21 +43,21 @@ static char *write_goal (const s3_t *s3, const parts_goal_t *goal)
     return text;
 }
 
-bool parts_read_goal (const char *target, parts_goal_t *goal)
+bool multipart_parse_target (const char *target, multipart_target_t *goal)
 {
     field_t *fields;
-    int n = url_query (target, GOAL_FIELDS, false, &fields);
+    int n = url_parse_query (target, GOAL_FIELDS, false, &fields);
     const char *bucket = n > 0 ? field_find (fields, (size_t)n, "bucket") : NULL;
     const char *key = n > 0 ? field_find (fields, (size_t)n, "key") : NULL;
     const char *mtime = n > 0 ? field_find (fields, (size_t)n, "mtime") : NULL;
     const char *checksum = n > 0 ? field_find (fields, (size_t)n, "checksum") : NULL;
     bool good = bucket && key && mtime;
     if (good) {
-        *goal = (parts_goal_t){
+        *goal = (multipart_target_t){
             .bucket = strdup (bucket),
             .key = strdup (key),
             .mtime_ns = strtoull (mtime, NULL, 10),
-            .kind = checksum ? checksum_of_algorithm (checksum) : CHECKSUM_NONE,
+            .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
             .composite = field_find (fields, (size_t)n, "composite")};
         assert (goal->bucket && goal->key);
     }
@@ -66,50 +66,50 @@ bool parts_read_goal (const char *target, parts_goal_t *goal)
     return good;
 }
 
-void parts_clear_goal (parts_goal_t *goal)
+void multipart_clear_target (multipart_target_t *goal)
 {
     free (goal->bucket);
     free (goal->key);
-    *goal = (parts_goal_t){0};
+    *goal = (multipart_target_t){0};
 }
 
 static char *path_of (const char *id, const char *name)
 {
     char *path = NULL;
-    if (asprintf (&path, PARTS_DIR "/%s%s%s", id, name ? "/" : "", name ? name : "") <
+    if (asprintf (&path, MULTIPART_DIR "/%s%s%s", id, name ? "/" : "", name ? name : "") <
         0)
         abort ();
     return path;
 }
 
-char *parts_find (const s3_t *s3, dfs_t *dfs, parts_goal_t *out,
+char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
                   const failure_t **failure)
 {
     const char *id = s3_query (s3, "uploadId");
-    parts_goal_t goal = {0};
+    multipart_target_t goal = {0};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     *failure = &FAILURE_NO_UPLOAD;
-    if (!id || strlen (id) != PARTS_ID - 1 ||
-        strspn (id, "0123456789abcdef") != PARTS_ID - 1)
+    if (!id || strlen (id) != UPLOAD_ID_SIZE - 1 ||
+        strspn (id, "0123456789abcdef") != UPLOAD_ID_SIZE - 1)
         return NULL;
-    char *to = path_of (id, PARTS_TO);
+    char *to = path_of (id, MULTIPART_LINK);
     int rc = dfs_stat (dfs, to, false, &st, &err);
     free (to);
     if (rc < 0)
-        *failure = failure_of (&err, &FAILURE_NO_UPLOAD);
-    else if (st.target && parts_read_goal (st.target, &goal) &&
+        *failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
+    else if (st.target && multipart_parse_target (st.target, &goal) &&
              strcmp (goal.bucket, s3->bucket) == 0 && strcmp (goal.key, s3->key) == 0)
         *failure = NULL;
     if (out)
-        *out = (parts_goal_t){
+        *out = (multipart_target_t){
             .mtime_ns = goal.mtime_ns, .kind = goal.kind, .composite = goal.composite};
-    parts_clear_goal (&goal);
+    multipart_clear_target (&goal);
     dfs_stat_clear (&st);
     return *failure ? NULL : path_of (id, NULL);
 }
 
-int parts_each (dfs_t *dfs, const char *dir, unsigned after, parts_each_f *each,
+int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after, multipart_part_f *each,
                 void *arg, dfs_error_t *err)
 {
     char behind[8];
@@ -128,7 +128,7 @@ int parts_each (dfs_t *dfs, const char *dir, unsigned after, parts_each_f *each,
         char *copy = strndup (text ? text : "", len);
         content_t content;
         assert (copy);
-        content_read (copy, entry->attr.size, entry->attr.version, &content);
+        content_parse (copy, entry->attr.size, entry->attr.version, &content);
         rc = each (number, &entry->attr, &content, arg) == 0;
         content_clear (&content);
         free (copy);
@@ -164,7 +164,7 @@ static void sweep (dfs_t *dfs)
     if ((before && now - before < SWEEP_EVERY) ||
         !atomic_compare_exchange_strong (&last, &before, now))
         return;
-    dfs_list (dfs, PARTS_DIR, NULL, note_old, &old, NULL);
+    dfs_list (dfs, MULTIPART_DIR, NULL, note_old, &old, NULL);
     for (size_t i = 0; i < old.n; i++) {
         if (dfs_unlink (dfs, old.paths[i], true, NULL) == 0)
             log_info ("upload",
@@ -178,17 +178,17 @@ static void sweep (dfs_t *dfs)
 /* --- operations --- */
 
 /* Which checksum the object is to get; that of CRCs may be one of all bytes. */
-static const failure_t *read_checksum (const head_t *head, parts_goal_t *goal)
+static const failure_t *read_checksum (const head_t *head, multipart_target_t *goal)
 {
     const char *algorithm = head_field (head, "x-amz-checksum-algorithm");
     const char *type = head_field (head, "x-amz-checksum-type");
     if (!algorithm)
         return type ? &FAILURE_INVALID_REQUEST : NULL;
-    goal->kind = checksum_of_algorithm (algorithm);
+    goal->kind = checksum_from_algorithm (algorithm);
     goal->composite =
         type ? strcasecmp (type, "COMPOSITE") == 0 : goal->kind != CHECKSUM_CRC64NVME;
     bool possible = goal->composite ? goal->kind != CHECKSUM_CRC64NVME
-                                    : checksum_joins (goal->kind);
+                                    : checksum_can_combine (goal->kind);
     return goal->kind == CHECKSUM_NONE ? &FAILURE_CHECKSUM_KIND
            : !possible                 ? &FAILURE_INVALID_REQUEST
                                        : NULL;
@@ -200,45 +200,45 @@ static int make_dir (dfs_t *dfs, const char *dir, dfs_error_t *err)
     int rc = dfs_mkdir (dfs, dir, 0755, false, err);
     if (rc != DFS_ENOENT && rc != DFS_EPERM)
         return rc;
-    rc = dfs_mkdir (dfs, PARTS_DIR, 0755, true, err);
+    rc = dfs_mkdir (dfs, MULTIPART_DIR, 0755, true, err);
     return rc < 0 ? rc : dfs_mkdir (dfs, dir, 0755, false, err);
 }
 
-const failure_t *s3_begin_parts (s3_t *s3)
+const failure_t *s3_create_multipart (s3_t *s3)
 {
-    uint8_t raw[(PARTS_ID - 1) / 2];
-    char id[PARTS_ID];
+    uint8_t raw[(UPLOAD_ID_SIZE - 1) / 2];
+    char id[UPLOAD_ID_SIZE];
     size_t len;
     dfs_error_t err = {0};
-    upload_options_t options = {0};
-    parts_goal_t goal = {0};
-    attached_t attached = {0};
+    backend_put_options_t options = {0};
+    multipart_target_t goal = {0};
+    metadata_t metadata = {0};
     dfs_t *dfs = s3->dfs;
     const failure_t *failure = read_checksum (s3->head, &goal);
-    if (!failure && !(failure = attached_take (s3, &attached)))
-        free (body_slurp (s3, BODY_MAX, &len, &failure));
-    if (failure || (failure = place_bucket (s3, dfs))) {
-        attached_clear (&attached);
+    if (!failure && !(failure = metadata_from_request (s3, &metadata)))
+        free (body_read_all (s3, BODY_MAX, &len, &failure));
+    if (failure || (failure = object_check_bucket (s3, dfs))) {
+        metadata_clear (&metadata);
         return failure;
     }
     sweep (dfs);
     rng_secret (raw, sizeof raw);
     digest_hex (raw, sizeof raw, id);
-    meta_take (s3->head, &options);
+    headers_read_mtime (s3->head, &options);
     char *dir = path_of (id, NULL);
     goal.mtime_ns = options.mtime_ns;
-    char *to = path_of (id, PARTS_TO), *target = write_goal (s3, &goal);
+    char *to = path_of (id, MULTIPART_LINK), *target = write_goal (s3, &goal);
     int rc = make_dir (dfs, dir, &err);
     if (rc == 0)
         rc = dfs_symlink (dfs, target, to, false, &err);
     if (rc == 0)
-        rc = attached_write (dfs, (dfs_at_t){0, dir}, &attached, NULL, &err);
-    attached_clear (&attached);
+        rc = metadata_write (dfs, (dfs_at_t){0, dir}, &metadata, NULL, &err);
+    metadata_clear (&metadata);
     free (dir);
     free (to);
     free (target);
     if (rc < 0)
-        return failure_of (&err, &FAILURE_NO_BUCKET);
+        return failure_from_error (&err, &FAILURE_NO_BUCKET);
     if (goal.kind != CHECKSUM_NONE) {
         reply_field (s3->request, "x-amz-checksum-algorithm", "%s",
                      checksum_element (goal.kind) + strlen ("Checksum"));
@@ -246,7 +246,7 @@ const failure_t *s3_begin_parts (s3_t *s3)
                      goal.composite ? "COMPOSITE" : "FULL_OBJECT");
     }
     xml_t *xml = xml_new ();
-    xml_open (xml, "InitiateMultipartUploadResult", XML_SPACE);
+    xml_open (xml, "InitiateMultipartUploadResult", XML_S3_NAMESPACE);
     xml_text (xml, "Bucket", s3->bucket);
     xml_key (xml, "Key", s3->key);
     xml_text (xml, "UploadId", id);
@@ -255,12 +255,12 @@ const failure_t *s3_begin_parts (s3_t *s3)
 }
 
 /* The file, and object, of the part that the query names; NULL with *FAILURE. */
-static char *find_part (s3_t *s3, parts_goal_t *goal, const failure_t **failure)
+static char *find_part (s3_t *s3, multipart_target_t *goal, const failure_t **failure)
 {
     char *path = NULL;
-    long number = s3_number (s3, "partNumber", -1, PARTS_MAX);
+    long number = s3_query_number (s3, "partNumber", -1, PARTS_MAX);
     *failure = number < 1 ? &FAILURE_PART_NUMBER : NULL;
-    char *dir = *failure ? NULL : parts_find (s3, s3->dfs, goal, failure);
+    char *dir = *failure ? NULL : multipart_find (s3, s3->dfs, goal, failure);
     if (dir && asprintf (&path, "%s//%05ld", dir, number) < 0)
         abort ();
     free (dir);
@@ -270,19 +270,19 @@ static char *find_part (s3_t *s3, parts_goal_t *goal, const failure_t **failure)
 const failure_t *s3_put_part (s3_t *s3)
 {
     const failure_t *failure;
-    parts_goal_t goal;
-    store_options_t options = {
+    multipart_target_t goal;
+    ingest_options_t options = {
         .upload = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE, .mtime_ns = UINT64_MAX},
-        .attached = &(attached_t){{0}}};
+        .metadata = &(metadata_t){{0}}};
     content_t content;
     char *path = find_part (s3, &goal, &failure);
     if (path) {
         options.kind = goal.kind;
-        failure = store_object (s3, path, &options, &content);
+        failure = ingest_body (s3, path, &options, &content);
     }
     if (!failure) {
-        store_describe (s3, &content);
-        reply_whole (s3->request, 200, NULL, "", 0);
+        ingest_add_headers (s3, &content);
+        reply_send (s3->request, 200, NULL, "", 0);
     }
     free (path);
     return failure == &FAILURE_NO_BUCKET ? &FAILURE_NO_UPLOAD : failure;
@@ -327,7 +327,7 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
 
 /* The file PATH gets RANGE of FROM. DFS_ESTALE: that has another version now than the
  * one that was looked at, and PATH might have had bytes of both. */
-static const failure_t *copy_some (dfs_t *dfs, const place_t *from, const char *range,
+static const failure_t *copy_some (dfs_t *dfs, const object_t *from, const char *range,
                                    const char *path, int *rc, dfs_error_t *err)
 {
     const dfs_at_t source = {from->st.inode, ""};
@@ -354,10 +354,10 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
     dfs_error_t err;
     int rc, tries = 0;
     do {
-        place_t from = {0};
+        object_t from = {0};
         rc = 0;
-        if (!(failure = copy_source (s3, dfs, &from))) {
-            uint64_t version = copy_version (s3, &from);
+        if (!(failure = copy_find_source (s3, dfs, &from))) {
+            uint64_t version = copy_required_version (s3, &from);
             if (range)
                 failure = copy_some (dfs, &from, range, path, &rc, &err);
             else
@@ -366,14 +366,14 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
             if (rc == DFS_ESTALE && ++tries == COPY_TRIES)
                 failure = version ? &FAILURE_PRECONDITION : &FAILURE_SLOW_DOWN;
         }
-        place_clear (&from);
+        object_clear (&from);
     } while (!failure && rc == DFS_ESTALE);
-    return !failure && rc < 0 ? failure_of (&err, &FAILURE_NO_UPLOAD) : failure;
+    return !failure && rc < 0 ? failure_from_error (&err, &FAILURE_NO_UPLOAD) : failure;
 }
 
 const failure_t *s3_copy_part (s3_t *s3)
 {
-    place_t part = {0};
+    object_t part = {0};
     dfs_error_t err;
     const failure_t *failure;
     char *path = find_part (s3, NULL, &failure);
@@ -383,25 +383,25 @@ const failure_t *s3_copy_part (s3_t *s3)
     part.bytes = path;
     failure = copy_part (s3, dfs, path);
     if (!failure && dfs_stat (dfs, path, true, &part.st, &err) < 0)
-        failure = failure_of (&err, &FAILURE_NO_UPLOAD);
+        failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
     if (!failure)
-        failure = place_look (dfs, &part, NULL);
+        failure = object_load (dfs, &part, NULL);
     if (!failure)
-        copy_answer (s3, "CopyPartResult", &part);
-    place_clear (&part);
+        copy_reply (s3, "CopyPartResult", &part);
+    object_clear (&part);
     return failure;
 }
 
-const failure_t *s3_abort_parts (s3_t *s3)
+const failure_t *s3_abort_multipart (s3_t *s3)
 {
     const failure_t *failure;
     dfs_error_t err = {0};
     dfs_t *dfs = s3->dfs;
-    char *dir = parts_find (s3, dfs, NULL, &failure);
+    char *dir = multipart_find (s3, dfs, NULL, &failure);
     int rc = dir ? dfs_unlink (dfs, dir, true, &err) : 0;
     free (dir);
     if (failure || rc < 0)
-        return failure ? failure : failure_of (&err, &FAILURE_NO_UPLOAD);
-    reply_whole (s3->request, 204, NULL, "", 0);
+        return failure ? failure : failure_from_error (&err, &FAILURE_NO_UPLOAD);
+    reply_send (s3->request, 204, NULL, "", 0);
     return NULL;
 }

@@ -21,14 +21,14 @@
 
 typedef struct part {
     unsigned number;
-    char etag[ETAG_ROOM]; /* without quotes */
+    char etag[ETAG_SIZE]; /* without quotes */
     enum checksum_kind kind;
     char checksum[CHECKSUM_TEXT];
 } part_t;
 
 typedef struct found {
     bool there;
-    char etag[ETAG_ROOM];
+    char etag[ETAG_SIZE];
     enum checksum_kind kind; /* of the checksum in PART */
     content_part_t part;
 } found_t;
@@ -40,7 +40,7 @@ typedef struct finish {
     found_t *found; /* by number */
     char *dir;
     const char *path; /* of the object */
-    parts_goal_t goal;
+    multipart_target_t goal;
     content_t content; /* of the object */
     uint64_t said;     /* when the client heard something last */
 } finish_t;
@@ -75,7 +75,7 @@ static int read_part (const char *path, const char *text, void *arg)
                *text) {
         if (*part->checksum)
             return -1;
-        part->kind = checksum_of_algorithm (path + 37);
+        part->kind = checksum_from_algorithm (path + 37);
         snprintf (part->checksum, sizeof part->checksum, "%s", text);
     }
     return 0;
@@ -85,7 +85,7 @@ static const failure_t *read_wish (finish_t *self)
 {
     size_t len;
     const failure_t *failure;
-    char *text = body_slurp (self->s3, BODY_MAX, &len, &failure);
+    char *text = body_read_all (self->s3, BODY_MAX, &len, &failure);
     if (!text)
         return failure;
     /* Behind the last there is room for one that begins. */
@@ -167,8 +167,8 @@ static const failure_t *check_whole (const finish_t *self)
 static enum checksum_kind announced_crc (const head_t *head)
 {
     for (size_t i = 0; i < head->n_fields; i++) {
-        const enum checksum_kind kind = checksum_of_header (head->fields[i].name);
-        if (checksum_joins (kind))
+        const enum checksum_kind kind = checksum_from_header (head->fields[i].name);
+        if (checksum_can_combine (kind))
             return kind;
     }
     return CHECKSUM_NONE;
@@ -180,8 +180,8 @@ static const failure_t *check_parts (finish_t *self, dfs_t *dfs)
     const failure_t *failure = NULL;
     self->found = calloc (PARTS_MAX + 1, sizeof *self->found);
     assert (self->found);
-    if (parts_each (dfs, self->dir, 0, note_part, self, &err) < 0)
-        return failure_of (&err, &FAILURE_NO_UPLOAD);
+    if (multipart_each_part (dfs, self->dir, 0, note_part, self, &err) < 0)
+        return failure_from_error (&err, &FAILURE_NO_UPLOAD);
     self->content.kind = self->goal.kind;
     self->content.composite = self->goal.composite;
     if (self->goal.kind == CHECKSUM_NONE)
@@ -214,7 +214,7 @@ static void keep_waiting (void *arg)
     if (!reply_status (request)) {
         reply_field (request, "Content-Type", "application/xml");
         reply_begin (request, 200, REPLY_UNKNOWN);
-        reply_write (request, XML_FIRST, strlen (XML_FIRST));
+        reply_write (request, XML_DECLARATION, strlen (XML_DECLARATION));
     }
     reply_write (request, " ", 1);
     self->said = clock_mono ();
@@ -250,16 +250,16 @@ static int store (finish_t *self, assembly_t *assembly, dfs_error_t *err)
     return assemble (self->s3->gateway->store, assembly, err);
 }
 
-static int join_parts (finish_t *self, const upload_options_t *options,
+static int join_parts (finish_t *self, const backend_put_options_t *options,
                        dfs_error_t *err)
 {
-    char (*paths)[sizeof PARTS_DIR + PARTS_ID + 8] = calloc (self->n, sizeof *paths);
+    char (*paths)[sizeof MULTIPART_DIR + UPLOAD_ID_SIZE + 8] = calloc (self->n, sizeof *paths);
     dfs_at_t *sources = calloc (self->n, sizeof *sources);
-    attached_t attached;
+    metadata_t metadata;
     dfs_attr_t attr;
     assembly_t assembly = {self->path,
                            *options,
-                           &attached,
+                           &metadata,
                            &self->content,
                            sources,
                            self->n,
@@ -271,11 +271,11 @@ static int join_parts (finish_t *self, const upload_options_t *options,
         snprintf (paths[i], sizeof *paths, "%s/%05u", self->dir, self->parts[i].number);
         sources[i] = (dfs_at_t){0, paths[i]};
     }
-    int rc = attached_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &attached, NULL,
+    int rc = metadata_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &metadata, NULL,
                             &attr, err);
     if (rc == 0)
         rc = store (self, &assembly, err);
-    attached_clear (&attached);
+    metadata_clear (&metadata);
     free (sources);
     free (paths);
     return rc;
@@ -283,17 +283,17 @@ static int join_parts (finish_t *self, const upload_options_t *options,
 
 static const failure_t *make (finish_t *self, dfs_t *dfs)
 {
-    place_t place = {0};
+    object_t place = {0};
     dfs_error_t err = {0};
-    upload_options_t options = {.mtime_ns = self->goal.mtime_ns};
-    const failure_t *failure = meta_find_target (self->s3, dfs, &place, &options);
+    backend_put_options_t options = {.mtime_ns = self->goal.mtime_ns};
+    const failure_t *failure = headers_find_target (self->s3, dfs, &place, &options);
 
     self->path = place.bytes;
     const int rc = failure ? 0 : join_parts (self, &options, &err);
     if (rc < 0)
         failure = rc == DFS_EEXIST ? &FAILURE_PRECONDITION
-                                   : failure_of (&err, &FAILURE_NO_BUCKET);
-    place_clear (&place);
+                                   : failure_from_error (&err, &FAILURE_NO_BUCKET);
+    object_clear (&place);
     return failure;
 }
 
@@ -303,7 +303,7 @@ static void answer (s3_t *s3, const content_t *content)
     if (asprintf (&location, "/%s/%s", s3->bucket, path) < 0)
         abort ();
     xml_t *xml = xml_new ();
-    xml_open (xml, "CompleteMultipartUploadResult", XML_SPACE);
+    xml_open (xml, "CompleteMultipartUploadResult", XML_S3_NAMESPACE);
     xml_text (xml, "Location", location);
     xml_text (xml, "Bucket", s3->bucket);
     xml_key (xml, "Key", s3->key);
@@ -322,13 +322,13 @@ static void answer (s3_t *s3, const content_t *content)
  * it. */
 static const failure_t *answer_again (s3_t *s3, dfs_t *dfs)
 {
-    place_t place = {0};
-    const failure_t *failure = place_read (s3, dfs, &place, NULL);
+    object_t place = {0};
+    const failure_t *failure = object_read (s3, dfs, &place, NULL);
     bool same = !failure && *place.content.upload &&
                 strcmp (place.content.upload, s3_query (s3, "uploadId")) == 0;
     if (same)
         answer (s3, &place.content);
-    place_clear (&place);
+    object_clear (&place);
     return same ? NULL : failure == &FAILURE_NO_BUCKET ? failure : &FAILURE_NO_UPLOAD;
 }
 
@@ -338,7 +338,7 @@ static const failure_t *finish (finish_t *self)
     dfs_t *dfs = self->s3->dfs;
     if (failure)
         return failure;
-    self->dir = parts_find (self->s3, dfs, &self->goal, &failure);
+    self->dir = multipart_find (self->s3, dfs, &self->goal, &failure);
     if (failure == &FAILURE_NO_UPLOAD)
         return answer_again (self->s3, dfs);
     if (self->dir)
@@ -353,7 +353,7 @@ static const failure_t *finish (finish_t *self)
     return failure;
 }
 
-const failure_t *s3_finish_parts (s3_t *s3)
+const failure_t *s3_complete_multipart (s3_t *s3)
 {
     finish_t self = {.s3 = s3, .said = clock_mono ()};
     const failure_t *failure = finish (&self);

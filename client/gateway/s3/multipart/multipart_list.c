@@ -44,17 +44,17 @@ const failure_t *s3_list_parts (s3_t *s3)
 {
     const failure_t *failure;
     dfs_error_t err = {0};
-    long max = s3_number (s3, "max-parts", MOST, INT32_MAX);
-    long after = s3_number (s3, "part-number-marker", 0, INT32_MAX);
+    long max = s3_query_number (s3, "max-parts", MOST, INT32_MAX);
+    long after = s3_query_number (s3, "part-number-marker", 0, INT32_MAX);
     if (max < 0 || after < 0)
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
     parts_list_t list = {.max = max < MOST ? (size_t)max : MOST};
-    parts_goal_t goal;
-    char *dir = parts_find (s3, dfs, &goal, &failure);
+    multipart_target_t goal;
+    char *dir = multipart_find (s3, dfs, &goal, &failure);
     if (dir) {
         list.xml = xml_new ();
-        xml_open (list.xml, "ListPartsResult", XML_SPACE);
+        xml_open (list.xml, "ListPartsResult", XML_S3_NAMESPACE);
         xml_text (list.xml, "Bucket", s3->bucket);
         xml_key (list.xml, "Key", s3->key);
         xml_text (list.xml, "UploadId", s3_query (s3, "uploadId"));
@@ -69,8 +69,8 @@ const failure_t *s3_list_parts (s3_t *s3)
             xml_text (list.xml, "ChecksumType",
                       goal.composite ? "COMPOSITE" : "FULL_OBJECT");
         }
-        if (parts_each (dfs, dir, (unsigned)after, show_part, &list, &err) < 0)
-            failure = failure_of (&err, &FAILURE_NO_UPLOAD);
+        if (multipart_each_part (dfs, dir, (unsigned)after, show_part, &list, &err) < 0)
+            failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
         if (list.more)
             xml_number (list.xml, "NextPartNumberMarker", list.last);
         xml_text (list.xml, "IsTruncated", list.more ? "true" : "false");
@@ -86,7 +86,7 @@ const failure_t *s3_list_parts (s3_t *s3)
 
 typedef struct unfinished {
     char *key;
-    char id[PARTS_ID];
+    char id[UPLOAD_ID_SIZE];
     uint64_t begun_ns;
 } unfinished_t;
 
@@ -100,20 +100,20 @@ typedef struct uploads {
 static int note_upload (const char *path, const dfs_stat_t *st, void *arg)
 {
     uploads_t *self = arg;
-    parts_goal_t goal;
-    if (st->type != DFS_SYMLINK || !st->target || strlen (path) < PARTS_ID ||
-        strcmp (path + PARTS_ID, PARTS_TO) != 0 || !parts_read_goal (st->target, &goal))
+    multipart_target_t goal;
+    if (st->type != DFS_SYMLINK || !st->target || strlen (path) < UPLOAD_ID_SIZE ||
+        strcmp (path + UPLOAD_ID_SIZE, MULTIPART_LINK) != 0 || !multipart_parse_target (st->target, &goal))
         return 0;
     if (strcmp (goal.bucket, self->s3->bucket) != 0 ||
         strncmp (goal.key, self->prefix, strlen (self->prefix)) != 0) {
-        parts_clear_goal (&goal);
+        multipart_clear_target (&goal);
         return 0;
     }
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
     unfinished_t *upload = &self->all[self->n++];
     *upload = (unfinished_t){.key = goal.key, .begun_ns = st->ctime_ns};
-    snprintf (upload->id, sizeof upload->id, "%.*s", PARTS_ID - 1, path);
+    snprintf (upload->id, sizeof upload->id, "%.*s", UPLOAD_ID_SIZE - 1, path);
     free (goal.bucket);
     return 0;
 }
@@ -163,25 +163,25 @@ static void show_uploads (const uploads_t *self, xml_t *xml, size_t max)
 
 const failure_t *s3_list_uploads (s3_t *s3)
 {
-    static const dfs_list_options_t options = {.recursive = true, .pattern = PARTS_TO};
+    static const dfs_list_options_t options = {.recursive = true, .pattern = MULTIPART_LINK};
     const char *prefix = s3_query (s3, "prefix"),
                *delimiter = s3_query (s3, "delimiter");
-    long max = s3_number (s3, "max-uploads", MOST, INT32_MAX);
+    long max = s3_query_number (s3, "max-uploads", MOST, INT32_MAX);
     uploads_t uploads = {.s3 = s3, .prefix = prefix ? prefix : ""};
     dfs_error_t err = {0};
     if (max < 0)
         return &FAILURE_INVALID_ARGUMENT;
     if (delimiter && *delimiter)
         return &FAILURE_NOT_IMPLEMENTED;
-    if (!place_reaches_prefix (s3, s3->bucket, uploads.prefix))
+    if (!s3_prefix_in_scope (s3, s3->bucket, uploads.prefix))
         return &FAILURE_ACCESS_DENIED;
     dfs_t *dfs = s3->dfs;
-    int rc = dfs_list (dfs, PARTS_DIR, &options, note_upload, &uploads, &err);
+    int rc = dfs_list (dfs, MULTIPART_DIR, &options, note_upload, &uploads, &err);
     if (rc == 0 || rc == DFS_ENOENT) {
         xml_t *xml = xml_new ();
         if (uploads.n > 0)
             qsort (uploads.all, uploads.n, sizeof *uploads.all, by_key);
-        xml_open (xml, "ListMultipartUploadsResult", XML_SPACE);
+        xml_open (xml, "ListMultipartUploadsResult", XML_S3_NAMESPACE);
         xml_text (xml, "Bucket", s3->bucket);
         xml_key (xml, "Prefix", uploads.prefix);
         xml_number (xml, "MaxUploads", (uint64_t)max);
@@ -191,5 +191,5 @@ const failure_t *s3_list_uploads (s3_t *s3)
     for (size_t i = 0; i < uploads.n; i++)
         free (uploads.all[i].key);
     free (uploads.all);
-    return rc == 0 || rc == DFS_ENOENT ? NULL : failure_of (&err, &FAILURE_INTERNAL);
+    return rc == 0 || rc == DFS_ENOENT ? NULL : failure_from_error (&err, &FAILURE_INTERNAL);
 }

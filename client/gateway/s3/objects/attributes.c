@@ -54,15 +54,15 @@ static long read_number (const head_t *head, const char *name, long standard, lo
     return *text < '0' || *text > '9' || *end ? -1 : number < max ? number : max;
 }
 
-static void answer (s3_t *s3, const place_t *place, size_t after, size_t max)
+static void answer (s3_t *s3, const object_t *place, size_t after, size_t max)
 {
     const char *wanted = head_field (s3->head, "x-amz-object-attributes");
     const content_t *content = &place->content;
-    char when[40], etag[ETAG_ROOM];
-    meta_http_time (place->st.ctime_ns, when);
+    char when[40], etag[ETAG_SIZE];
+    headers_format_time (place->st.ctime_ns, when);
     reply_field (s3->request, "Last-Modified", "%s", when);
     xml_t *xml = xml_new ();
-    xml_open (xml, "GetObjectAttributesResponse", XML_SPACE);
+    xml_open (xml, "GetObjectAttributesResponse", XML_S3_NAMESPACE);
     if (strcasestr (wanted, "ETag")) { /* here it has no quotes */
         snprintf (etag, sizeof etag, "%.*s", (int)strlen (content->etag) - 2,
                   content->etag + 1);
@@ -79,17 +79,17 @@ static void answer (s3_t *s3, const place_t *place, size_t after, size_t max)
     xml_reply (s3->request, 200, &xml);
 }
 
-const failure_t *s3_attributes (s3_t *s3)
+const failure_t *s3_get_attributes (s3_t *s3)
 {
-    place_t place = {0};
+    object_t place = {0};
     long max = read_number (s3->head, "x-amz-max-parts", PARTS_MOST, PARTS_MOST);
     long after = read_number (s3->head, "x-amz-part-number-marker", 0, PARTS_MAX);
     if (max < 0 || after < 0 || !head_field (s3->head, "x-amz-object-attributes"))
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
-    const failure_t *failure = place_read (s3, dfs, &place, NULL);
+    const failure_t *failure = object_read (s3, dfs, &place, NULL);
     if (!failure)
         answer (s3, &place, (size_t)after, (size_t)max);
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }

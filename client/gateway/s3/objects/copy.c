@@ -18,7 +18,7 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
 {
     const char *text = head_field (s3->head, "x-amz-copy-source");
     char *path = url_decode (text, strcspn (text, "?"), false);
-    key_text_decode (path);
+    key_escape_decode (path);
     const char *from = path && *path == '/' ? path + 1 : path;
     const char *slash = from ? strchr (from, '/') : NULL;
     bool good = slash && slash > from && slash[1] && strlen (slash + 1) <= KEY_MAX;
@@ -31,7 +31,7 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
     return good;
 }
 
-const failure_t *copy_source (s3_t *s3, dfs_t *dfs, place_t *from)
+const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
 {
     char *bucket = NULL, *key = NULL;
     dfs_error_t err = {0};
@@ -43,15 +43,15 @@ const failure_t *copy_source (s3_t *s3, dfs_t *dfs, place_t *from)
     if (!read_source (s3, &bucket, &key))
         return &FAILURE_INVALID_ARGUMENT;
     const failure_t *failure = NULL;
-    if (!place_is_bucket (bucket))
+    if (!s3_is_bucket_name (bucket))
         failure = &FAILURE_NO_BUCKET;
-    else if (!place_reaches_key (s3, bucket, key))
+    else if (!s3_key_in_scope (s3, bucket, key))
         failure = &FAILURE_ACCESS_DENIED;
-    else if (place_find (s3, dfs, bucket, key, from, &err) < 0)
-        failure = failure_of (&err, &FAILURE_NO_KEY);
-    else if (!(failure = place_look (dfs, from, NULL)) &&
+    else if (object_find (s3, dfs, bucket, key, from, &err) < 0)
+        failure = failure_from_error (&err, &FAILURE_NO_KEY);
+    else if (!(failure = object_load (dfs, from, NULL)) &&
              !(failure =
-                   meta_check (s3->head, "x-amz-copy-source-", from, &unchanged)) &&
+                   headers_check_conditions (s3->head, "x-amz-copy-source-", from, &unchanged)) &&
              unchanged)
         failure = &FAILURE_PRECONDITION;
     free (bucket);
@@ -59,11 +59,11 @@ const failure_t *copy_source (s3_t *s3, dfs_t *dfs, place_t *from)
     return failure;
 }
 
-void copy_answer (s3_t *s3, const char *element, const place_t *place)
+void copy_reply (s3_t *s3, const char *element, const object_t *place)
 {
     const content_t *content = &place->content;
     xml_t *xml = xml_new ();
-    xml_open (xml, element, XML_SPACE);
+    xml_open (xml, element, XML_S3_NAMESPACE);
     xml_time (xml, "LastModified", place->st.ctime_ns);
     xml_text (xml, "ETag", content->etag);
     if (content->kind != CHECKSUM_NONE)
@@ -71,7 +71,7 @@ void copy_answer (s3_t *s3, const char *element, const place_t *place)
     xml_reply (s3->request, 200, &xml);
 }
 
-uint64_t copy_version (const s3_t *s3, const place_t *from)
+uint64_t copy_required_version (const s3_t *s3, const object_t *from)
 {
     static const char *const conditions[] = {
         "x-amz-copy-source-if-match", "x-amz-copy-source-if-none-match",
@@ -87,8 +87,8 @@ uint64_t copy_version (const s3_t *s3, const place_t *from)
 
 typedef struct object_copy {
     s3_t *s3;
-    place_t from, to;
-    attached_t given; /* by the request */
+    object_t from, to;
+    metadata_t given; /* by the request */
     bool new_headers, new_tags;
     enum checksum_kind kind; /* the checksum that the request asks for */
 } object_copy_t;
@@ -111,9 +111,9 @@ static const failure_t *read_request (object_copy_t *self)
 
     if (!failure)
         failure = read_directive (self->s3, "x-amz-tagging-directive", &self->new_tags);
-    if (algorithm && (self->kind = checksum_of_algorithm (algorithm)) == CHECKSUM_NONE)
+    if (algorithm && (self->kind = checksum_from_algorithm (algorithm)) == CHECKSUM_NONE)
         return &FAILURE_CHECKSUM_KIND;
-    return failure ? failure : attached_take (self->s3, &self->given);
+    return failure ? failure : metadata_from_request (self->s3, &self->given);
 }
 
 static int add_to_checksum (const void *data, size_t len, void *checksum,
@@ -138,7 +138,7 @@ static int make_checksum (object_copy_t *self, dfs_error_t *err)
                  ? assemble_read (self->s3->dfs, (dfs_at_t){self->from.st.inode, ""},
                                   add_to_checksum, checksum, err)
                  : 0;
-    checksum_text (raw, checksum_finish (checksum, raw), content->checksum);
+    checksum_to_base64 (raw, checksum_finish (checksum, raw), content->checksum);
     checksum_destroy (&checksum);
     for (size_t i = 0; i < content->n_parts; i++)
         *content->parts[i].checksum = 0;
@@ -148,7 +148,7 @@ static int make_checksum (object_copy_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* The conditions and the ETag belong to the version that copy_source has seen. */
+/* The conditions and the ETag belong to the version that copy_find_source has seen. */
 static int check_source (void *arg, dfs_error_t *err)
 {
     const object_copy_t *self = arg;
@@ -162,20 +162,20 @@ static int check_source (void *arg, dfs_error_t *err)
                : rc;
 }
 
-static int store_copy (object_copy_t *self, upload_options_t options, dfs_error_t *err)
+static int store_copy (object_copy_t *self, backend_put_options_t options, dfs_error_t *err)
 {
-    const place_t *from = &self->from;
+    const object_t *from = &self->from;
     const dfs_at_t source = {from->st.inode, ""};
     const bool has_bytes = from->st.type == DFS_FILE;
-    attached_t attached = self->given;
+    metadata_t metadata = self->given;
 
     if (!self->new_headers)
-        attached.text[ATTACHED_HEADERS] = from->attached.text[ATTACHED_HEADERS];
+        metadata.text[METADATA_HEADERS] = from->metadata.text[METADATA_HEADERS];
     if (!self->new_tags)
-        attached.text[ATTACHED_TAGS] = from->attached.text[ATTACHED_TAGS];
+        metadata.text[METADATA_TAGS] = from->metadata.text[METADATA_TAGS];
     if (!has_bytes && self->to.folder && self->to.st.type != DFS_FILE)
-        return store_folder (self->s3->dfs, self->to.object, &attached, err);
-    meta_take (self->s3->head, &options);
+        return ingest_folder (self->s3->dfs, self->to.object, &metadata, err);
+    headers_read_mtime (self->s3->head, &options);
     if (!self->new_headers || options.mtime_ns == UINT64_MAX)
         options.mtime_ns = from->st.mtime_ns;
     options.mode = has_bytes ? from->st.mode & 0777 : 0;
@@ -184,7 +184,7 @@ static int store_copy (object_copy_t *self, upload_options_t options, dfs_error_
     int rc = make_checksum (self, err);
     assembly_t assembly = {.path = self->to.bytes,
                            .options = options,
-                           .attached = &attached,
+                           .metadata = &metadata,
                            .content = from->content.known ? &from->content : NULL,
                            .sources = &source,
                            .n = has_bytes,
@@ -197,12 +197,12 @@ static int store_copy (object_copy_t *self, upload_options_t options, dfs_error_
 static const failure_t *copy_once (object_copy_t *self)
 {
     s3_t *s3 = self->s3;
-    upload_options_t options = {0};
+    backend_put_options_t options = {0};
     dfs_error_t err = {0};
-    const failure_t *failure = copy_source (s3, s3->dfs, &self->from);
+    const failure_t *failure = copy_find_source (s3, s3->dfs, &self->from);
 
-    place_name (s3, s3->bucket, s3->key, &self->to);
-    if (failure || (failure = meta_find_target (s3, s3->dfs, &self->to, &options)))
+    object_init (s3, s3->bucket, s3->key, &self->to);
+    if (failure || (failure = headers_find_target (s3, s3->dfs, &self->to, &options)))
         return failure;
     if (strcmp (self->from.object, self->to.object) == 0 && !self->new_headers &&
         self->kind == CHECKSUM_NONE)
@@ -211,7 +211,7 @@ static const failure_t *copy_once (object_copy_t *self)
     return rc == 0 ? NULL
            : rc == DFS_EEXIST || rc == DFS_ECONFLICT
                ? &FAILURE_CHANGED
-               : failure_of (&err, &FAILURE_NO_BUCKET);
+               : failure_from_error (&err, &FAILURE_NO_BUCKET);
 }
 
 const failure_t *s3_copy (s3_t *s3)
@@ -222,12 +222,12 @@ const failure_t *s3_copy (s3_t *s3)
     for (int i = 0; i == 0 ? !failure : failure == &FAILURE_CHANGED && i < COPY_TRIES;
          i++) {
         failure = copy_once (&copy);
-        place_clear (&copy.from);
-        place_clear (&copy.to);
+        object_clear (&copy.from);
+        object_clear (&copy.to);
     }
-    if (!failure && !(failure = place_read (s3, s3->dfs, &copy.to, NULL)))
-        copy_answer (s3, "CopyObjectResult", &copy.to);
-    place_clear (&copy.to);
-    attached_clear (&copy.given);
+    if (!failure && !(failure = object_read (s3, s3->dfs, &copy.to, NULL)))
+        copy_reply (s3, "CopyObjectResult", &copy.to);
+    object_clear (&copy.to);
+    metadata_clear (&copy.given);
     return failure;
 }

@@ -8,12 +8,12 @@
 
 /* Finds the object that x-amz-copy-source names, if its conditions hold, and looks at
  * it. */
-const failure_t *copy_source (s3_t *s3, dfs_t *dfs, place_t *from);
+const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from);
 /* The version of FROM, when only that may be copied: the conditions of the request held
  * for it. 0: any. */
-uint64_t copy_version (const s3_t *s3, const place_t *from);
+uint64_t copy_required_version (const s3_t *s3, const object_t *from);
 /* Answers that PLACE, which was looked at, is the copy; ELEMENT is the name of the
  * answer. */
-void copy_answer (s3_t *s3, const char *element, const place_t *place);
+void copy_reply (s3_t *s3, const char *element, const object_t *place);
 
 #endif

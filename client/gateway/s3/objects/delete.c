@@ -25,18 +25,18 @@ typedef struct doomed {
 /* The version that DOOMED must have, as it names its ETag, or 0. */
 static uint64_t find_version (const s3_t *s3, dfs_t *dfs, doomed_t *doomed)
 {
-    place_t place = {0};
+    object_t place = {0};
     dfs_error_t err = {0};
-    int rc = place_find (s3, dfs, s3->bucket, doomed->key, &place, &err);
+    int rc = object_find (s3, dfs, s3->bucket, doomed->key, &place, &err);
     doomed->missing = rc == DFS_ENOENT;
     if (rc < 0 && !doomed->missing)
-        doomed->failure = failure_of (&err, &FAILURE_NO_KEY);
+        doomed->failure = failure_from_error (&err, &FAILURE_NO_KEY);
     else if (rc == 0)
-        doomed->failure = place_look (dfs, &place, NULL);
-    if (rc == 0 && !doomed->failure && !meta_names (doomed->etag, place.content.etag))
+        doomed->failure = object_load (dfs, &place, NULL);
+    if (rc == 0 && !doomed->failure && !headers_etag_matches (doomed->etag, place.content.etag))
         doomed->failure = &FAILURE_PRECONDITION;
     uint64_t version = place.st.type == DFS_FILE ? place.st.version : 0;
-    place_clear (&place);
+    object_clear (&place);
     return version;
 }
 
@@ -45,7 +45,7 @@ static void take_result (doomed_t *doomed, const dfs_error_t *err)
     if (err->code == DFS_ENOENT)
         doomed->missing = true;
     else if (err->code < 0)
-        doomed->failure = failure_of (err, &FAILURE_NO_KEY);
+        doomed->failure = failure_from_error (err, &FAILURE_NO_KEY);
 }
 
 /* All are on their way to the brokers at the same time. */
@@ -57,7 +57,7 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, doomed_t *all, size_t n)
     assert (changes && of);
     for (size_t i = 0; i < n; i++) {
         uint64_t version = 0;
-        if (!place_reaches_key (s3, s3->bucket, all[i].key))
+        if (!s3_key_in_scope (s3, s3->bucket, all[i].key))
             all[i].failure = &FAILURE_ACCESS_DENIED;
         else if (all[i].etag)
             version = find_version (s3, dfs, &all[i]);
@@ -65,7 +65,7 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, doomed_t *all, size_t n)
             continue;
         changes[asked] =
             (dfs_change_t){.kind = DFS_CHANGE_REMOVE_OBJECT,
-                           .path = place_object (s3, s3->bucket, all[i].key),
+                           .path = s3_object_path (s3, s3->bucket, all[i].key),
                            .if_version = version,
                            /* stays if the cluster knows no objects */
                            .err = {.code = DFS_EVERSION}};
@@ -94,9 +94,9 @@ const failure_t *s3_delete (s3_t *s3)
     dfs_t *dfs = s3->dfs;
     remove_all (s3, dfs, &doomed, 1);
     if (doomed.missing) /* that is no failure, unless there is no bucket */
-        doomed.failure = place_bucket (s3, dfs);
+        doomed.failure = object_check_bucket (s3, dfs);
     if (!doomed.failure)
-        reply_whole (s3->request, 204, NULL, "", 0);
+        reply_send (s3->request, 204, NULL, "", 0);
     return doomed.failure;
 }
 
@@ -115,7 +115,7 @@ static int read_wish (const char *path, const char *text, void *arg)
     wish_t *wish = arg;
     doomed_t *next = &wish->next;
     if (strcmp (path, "Delete/Object") == 0) {
-        key_text_decode (next->key);
+        key_escape_decode (next->key);
         if (wish->n == DELETE_MAX || !next->key || strlen (next->key) > KEY_MAX)
             return -1;
         wish->all[wish->n++] = *next;
@@ -155,7 +155,7 @@ static void clear_wish (wish_t *wish)
 static void answer (s3_t *s3, const wish_t *wish)
 {
     xml_t *xml = xml_new ();
-    xml_open (xml, "DeleteResult", XML_SPACE);
+    xml_open (xml, "DeleteResult", XML_S3_NAMESPACE);
     for (size_t i = 0; i < wish->n; i++) {
         const failure_t *failure = wish->all[i].failure;
         const char *element = failure ? "Error" : "Deleted";
@@ -181,7 +181,7 @@ static const failure_t *remove_wish (s3_t *s3, wish_t *wish)
     for (size_t i = 0; i < wish->n; i++)
         missing |= wish->all[i].missing;
     if (missing)
-        failure = place_bucket (s3, dfs);
+        failure = object_check_bucket (s3, dfs);
     if (!failure)
         answer (s3, wish);
     return failure;
@@ -191,7 +191,7 @@ const failure_t *s3_delete_many (s3_t *s3)
 {
     size_t len;
     const failure_t *failure;
-    char *text = body_slurp (s3, DELETE_BODY, &len, &failure);
+    char *text = body_read_all (s3, DELETE_BODY, &len, &failure);
     if (!text)
         return failure;
     wish_t *wish = calloc (1, sizeof *wish);

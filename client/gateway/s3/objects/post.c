@@ -38,13 +38,13 @@ static const failure_t *take_headers (s3_t *s3)
 
     s3_drop_headers (s3);
     for (size_t i = 0; i < n; i++)
-        if (strncmp (fields[i].name, "x-amz-", 6) != 0 || sign_is_header (&fields[i]))
+        if (strncmp (fields[i].name, "x-amz-", 6) != 0 || signature_is_header (&fields[i]))
             s3_add_header (
                 s3, strcmp (fields[i].name, "acl") == 0 ? "x-amz-acl" : fields[i].name,
                 fields[i].value);
     char *tags = tagging && *tagging
-                     ? tags_of_document (tagging, strlen (tagging),
-                                         "Tagging/TagSet/Tag", TAGS_OF_OBJECT, &failure)
+                     ? tags_from_document (tagging, strlen (tagging),
+                                         "Tagging/TagSet/Tag", TAGS_MAX_OBJECT, &failure)
                      : NULL;
     if (tags)
         s3_add_header (s3, "x-amz-tagging", tags);
@@ -70,8 +70,8 @@ const failure_t *post_open (s3_t *s3)
         (policy && (failure = form_policy_check (s3->form, policy, s3->bucket,
                                                  clock_wall () / SEC))))
         return failure;
-    s3->key = keys_join (key, "", "");
-    key_text_decode (s3->key);
+    s3->key = key_path_concat (key, "", "");
+    key_escape_decode (s3->key);
     return strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : take_headers (s3);
 }
 
@@ -84,7 +84,7 @@ static void redirect (s3_t *s3, const char *url, const char *key,
     reply_field (s3->request, "Location", "%.*s%cbucket=%s&key=%s&etag=%s%s", len, url,
                  memchr (url, '?', (size_t)len) ? '&' : '?', s3->bucket, key, etag,
                  url + len);
-    reply_whole (s3->request, 303, NULL, "", 0);
+    reply_send (s3->request, 303, NULL, "", 0);
     free (etag);
 }
 
@@ -109,7 +109,7 @@ static void reply_stored (s3_t *s3, const char *key, const content_t *content)
         xml_text (xml, "ETag", content->etag);
         xml_reply (s3->request, 201, &xml);
     } else
-        reply_whole (s3->request, status && strcmp (status, "200") == 0 ? 200 : 204,
+        reply_send (s3->request, status && strcmp (status, "200") == 0 ? 200 : 204,
                      NULL, "", 0);
     free (location);
 }
@@ -118,13 +118,13 @@ const failure_t *s3_post (s3_t *s3)
 {
     const char *url = form_field (s3->form, "success_action_redirect");
     content_t content;
-    const failure_t *failure = store_request (s3, &content);
+    const failure_t *failure = ingest_object (s3, &content);
 
     if (failure)
         return failure;
     char *key = url_encode (form_field (s3->form, "key"), true);
     url = url ? url : form_field (s3->form, "redirect");
-    store_describe (s3, &content);
+    ingest_add_headers (s3, &content);
     if (url &&
         (strncasecmp (url, "http://", 7) == 0 || strncasecmp (url, "https://", 8) == 0))
         redirect (s3, url, key, &content);

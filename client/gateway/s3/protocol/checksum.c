@@ -49,7 +49,7 @@ const char *checksum_element (enum checksum_kind kind)
     return elements[kind];
 }
 
-enum checksum_kind checksum_of_algorithm (const char *name)
+enum checksum_kind checksum_from_algorithm (const char *name)
 {
     for (int kind = 0; kind < CHECKSUM_KINDS; kind++)
         if (elements[kind] &&
@@ -58,7 +58,7 @@ enum checksum_kind checksum_of_algorithm (const char *name)
     return CHECKSUM_NONE;
 }
 
-enum checksum_kind checksum_of_header (const char *name)
+enum checksum_kind checksum_from_header (const char *name)
 {
     for (int kind = 0; kind < CHECKSUM_KINDS; kind++)
         if (headers[kind] && strcasecmp (headers[kind], name) == 0)
@@ -118,7 +118,7 @@ static void md5_all (void *const states[], const uint8_t *const data[], size_t n
     md5_t *hashes[MD5_LANES];
     for (size_t i = 0; i < n; i++)
         hashes[i] = states[i];
-    md5_update_all (hashes, data, n, len);
+    md5_update_batch (hashes, data, n, len);
 }
 
 static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
@@ -243,13 +243,13 @@ size_t checksum_finish (checksum_t *self, uint8_t out[CHECKSUM_MAX])
     return write_crc (self->kind, self->crc, out);
 }
 
-void checksum_text (const uint8_t *data, size_t len, char out[CHECKSUM_TEXT])
+void checksum_to_base64 (const uint8_t *data, size_t len, char out[CHECKSUM_TEXT])
 {
     assert (len <= CHECKSUM_MAX);
     EVP_EncodeBlock ((unsigned char *)out, data, (int)len);
 }
 
-size_t checksum_raw (const char *text, uint8_t out[CHECKSUM_MAX])
+size_t checksum_from_base64 (const char *text, uint8_t out[CHECKSUM_MAX])
 {
     uint8_t raw[CHECKSUM_TEXT];
     size_t len = strlen (text), pad = 0;
@@ -274,7 +274,7 @@ static uint64_t polynomial (enum checksum_kind kind)
                                      : CRC64NVME;
 }
 
-bool checksum_joins (enum checksum_kind kind)
+bool checksum_can_combine (enum checksum_kind kind)
 {
     return kind == CHECKSUM_CRC32 || kind == CHECKSUM_CRC32C ||
            kind == CHECKSUM_CRC64NVME;
@@ -292,7 +292,7 @@ static uint64_t times (uint64_t a, uint64_t b, uint64_t poly, uint64_t one)
     return product;
 }
 
-uint64_t checksum_join (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
+uint64_t checksum_combine (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
                         uint64_t len)
 {
     unsigned bytes = kind == CHECKSUM_CRC64NVME ? 8 : 4;
@@ -308,8 +308,8 @@ uint64_t checksum_join (enum checksum_kind kind, uint64_t crc, const uint8_t *ne
     return crc ^ behind;
 }
 
-void checksum_crc_text (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT])
+void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT])
 {
     uint8_t raw[CHECKSUM_MAX];
-    checksum_text (raw, write_crc (kind, crc, raw), out);
+    checksum_to_base64 (raw, write_crc (kind, crc, raw), out);
 }

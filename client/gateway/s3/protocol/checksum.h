@@ -26,9 +26,9 @@ const char *checksum_header (enum checksum_kind kind);
 /* "ChecksumCRC32" …, as XML has it, or NULL; behind "Checksum" is the algorithm. */
 const char *checksum_element (enum checksum_kind kind);
 /* The kind of the algorithm that is called NAME, such as "CRC32". */
-enum checksum_kind checksum_of_algorithm (const char *name);
+enum checksum_kind checksum_from_algorithm (const char *name);
 /* The kind whose header is called NAME, in any case. */
-enum checksum_kind checksum_of_header (const char *name);
+enum checksum_kind checksum_from_header (const char *name);
 
 typedef struct checksum checksum_t;
 checksum_t *checksum_new (enum checksum_kind kind);
@@ -38,15 +38,15 @@ void checksum_update (checksum_t *self, const void *data, size_t len);
 size_t checksum_finish (checksum_t *self, uint8_t out[CHECKSUM_MAX]);
 
 /* Base64 of LEN bytes, at most CHECKSUM_MAX. */
-void checksum_text (const uint8_t *data, size_t len, char out[CHECKSUM_TEXT]);
+void checksum_to_base64 (const uint8_t *data, size_t len, char out[CHECKSUM_TEXT]);
 /* Its bytes again; returns their number, 0 when TEXT is none. */
-size_t checksum_raw (const char *text, uint8_t out[CHECKSUM_MAX]);
+size_t checksum_from_base64 (const char *text, uint8_t out[CHECKSUM_MAX]);
 
 /* Whether two of a KIND give that of both contents: the CRCs do. */
-bool checksum_joins (enum checksum_kind kind);
+bool checksum_can_combine (enum checksum_kind kind);
 /* That of a content with CRC, and one of LEN bytes with the bytes NEXT behind it. */
-uint64_t checksum_join (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
+uint64_t checksum_combine (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
                         uint64_t len);
-void checksum_crc_text (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT]);
+void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT]);
 
 #endif

@@ -17,14 +17,14 @@
 #define PREFIX     "x-amz-checksum-" /* of the checksums' headers */
 
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
-                   char out[ETAG_ROOM])
+                   char out[ETAG_SIZE])
 {
     char *etag = stpcpy (out, "\"");
     const char *end = text && len > 5 && memcmp (text, "etag=", 5) == 0
                           ? memchr (text, '&', len)
                           : NULL;
     size_t n = !text || len <= 5 ? 0 : (size_t)((end ? end : text + len) - text) - 5;
-    if (n >= 32 && n < ETAG_ROOM - 2 && memcmp (text, "etag=", 5) == 0) {
+    if (n >= 32 && n < ETAG_SIZE - 2 && memcmp (text, "etag=", 5) == 0) {
         memcpy (etag, text + 5, n);
         etag[n] = 0;
         if (strspn (etag, HEX "-") == n && strspn (etag, HEX) >= 32) {
@@ -35,7 +35,7 @@ void content_etag (const char *text, size_t len, uint64_t size, uint64_t version
     if (size == 0)
         strcpy (out, "\"" MD5_EMPTY "\"");
     else
-        snprintf (out, ETAG_ROOM, "\"%032" PRIx64 "-1\"", version);
+        snprintf (out, ETAG_SIZE, "\"%032" PRIx64 "-1\"", version);
 }
 
 /* --- as text --- */
@@ -89,13 +89,13 @@ static void read_fields (const field_t *fields, size_t n, content_t *self)
     read_sums (field_find (fields, n, "sums"), self);
 }
 
-void content_read (const char *text, uint64_t size, uint64_t version, content_t *self)
+void content_parse (const char *text, uint64_t size, uint64_t version, content_t *self)
 {
     field_t *fields;
     *self = (content_t){0};
     self->known = *text;
     content_etag (text, strlen (text), size, version, self->etag);
-    int n = url_query (text, FIELDS_MAX, false, &fields);
+    int n = url_parse_query (text, FIELDS_MAX, false, &fields);
     if (n < 0)
         return;
     read_fields (fields, (size_t)n, self);
@@ -126,7 +126,7 @@ static void write_sums (FILE *file, const content_t *self)
         fprintf (file, "%s%s", i ? "," : "&sums=", self->parts[i].checksum);
 }
 
-char *content_write (const content_t *self)
+char *content_format (const content_t *self)
 {
     char *text = NULL;
     size_t len, fits;
@@ -161,7 +161,7 @@ void content_clear (content_t *self)
     *self = (content_t){0};
 }
 
-bool content_part (const content_t *self, unsigned number, uint64_t size,
+bool content_find_part (const content_t *self, unsigned number, uint64_t size,
                    uint64_t *offset, uint64_t *length)
 {
     *offset = 0;
@@ -210,13 +210,13 @@ void content_join_add (content_join_t *self, const char *etag,
     to->parts[to->n_parts++] = *part;
     if (to->kind == CHECKSUM_NONE)
         return;
-    size_t len = checksum_raw (part->checksum, raw);
+    size_t len = checksum_from_base64 (part->checksum, raw);
     if (len == 0)
         self->unknown = true;
     else if (self->sums)
         checksum_update (self->sums, raw, len);
     else
-        self->crc = checksum_join (to->kind, self->crc, raw, part->size);
+        self->crc = checksum_combine (to->kind, self->crc, raw, part->size);
 }
 
 void content_join_finish (content_join_t **self_p)
@@ -233,10 +233,10 @@ void content_join_finish (content_join_t **self_p)
     else if (self->sums) {
         char text[CHECKSUM_TEXT];
         len = checksum_finish (self->sums, raw);
-        checksum_text (raw, len, text);
+        checksum_to_base64 (raw, len, text);
         snprintf (to->checksum, sizeof to->checksum, "%s-%zu", text, to->n_parts);
     } else if (to->kind != CHECKSUM_NONE)
-        checksum_crc_text (to->kind, self->crc, to->checksum);
+        checksum_crc_to_base64 (to->kind, self->crc, to->checksum);
     checksum_destroy (&self->md5);
     checksum_destroy (&self->sums);
     free (self);

@@ -9,22 +9,22 @@
 
 #define CONTENT_XATTR "content.s3"
 #define CONTENT_MAX   4096 /* bytes of its value: lists read it for each key */
-#define ETAG_ROOM     48   /* of an ETag with its quotes */
-#define PARTS_ID      33   /* of an upload: 32 hexadecimal digits */
+#define ETAG_SIZE     48   /* of an ETag with its quotes */
+#define UPLOAD_ID_SIZE      33   /* of an upload: 32 hexadecimal digits */
 #define PARTS_MAX     10000
 
-typedef struct content_part {
+typedef struct content_find_part {
     uint64_t size;
     char checksum[CHECKSUM_TEXT]; /* "": not known */
 } content_part_t;
 
 typedef struct content {
     bool known;              /* S3 stored the bytes */
-    char etag[ETAG_ROOM];    /* in quotes */
+    char etag[ETAG_SIZE];    /* in quotes */
     enum checksum_kind kind; /* of what follows; CHECKSUM_NONE: there is none */
     char checksum[CHECKSUM_TEXT + 8];
     bool composite;        /* that is of the checksums of the parts */
-    char upload[PARTS_ID]; /* that made it; "": it came in one piece */
+    char upload[UPLOAD_ID_SIZE]; /* that made it; "": it came in one piece */
     content_part_t *parts; /* owned */
     size_t n_parts;
 } content_t;
@@ -33,17 +33,17 @@ typedef struct content {
  * attribute (NULL: it has none), else a mark of its VERSION. Clients take that for the
  * ETag of an object that came in parts, and do not compare it with an MD5. */
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
-                   char out[ETAG_ROOM]);
+                   char out[ETAG_SIZE]);
 /* Takes TEXT, what the attribute says. */
-void content_read (const char *text, uint64_t size, uint64_t version, content_t *self);
+void content_parse (const char *text, uint64_t size, uint64_t version, content_t *self);
 /* The attribute's value. What does not fit, of many parts, is left out. Returns owned.
  */
-char *content_write (const content_t *self);
+char *content_format (const content_t *self);
 void content_clear (content_t *self);
 
 /* Where part NUMBER is in an object of SIZE bytes; false: it has none. One that came in
  * one piece is its first part. */
-bool content_part (const content_t *self, unsigned number, uint64_t size,
+bool content_find_part (const content_t *self, unsigned number, uint64_t size,
                    uint64_t *offset, uint64_t *length);
 
 /* Adds parts in their order, and makes SELF what S3 says of the whole: MD5 of the MD5s,

@@ -72,9 +72,9 @@ static const failure_t *of_status (unsigned status, const failure_t *not_found)
     }
 }
 
-const failure_t *failure_of (const dfs_error_t *err, const failure_t *not_found)
+const failure_t *failure_from_error (const dfs_error_t *err, const failure_t *not_found)
 {
-    const failure_t *failure = of_status (status_of_error (err->code), not_found);
+    const failure_t *failure = of_status (errors_http_status (err->code), not_found);
     char text[600];
     for (size_t i = 0; i < sizeof special / sizeof special[0]; i++)
         if (special[i].code == err->code)

@@ -126,7 +126,7 @@ static void insert_filename (form_t *self, const char *filename)
         if (!at || strcmp (field->name, "key") != 0)
             continue;
         *at = 0;
-        field->value = keys_join (old, filename, at + strlen (variable));
+        field->value = key_path_concat (old, filename, at + strlen (variable));
         free (old);
     }
 }

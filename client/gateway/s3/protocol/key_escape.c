@@ -21,7 +21,7 @@ static unsigned char escaped_byte (const char *p)
 /* Returns the length of the character at P, or 0 if the text cannot hold it. */
 static size_t character (const char *p, bool for_xml)
 {
-    const int len = xml_character (p);
+    const int len = xml_char_length (p);
 
     if (len > 0 || for_xml)
         return (size_t)len;
@@ -95,7 +95,7 @@ static bool is_ascii (const char *text)
 }
 
 /* Each part between slashes is converted alone, so that prefixes stay prefixes. */
-char *key_text_encode (const char *key, bool for_xml)
+char *key_escape_encode (const char *key, bool for_xml)
 {
     if (is_ascii (key))
         return NULL;
@@ -113,7 +113,7 @@ char *key_text_encode (const char *key, bool for_xml)
     return text;
 }
 
-void key_text_decode (char *text)
+void key_escape_decode (char *text)
 {
     if (!text || !strchr (text, '\xee'))
         return;

@@ -10,8 +10,8 @@
 
 /* Returns the text of KEY, which is owned, or NULL for plain ASCII. FOR_XML: it
  * goes into XML without URL encoding. */
-char *key_text_encode (const char *key, bool for_xml);
+char *key_escape_encode (const char *key, bool for_xml);
 /* Replaces TEXT, in place, by the key that it stands for. TEXT may be NULL. */
-void key_text_decode (char *text);
+void key_escape_decode (char *text);
 
 #endif

@@ -17,7 +17,7 @@ static bool is_special (const char *part, size_t len)
            (len >= 2 && *part == '%' && strchr ("~+=", part[1]));
 }
 
-char *keys_path (const char *key, bool *directory)
+char *key_path_encode (const char *key, bool *directory)
 {
     size_t len = strlen (key);
     /* Each part grows by two bytes, and by a slash for each 253 bytes of a long one. */
@@ -52,7 +52,7 @@ char *keys_path (const char *key, bool *directory)
     return path;
 }
 
-const char *keys_part (const char *name, bool *goes_on)
+const char *key_path_decode_name (const char *name, bool *goes_on)
 {
     size_t len = strlen (name);
     *goes_on = false;
@@ -67,7 +67,7 @@ const char *keys_part (const char *name, bool *goes_on)
     return name;
 }
 
-char *keys_join (const char *a, const char *b, const char *c)
+char *key_path_concat (const char *a, const char *b, const char *c)
 {
     size_t n = strlen (a), m = strlen (b);
     char *text = malloc (n + m + strlen (c) + 1);

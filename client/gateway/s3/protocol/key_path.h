@@ -17,12 +17,12 @@
 
 /* The path of KEY ("": the bucket itself) from its bucket, without a slash in front;
  * that of `a/` is `a`, and *DIRECTORY is set. Returns owned. */
-char *keys_path (const char *key, bool *directory);
+char *key_path_encode (const char *key, bool *directory);
 /* The part that the name NAME stands for, which is the end of it. Returns borrowed,
  * NULL when it only looks like one of ours. *GOES_ON: it is the beginning of a part
  * that is too long. */
-const char *keys_part (const char *name, bool *goes_on);
+const char *key_path_decode_name (const char *name, bool *goes_on);
 /* The three in a row. Returns owned. */
-char *keys_join (const char *a, const char *b, const char *c);
+char *key_path_concat (const char *a, const char *b, const char *c);
 
 #endif

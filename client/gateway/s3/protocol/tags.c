@@ -18,7 +18,7 @@ enum { KEY_CHARACTERS = 128, VALUE_CHARACTERS = 256 };
 static bool fits (const char *text, size_t most)
 {
     for (int len; *text; text += len)
-        if (most-- == 0 || (len = xml_character (text)) == 0)
+        if (most-- == 0 || (len = xml_char_length (text)) == 0)
             return false;
     return true;
 }
@@ -57,10 +57,10 @@ static char *encode (field_t *tags, size_t n, const failure_t **failure)
     return NULL;
 }
 
-char *tags_of_header (const char *value, const failure_t **failure)
+char *tags_from_header (const char *value, const failure_t **failure)
 {
     field_t *tags;
-    int n = url_query (value, TAGS_OF_OBJECT, true, &tags);
+    int n = url_parse_query (value, TAGS_MAX_OBJECT, true, &tags);
 
     *failure = &FAILURE_INVALID_TAG;
     return n < 0 ? NULL : encode (tags, (size_t)n, failure);
@@ -98,7 +98,7 @@ static int read_tag (const char *path, const char *text, void *arg)
     return *to || !text || !(*to = strdup (text));
 }
 
-char *tags_of_document (const char *text, size_t len, const char *tag, size_t max,
+char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
                         const failure_t **failure)
 {
     tag_reader_t reader = {tag, calloc (max + 1, sizeof (field_t)), .max = max};
@@ -125,12 +125,12 @@ size_t tags_count (const char *tags)
 static const failure_t *reply_tags (s3_t *s3, const char *text)
 {
     field_t *tags = NULL;
-    const int n = url_query (text, TAGS_OF_BUCKET, false, &tags);
+    const int n = url_parse_query (text, TAGS_MAX_BUCKET, false, &tags);
 
     if (n < 0)
         return &FAILURE_DAMAGED_TAGS;
     xml_t *xml = xml_new ();
-    xml_open (xml, "Tagging", XML_SPACE);
+    xml_open (xml, "Tagging", XML_S3_NAMESPACE);
     xml_open (xml, "TagSet", NULL);
     for (int i = 0; i < n; i++) {
         xml_open (xml, "Tag", NULL);
@@ -145,13 +145,13 @@ static const failure_t *reply_tags (s3_t *s3, const char *text)
 
 const failure_t *s3_get_tags (s3_t *s3)
 {
-    place_t place = {0};
-    const failure_t *failure = place_subject (s3, &place);
-    const char *text = place.attached.text[ATTACHED_TAGS];
+    object_t place = {0};
+    const failure_t *failure = object_read_subject (s3, &place);
+    const char *text = place.metadata.text[METADATA_TAGS];
 
     if (!failure)
         failure = !*text && !s3->key ? &FAILURE_NO_TAGS : reply_tags (s3, text);
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }
 
@@ -159,14 +159,14 @@ const failure_t *s3_put_tags (s3_t *s3)
 {
     const failure_t *failure;
     size_t len;
-    char *text = body_slurp (s3, BODY_MAX, &len, &failure);
+    char *text = body_read_all (s3, BODY_MAX, &len, &failure);
     char *tags =
-        text ? tags_of_document (text, len, "Tagging/TagSet/Tag",
-                                 s3->key ? TAGS_OF_OBJECT : TAGS_OF_BUCKET, &failure)
+        text ? tags_from_document (text, len, "Tagging/TagSet/Tag",
+                                 s3->key ? TAGS_MAX_OBJECT : TAGS_MAX_BUCKET, &failure)
              : NULL;
 
     if (tags)
-        failure = place_set (s3, TAGS_XATTR, tags, s3->key ? 200 : 204);
+        failure = object_set_xattr (s3, TAGS_XATTR, tags, s3->key ? 200 : 204);
     free (text);
     free (tags);
     return failure;
@@ -174,5 +174,5 @@ const failure_t *s3_put_tags (s3_t *s3)
 
 const failure_t *s3_delete_tags (s3_t *s3)
 {
-    return place_set (s3, TAGS_XATTR, "", 204);
+    return object_set_xattr (s3, TAGS_XATTR, "", 204);
 }

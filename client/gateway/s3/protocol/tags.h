@@ -8,12 +8,12 @@
 
 #define TAGS_XATTR "user.s3.tags"
 
-enum { TAGS_OF_OBJECT = 10, TAGS_OF_BUCKET = 50 }; /* the limits of S3 */
+enum { TAGS_MAX_OBJECT = 10, TAGS_MAX_BUCKET = 50 }; /* the limits of S3 */
 
 /* Reads the value of x-amz-tagging. Returns NULL with *FAILURE for invalid tags. */
-char *tags_of_header (const char *value, const failure_t **failure);
+char *tags_from_header (const char *value, const failure_t **failure);
 /* Reads at most MAX elements with the path TAG, such as "Tagging/TagSet/Tag". */
-char *tags_of_document (const char *text, size_t len, const char *tag, size_t max,
+char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
                         const failure_t **failure);
 size_t tags_count (const char *tags);
 

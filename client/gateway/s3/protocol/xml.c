@@ -57,7 +57,7 @@ xml_t *xml_new (void)
     self->cap = FIRST_ROOM;
     self->text = malloc (self->cap);
     assert (self->text);
-    XML_PUT (self, XML_FIRST);
+    XML_PUT (self, XML_DECLARATION);
     return self;
 }
 
@@ -91,7 +91,7 @@ void xml_close (xml_t *self, const char *name)
     put_tag (self, "</", name);
 }
 
-int xml_character (const char *text)
+int xml_char_length (const char *text)
 {
     const unsigned char *p = (const unsigned char *)text;
     static const unsigned least[] = {0, 0, 0x80, 0x800, 0x10000};
@@ -138,7 +138,7 @@ void xml_put_text (xml_t *self, const char *text)
             p++;
             continue;
         }
-        int len = xml_character (p);
+        int len = xml_char_length (p);
         const char *escape = escape_of (p, len);
         if (escape) {
             xml_put (self, kept, (size_t)(p - kept));
@@ -160,7 +160,7 @@ void xml_text (xml_t *self, const char *name, const char *text)
 
 void xml_key (xml_t *self, const char *name, const char *key)
 {
-    char *text = key_text_encode (key, true);
+    char *text = key_escape_encode (key, true);
 
     xml_text (self, name, text ? text : key);
     free (text);
@@ -233,13 +233,13 @@ void xml_time (xml_t *self, const char *name, uint64_t ns)
 void xml_reply (request_t *request, unsigned status, xml_t **self_p)
 {
     xml_t *self = *self_p;
-    size_t first = strlen (XML_FIRST);
+    size_t first = strlen (XML_DECLARATION);
     while (self->depth)
         xml_close (self, self->open[self->depth - 1]);
     if (reply_status (request))
         reply_write (request, self->text + first, self->len - first);
     else {
-        reply_own (request, status, "application/xml", self->text, self->len);
+        reply_send_owned (request, status, "application/xml", self->text, self->len);
         self->text = NULL;
     }
     xml_destroy (self_p);

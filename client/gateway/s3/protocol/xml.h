@@ -8,8 +8,8 @@
 
 #include "client/gateway/http/request.h"
 
-#define XML_FIRST "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-#define XML_SPACE "http://s3.amazonaws.com/doc/2006-03-01/"
+#define XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+#define XML_S3_NAMESPACE "http://s3.amazonaws.com/doc/2006-03-01/"
 
 typedef struct xml xml_t;
 
@@ -23,7 +23,7 @@ void xml_text (xml_t *self, const char *name, const char *text);
 /* An element with a key or a prefix in it (key_escape.h). */
 void xml_key (xml_t *self, const char *name, const char *key);
 /* Length of the character at P, 0 when it is no UTF-8 or none that XML has. */
-int xml_character (const char *p);
+int xml_char_length (const char *p);
 void xml_number (xml_t *self, const char *name, uint64_t number);
 /* The one owner that there is, as the element NAME. */
 void xml_owner (xml_t *self, const char *name);
@@ -38,7 +38,7 @@ void xml_put_number (xml_t *self, uint64_t number);
 void xml_put_time (xml_t *self, uint64_t ns);
 
 /* Closes what is open, sends it, and frees it. In an answer that has begun, and has had
- * XML_FIRST, it is what follows. */
+ * XML_DECLARATION, it is what follows. */
 void xml_reply (request_t *request, unsigned status, xml_t **self_p);
 
 /* Calls EACH at the end of every element that holds text: PATH is where it stands, such

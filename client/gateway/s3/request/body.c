@@ -22,7 +22,7 @@ struct body {
     enum checksum_kind kind; /* of OWN: what the client sends, or announces */
     bool unsaid;             /* the client says nothing of that */
     char said[CHECKSUM_TEXT];
-    char etag[ETAG_ROOM];
+    char etag[ETAG_SIZE];
 };
 
 static bool is_streamed (const char *content)
@@ -34,7 +34,7 @@ static bool is_streamed (const char *content)
 static const failure_t *find_checksum (body_t *self, const head_t *head)
 {
     const char *trailer = head_field (head, "x-amz-trailer");
-    if (trailer && (self->kind = checksum_of_header (trailer)) == CHECKSUM_NONE)
+    if (trailer && (self->kind = checksum_from_header (trailer)) == CHECKSUM_NONE)
         return &FAILURE_CHECKSUM_KIND;
     for (int kind = 0; kind < CHECKSUM_KINDS; kind++) {
         const char *name = checksum_header ((enum checksum_kind)kind);
@@ -104,7 +104,7 @@ uint64_t body_length (const body_t *self)
     return self->length;
 }
 
-void body_note (body_t *self, enum checksum_kind kind)
+void body_enable_checksums (body_t *self, enum checksum_kind kind)
 {
     if (!self->md5)
         self->md5 = checksum_new (CHECKSUM_MD5);
@@ -135,11 +135,11 @@ static const failure_t *check_all (body_t *self)
     char text[2 * CHECKSUM_MAX + 1];
     size_t len;
     if ((self->so_far != self->length && self->length != UINT64_MAX) ||
-        (self->chunked && !chunked_is_over (self->chunked)))
+        (self->chunked && !chunked_is_complete (self->chunked)))
         return &FAILURE_INCOMPLETE_BODY;
     if (self->md5) {
         len = checksum_finish (self->md5, raw);
-        checksum_text (raw, len, text);
+        checksum_to_base64 (raw, len, text);
         if (self->md5_said && strcmp (self->md5_said, text) != 0)
             return &FAILURE_BAD_DIGEST;
         digest_hex (raw, len, text);
@@ -162,7 +162,7 @@ static const failure_t *check_all (body_t *self)
     if (!self->own)
         return NULL;
     len = checksum_finish (self->own, raw);
-    checksum_text (raw, len, text);
+    checksum_to_base64 (raw, len, text);
     if (self->unsaid)
         strcpy (self->said, text);
     return strcmp (self->said, text) == 0 ? NULL : &FAILURE_BAD_DIGEST;
@@ -181,7 +181,7 @@ ssize_t body_read (body_t *self, uint8_t **data, size_t most, const failure_t **
             *failure = &FAILURE_NO_CONTENT_HASH;
         self->over = got <= 0;
         if (self->chunked && got > 0 && !*failure)
-            n = chunked_take (self->chunked, *data, (size_t)got, failure);
+            n = chunked_decode (self->chunked, *data, (size_t)got, failure);
         if (*failure)
             return -1;
     }
@@ -208,7 +208,7 @@ void body_content (const body_t *self, content_t *content)
     strcpy (content->checksum, self->said);
 }
 
-char *body_slurp (s3_t *s3, size_t max, size_t *len, const failure_t **failure)
+char *body_read_all (s3_t *s3, size_t max, size_t *len, const failure_t **failure)
 {
     body_t *body = body_new (s3, failure);
     char *text = body ? malloc (max + 2) : NULL;

@@ -15,7 +15,7 @@ body_t *body_new (s3_t *s3, const failure_t **failure);
 uint64_t body_length (const body_t *self);
 /* Before it is read: it is to be stored. body_content then tells of it, with a checksum
  * of KIND when the client sends none. */
-void body_note (body_t *self, enum checksum_kind kind);
+void body_enable_checksums (body_t *self, enum checksum_kind kind);
 void body_destroy (body_t **self_p);
 /* Content, at most MOST bytes, which are at *DATA until the next call: its length, 0 at
  * the end, -1 with *FAILURE. Only after the end is it known to be right: whoever stores
@@ -26,6 +26,6 @@ ssize_t body_read (body_t *self, uint8_t **data, size_t most,
 void body_content (const body_t *self, content_t *content);
 
 /* Reads a short body whole; returns owned, with a NUL behind it. */
-char *body_slurp (s3_t *s3, size_t max, size_t *len, const failure_t **failure);
+char *body_read_all (s3_t *s3, size_t max, size_t *len, const failure_t **failure);
 
 #endif

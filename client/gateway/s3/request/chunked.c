@@ -22,13 +22,13 @@ enum place {
 };
 
 struct chunked {
-    sign_chain_t *chain;
+    signature_chain_t *chain;
     bool trailer;
     enum place place;
     char line[LINE_MAX_LEN];
     size_t line_len;
     uint64_t left; /* of the piece */
-    char signature[SIGN_HEX];
+    char signature[SIGNATURE_HEX];
     digest_t *digest;          /* of the piece, when it is signed */
     char headers[HEADERS_MAX]; /* as they are signed: "name:value\n" */
     size_t headers_len;
@@ -36,7 +36,7 @@ struct chunked {
     char checksum[CHECKSUM_TEXT];
 };
 
-chunked_t *chunked_new (sign_chain_t *chain, bool trailer)
+chunked_t *chunked_new (signature_chain_t *chain, bool trailer)
 {
     chunked_t *self = calloc (1, sizeof *self);
     assert (self);
@@ -66,7 +66,7 @@ static const failure_t *end_piece (chunked_t *self)
         return NULL;
     digest_finish (self->digest, hash);
     digest_start (self->digest);
-    return sign_next (self->chain, hash, false, self->signature) ? NULL
+    return signature_check_next (self->chain, hash, false, self->signature) ? NULL
                                                                  : &FAILURE_SIGNATURE;
 }
 
@@ -81,7 +81,7 @@ static const failure_t *take_size (chunked_t *self)
         (*end && *end != ';') || self->left > INT64_MAX)
         return &FAILURE_INCOMPLETE_BODY;
     if (self->chain) {
-        if (!signature || strlen (signature + 17) != SIGN_HEX - 1)
+        if (!signature || strlen (signature + 17) != SIGNATURE_HEX - 1)
             return &FAILURE_SIGNATURE;
         strcpy (self->signature, signature + 17);
     }
@@ -107,12 +107,12 @@ static const failure_t *take_header (chunked_t *self)
     if (strcasecmp (self->line, "x-amz-trailer-signature") == 0) {
         uint8_t hash[DIGEST_LEN];
         digest_sha256 (self->headers, self->headers_len, hash);
-        if (self->chain && !sign_next (self->chain, hash, true, value))
+        if (self->chain && !signature_check_next (self->chain, hash, true, value))
             return &FAILURE_SIGNATURE;
         self->chain = NULL;
         return NULL;
     }
-    enum checksum_kind kind = checksum_of_header (self->line);
+    enum checksum_kind kind = checksum_from_header (self->line);
     if (kind == CHECKSUM_NONE)
         return &FAILURE_CHECKSUM_KIND;
     if (self->kind != CHECKSUM_NONE || strlen (value) >= sizeof self->checksum)
@@ -143,7 +143,7 @@ static const failure_t *take_line (chunked_t *self)
     return *self->line ? &FAILURE_INCOMPLETE_BODY : NULL;
 }
 
-ssize_t chunked_take (chunked_t *self, uint8_t *buf, size_t len,
+ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
                       const failure_t **failure)
 {
     size_t out = 0;
@@ -176,7 +176,7 @@ ssize_t chunked_take (chunked_t *self, uint8_t *buf, size_t len,
     return *failure ? -1 : (ssize_t)out;
 }
 
-bool chunked_is_over (const chunked_t *self)
+bool chunked_is_complete (const chunked_t *self)
 {
     return self->place == OVER || self->place == AT_END;
 }

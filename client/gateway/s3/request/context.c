@@ -11,7 +11,7 @@ const char *s3_query (const s3_t *self, const char *name)
     return field_find (self->query, self->n_query, name);
 }
 
-long s3_number (const s3_t *self, const char *name, long standard, long max)
+long s3_query_number (const s3_t *self, const char *name, long standard, long max)
 {
     const char *text = s3_query (self, name);
     char *end;
@@ -23,7 +23,7 @@ long s3_number (const s3_t *self, const char *name, long standard, long max)
     return *end || number > (unsigned long long)max ? -1 : (long)number;
 }
 
-bool s3_reads (const s3_t *self)
+bool s3_is_read (const s3_t *self)
 {
     return strcmp (self->head->method, "GET") == 0 ||
            strcmp (self->head->method, "HEAD") == 0;

@@ -26,9 +26,9 @@ typedef struct s3 {
     form_t *form; /* NULL: the request is no form */
     const route_t *route;
 
-    char key_id[SIGN_ID];
+    char key_id[SIGNATURE_ID_SIZE];
     keyring_key_t access; /* the access key; its directory bounds the request */
-    sign_chain_t chain;
+    signature_chain_t chain;
     bool signs_no_body; /* the signature is that of an empty body */
     bool anonymous;     /* the access key is that of a public grant (acl.h) */
     char *grant;        /* anonymous: the grant of the object, or NULL */
@@ -38,9 +38,9 @@ typedef struct s3 {
 const char *s3_query (const s3_t *self, const char *name);
 /* A number in the query; STANDARD when it is not there, -1 when it is none up to MAX.
  */
-long s3_number (const s3_t *self, const char *name, long standard, long max);
+long s3_query_number (const s3_t *self, const char *name, long standard, long max);
 /* Returns true for GET and HEAD. */
-bool s3_reads (const s3_t *self);
+bool s3_is_read (const s3_t *self);
 /* Adds a header to self->head, unless one of that name is there. */
 void s3_add_header (s3_t *self, const char *name, const char *value);
 /* Hides all headers that are in self->head now. */
@@ -50,11 +50,11 @@ void s3_drop_headers (s3_t *self);
 typedef const failure_t *(s3_operation_f)(s3_t *self);
 
 s3_operation_f s3_list_buckets, s3_create_bucket, s3_head_bucket, s3_delete_bucket;
-s3_operation_f s3_list_1, s3_list_2, s3_list_versions;
+s3_operation_f s3_list_objects, s3_list_objects_v2, s3_list_versions;
 s3_operation_f s3_get, s3_put, s3_post, s3_copy, s3_delete, s3_delete_many,
-    s3_attributes;
-s3_operation_f s3_begin_parts, s3_put_part, s3_copy_part, s3_finish_parts,
-    s3_abort_parts, s3_list_parts, s3_list_uploads;
+    s3_get_attributes;
+s3_operation_f s3_create_multipart, s3_put_part, s3_copy_part, s3_complete_multipart,
+    s3_abort_multipart, s3_list_parts, s3_list_uploads;
 s3_operation_f s3_get_tags, s3_put_tags, s3_delete_tags;
 s3_operation_f s3_get_cors, s3_put_cors, s3_delete_cors;
 s3_operation_f s3_get_acl, s3_put_acl, s3_get_setting, s3_delete_setting;

@@ -31,7 +31,7 @@ static const char *cut (const char *from, const char *end, char *out, size_t cap
 /* "ID/20261219/region/s3/aws4_request", behind which one of END stands. An id may hold
  * slashes itself. */
 static const char *read_credential (const char *text, const char *end,
-                                    sign_claim_t *claim)
+                                    signature_claim_t *claim)
 {
     char whole[256];
     const char *rest = cut (text, end, whole, sizeof whole);
@@ -50,7 +50,7 @@ static const char *read_credential (const char *text, const char *end,
     return rest;
 }
 
-static const failure_t *read_header (const char *text, sign_claim_t *claim)
+static const failure_t *read_header (const char *text, signature_claim_t *claim)
 {
     const char *at = strstr (text, "Credential=");
     if (!at || !read_credential (at + 11, ", ", claim))
@@ -64,7 +64,7 @@ static const failure_t *read_header (const char *text, sign_claim_t *claim)
     return NULL;
 }
 
-static const failure_t *read_url (const field_t *fields, size_t n, sign_claim_t *claim)
+static const failure_t *read_url (const field_t *fields, size_t n, signature_claim_t *claim)
 {
     const char *credential = field_find (fields, n, "X-Amz-Credential");
     const char *headers = field_find (fields, n, "X-Amz-SignedHeaders");
@@ -82,7 +82,7 @@ static const failure_t *read_url (const field_t *fields, size_t n, sign_claim_t 
 }
 
 /* Whether the header NAME is among those that are signed. */
-static bool is_signed (const sign_claim_t *claim, const char *name)
+static bool is_signed (const signature_claim_t *claim, const char *name)
 {
     size_t len = strlen (name);
     for (const char *p = claim->headers; p; p = strchr (p, ';')) {
@@ -95,7 +95,7 @@ static bool is_signed (const sign_claim_t *claim, const char *name)
 
 /* Who has a signed URL must not give it another meaning. (The hash of the body is
  * signed in any case.) */
-static bool all_signed (const head_t *head, const sign_claim_t *claim)
+static bool all_signed (const head_t *head, const signature_claim_t *claim)
 {
     for (size_t i = 0; i < head->n_fields; i++) {
         const char *name = head->fields[i].name;
@@ -126,7 +126,7 @@ static const char *plain_date (const char *date, char out[17])
 }
 
 static const failure_t *read_url_2 (const field_t *fields, size_t n, uint64_t now,
-                                    sign_claim_t *claim)
+                                    signature_claim_t *claim)
 {
     const char *id = field_find (fields, n, "AWSAccessKeyId"),
                *expires = field_find (fields, n, "Expires");
@@ -143,7 +143,7 @@ static const failure_t *read_url_2 (const field_t *fields, size_t n, uint64_t no
 
 /* TEXT is "ID:SIGNATURE". */
 static const failure_t *read_header_2 (const head_t *head, const char *text,
-                                       uint64_t now, sign_claim_t *claim)
+                                       uint64_t now, signature_claim_t *claim)
 {
     const char *own = head_field (head, "x-amz-date");
     const char *rest = cut (text, ":", claim->id, sizeof claim->id);
@@ -157,14 +157,14 @@ static const failure_t *read_header_2 (const head_t *head, const char *text,
     return then > now + SKEW || now > then + SKEW ? &FAILURE_SKEWED : NULL;
 }
 
-const failure_t *sign_read (const head_t *head, uint64_t now, sign_claim_t *claim)
+const failure_t *signature_parse (const head_t *head, uint64_t now, signature_claim_t *claim)
 {
     char plain[17];
     const char *text = head_field (head, "authorization");
     const failure_t *failure = NULL;
     field_t *fields = NULL;
     memset (claim, 0, sizeof *claim);
-    int n = url_query (head->query, FIELDS_MAX, true, &fields);
+    int n = url_parse_query (head->query, FIELDS_MAX, true, &fields);
     const char *method =
         n > 0 ? field_find (fields, (size_t)n, "X-Amz-Algorithm") : NULL;
     const char *date = method ? field_find (fields, (size_t)n, "X-Amz-Date")
@@ -200,8 +200,8 @@ const failure_t *sign_read (const head_t *head, uint64_t now, sign_claim_t *clai
     return claim->in_url && now > then + claim->expires ? &FAILURE_EXPIRED : NULL;
 }
 
-bool sign_read_form (const char *algorithm, const char *credential, const char *date,
-                     sign_claim_t *claim)
+bool signature_parse_form (const char *algorithm, const char *credential, const char *date,
+                     signature_claim_t *claim)
 {
     if (!algorithm || strcmp (algorithm, METHOD) != 0 || !date ||
         strlen (date) != sizeof claim->date - 1)
@@ -210,7 +210,7 @@ bool sign_read_form (const char *algorithm, const char *credential, const char *
     return read_credential (credential, "", claim) != NULL;
 }
 
-bool sign_is_header (const field_t *field)
+bool signature_is_header (const field_t *field)
 {
     static const char *const own[] = {"algorithm", "credential", "date",
                                       "expires",   "signature",  "signedheaders"};
@@ -238,7 +238,7 @@ static int by_name (const void *a, const void *b)
 static void write_query (FILE *file, const head_t *head)
 {
     field_t *fields;
-    int n = url_query (head->query, FIELDS_MAX, true, &fields);
+    int n = url_parse_query (head->query, FIELDS_MAX, true, &fields);
     const char *before = "";
     if (n < 0)
         return;
@@ -263,7 +263,7 @@ static void write_utf8 (FILE *file, const char *text, size_t len)
 {
     for (size_t i = 0; i < len;) {
         unsigned char c = (unsigned char)text[i];
-        int n = c < 0x80 ? 1 : xml_character (text + i);
+        int n = c < 0x80 ? 1 : xml_char_length (text + i);
         if (n > 0)
             fwrite (text + i, 1, (size_t)n, file);
         else
@@ -302,13 +302,13 @@ static void write_headers (FILE *file, const head_t *head, const char *names)
     }
 }
 
-static void hash_request (const head_t *head, const sign_claim_t *claim,
-                          const char *path, char out[SIGN_HEX])
+static void hash_request (const head_t *head, const signature_claim_t *claim,
+                          const char *path, char out[SIGNATURE_HEX])
 {
     const char *content = head_field (head, "x-amz-content-sha256");
     /* curl before 8.0 says nothing, and signs that of no body. */
     if (!content)
-        content = claim->in_url ? "UNSIGNED-PAYLOAD" : SIGN_EMPTY;
+        content = claim->in_url ? "UNSIGNED-PAYLOAD" : SIGNATURE_EMPTY_HASH;
     char *text = NULL;
     size_t len;
     uint8_t digest[DIGEST_LEN];
@@ -327,8 +327,8 @@ static void hash_request (const head_t *head, const sign_claim_t *claim,
 
 /* --- signatures --- */
 
-static void begin_chain (const sign_claim_t *claim, const char *secret,
-                         sign_chain_t *chain)
+static void begin_chain (const signature_claim_t *claim, const char *secret,
+                         signature_chain_t *chain)
 {
     char text[256];
     uint8_t *key = chain->key;
@@ -343,8 +343,8 @@ static void begin_chain (const sign_claim_t *claim, const char *secret,
               claim->region);
 }
 
-static void seal (const sign_chain_t *chain, const char *kind, const char *what,
-                  char out[SIGN_HEX])
+static void seal (const signature_chain_t *chain, const char *kind, const char *what,
+                  char out[SIGNATURE_HEX])
 {
     char text[512];
     uint8_t mac[DIGEST_LEN];
@@ -356,8 +356,8 @@ static void seal (const sign_chain_t *chain, const char *kind, const char *what,
 
 static bool equal (const char *a, const char *b)
 {
-    return strlen (a) == SIGN_HEX - 1 && strlen (b) == SIGN_HEX - 1 &&
-           CRYPTO_memcmp (a, b, SIGN_HEX - 1) == 0;
+    return strlen (a) == SIGNATURE_HEX - 1 && strlen (b) == SIGNATURE_HEX - 1 &&
+           CRYPTO_memcmp (a, b, SIGNATURE_HEX - 1) == 0;
 }
 
 /* The path in the one spelling that most clients sign; others sign what they send. */
@@ -369,16 +369,16 @@ static char *usual_path (const head_t *head)
     return usual;
 }
 
-static void sign_path (const head_t *head, const sign_claim_t *claim, const char *path,
-                       const sign_chain_t *chain, char out[SIGN_HEX])
+static void sign_path (const head_t *head, const signature_claim_t *claim, const char *path,
+                       const signature_chain_t *chain, char out[SIGNATURE_HEX])
 {
-    char hash[SIGN_HEX];
+    char hash[SIGNATURE_HEX];
     hash_request (head, claim, path, hash);
     seal (chain, "", hash, out);
 }
 
-bool sign_check (const head_t *head, const sign_claim_t *claim, const char *secret,
-                 sign_chain_t *chain)
+bool signature_check (const head_t *head, const signature_claim_t *claim, const char *secret,
+                 signature_chain_t *chain)
 {
     begin_chain (claim, secret, chain);
     sign_path (head, claim, head->path, chain, chain->last);
@@ -391,10 +391,10 @@ bool sign_check (const head_t *head, const sign_claim_t *claim, const char *secr
     return equal (chain->last, claim->signature);
 }
 
-bool sign_check_text (const sign_claim_t *claim, const char *secret, const char *text,
+bool signature_check_text (const signature_claim_t *claim, const char *secret, const char *text,
                       const char *signature)
 {
-    sign_chain_t chain;
+    signature_chain_t chain;
     uint8_t mac[DIGEST_LEN];
 
     begin_chain (claim, secret, &chain);
@@ -404,23 +404,23 @@ bool sign_check_text (const sign_claim_t *claim, const char *secret, const char 
     return equal (chain.last, signature);
 }
 
-bool sign_next (sign_chain_t *chain, const uint8_t digest[32], bool trailer,
+bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32], bool trailer,
                 const char *signature)
 {
-    char what[3 * SIGN_HEX], hash[SIGN_HEX];
+    char what[3 * SIGNATURE_HEX], hash[SIGNATURE_HEX];
     digest_hex (digest, 32, hash);
     if (trailer)
         snprintf (what, sizeof what, "%s\n%s", chain->last, hash);
     else
-        snprintf (what, sizeof what, "%s\n%s\n%s", chain->last, SIGN_EMPTY, hash);
+        snprintf (what, sizeof what, "%s\n%s\n%s", chain->last, SIGNATURE_EMPTY_HASH, hash);
     seal (chain, trailer ? "-TRAILER" : "-PAYLOAD", what, chain->last);
     return equal (chain->last, signature);
 }
 
-void sign_make (const head_t *head, const sign_claim_t *claim, const char *secret,
-                char signature[SIGN_HEX])
+void signature_make (const head_t *head, const signature_claim_t *claim, const char *secret,
+                char signature[SIGNATURE_HEX])
 {
-    sign_chain_t chain;
+    signature_chain_t chain;
     char *usual = usual_path (head);
     assert (usual);
     begin_chain (claim, secret, &chain);

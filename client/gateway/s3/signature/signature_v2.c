@@ -48,7 +48,7 @@ static const char *const subresources[] = {"accelerate",
                                            "versions",
                                            "website"};
 
-bool sign2_check_text (const char *secret, const char *text, const char *signature)
+bool signature_v2_check_text (const char *secret, const char *text, const char *signature)
 {
     uint8_t mac[EVP_MAX_MD_SIZE];
     char expected[CHECKSUM_TEXT];
@@ -57,7 +57,7 @@ bool sign2_check_text (const char *secret, const char *text, const char *signatu
     if (!HMAC (EVP_sha1 (), secret, (int)strlen (secret), (const uint8_t *)text,
                strlen (text), mac, &len))
         return false;
-    checksum_text (mac, len, expected);
+    checksum_to_base64 (mac, len, expected);
     return strlen (signature) == strlen (expected) &&
            CRYPTO_memcmp (signature, expected, strlen (expected)) == 0;
 }
@@ -93,7 +93,7 @@ static void write_headers (FILE *file, const head_t *head)
 static void write_subresources (FILE *file, const head_t *head)
 {
     field_t *fields = NULL;
-    const int n = url_query (head->query, FIELDS_MAX, true, &fields);
+    const int n = url_parse_query (head->query, FIELDS_MAX, true, &fields);
     char separator = '?';
 
     for (size_t i = 0; n > 0 && i < sizeof subresources / sizeof *subresources; i++) {
@@ -114,7 +114,7 @@ static const char *or_empty (const char *text)
 
 /* TYPE is the signed content type, and SLASH follows the path. */
 static bool check_variant (const head_t *head, const char *bucket,
-                           const sign_claim_t *claim, const char *secret,
+                           const signature_claim_t *claim, const char *secret,
                            const char *type, const char *slash)
 {
     char *text = NULL;
@@ -133,12 +133,12 @@ static bool check_variant (const head_t *head, const char *bucket,
     fprintf (file, "%s%s%s%s", bucket ? "/" : "", or_empty (bucket), head->path, slash);
     write_subresources (file, head);
     fclose (file);
-    const bool good = sign2_check_text (secret, text, claim->signature);
+    const bool good = signature_v2_check_text (secret, text, claim->signature);
     free (text);
     return good;
 }
 
-bool sign2_check (const head_t *head, const char *bucket, const sign_claim_t *claim,
+bool signature_v2_check (const head_t *head, const char *bucket, const signature_claim_t *claim,
                   const char *secret)
 {
     const char *type = or_empty (head_field (head, "content-type"));

@@ -47,7 +47,7 @@ static const failure_t *check_level (const s3_t *s3, int level)
 
 const failure_t *acl_check (const s3_t *s3)
 {
-    return s3_reads (s3) ? NULL : check_level (s3, canned_level (s3));
+    return s3_is_read (s3) ? NULL : check_level (s3, canned_level (s3));
 }
 
 /* --- grants --- */
@@ -56,7 +56,7 @@ static char *make_grant (int level, const char *id, const char *secret,
                          const char *subject)
 {
     char *text =
-        keys_join (level == ACL_WRITE ? "public write " : "public read ", subject, "");
+        key_path_concat (level == ACL_WRITE ? "public write " : "public read ", subject, "");
     char hex[2 * DIGEST_LEN + 1], *grant = NULL;
     uint8_t mac[DIGEST_LEN];
 
@@ -70,27 +70,27 @@ static char *make_grant (int level, const char *id, const char *secret,
 
 static char *subject_of (const s3_t *s3)
 {
-    return s3->key ? place_object (s3, s3->bucket, s3->key)
-                   : place_join (s3, s3->bucket, NULL);
+    return s3->key ? s3_object_path (s3, s3->bucket, s3->key)
+                   : s3_path_join (s3, s3->bucket, NULL);
 }
 
 static char *grant_for (const s3_t *s3, int level)
 {
     if (level <= ACL_PRIVATE)
-        return keys_join ("", "", "");
+        return key_path_concat ("", "", "");
     char *subject = subject_of (s3);
     char *grant = make_grant (level, s3->key_id, s3->access.secret, subject);
     free (subject);
     return grant;
 }
 
-char *acl_take (const s3_t *s3)
+char *acl_from_request (const s3_t *s3)
 {
     return grant_for (s3, canned_level (s3));
 }
 
 enum acl_level acl_verify (const s3_t *s3, const char *grant, const char *subject,
-                           char id[SIGN_ID], keyring_key_t *key)
+                           char id[SIGNATURE_ID_SIZE], keyring_key_t *key)
 {
     const int level = *grant - '0';
     dfs_error_t err = {0};
@@ -112,7 +112,7 @@ static void reply_acl (s3_t *s3, enum acl_level level)
 {
     xml_t *xml = xml_new ();
 
-    xml_open (xml, "AccessControlPolicy", XML_SPACE);
+    xml_open (xml, "AccessControlPolicy", XML_S3_NAMESPACE);
     xml_owner (xml, "Owner");
     xml_open (xml, "AccessControlList", NULL);
     if (level >= ACL_READ)
@@ -127,18 +127,18 @@ static void reply_acl (s3_t *s3, enum acl_level level)
 
 const failure_t *s3_get_acl (s3_t *s3)
 {
-    place_t place = {0};
+    object_t place = {0};
     keyring_key_t key = {0};
-    char id[SIGN_ID], *subject = subject_of (s3);
-    const failure_t *failure = place_subject (s3, &place);
+    char id[SIGNATURE_ID_SIZE], *subject = subject_of (s3);
+    const failure_t *failure = object_read_subject (s3, &place);
 
     if (!failure)
-        reply_acl (s3, acl_verify (s3, place.attached.text[ATTACHED_GRANT], subject, id,
+        reply_acl (s3, acl_verify (s3, place.metadata.text[METADATA_GRANT], subject, id,
                                    &key));
     explicit_bzero (key.secret, sizeof key.secret);
     free (key.dir);
     free (subject);
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }
 
@@ -189,7 +189,7 @@ const failure_t *s3_put_acl (s3_t *s3)
 {
     const failure_t *failure;
     size_t len;
-    char *text = body_slurp (s3, BODY_MAX, &len, &failure);
+    char *text = body_read_all (s3, BODY_MAX, &len, &failure);
 
     if (!text)
         return failure;
@@ -198,7 +198,7 @@ const failure_t *s3_put_acl (s3_t *s3)
     if ((failure = check_level (s3, level)))
         return failure;
     char *grant = grant_for (s3, level);
-    failure = place_set (s3, ACL_XATTR, grant, 200);
+    failure = object_set_xattr (s3, ACL_XATTR, grant, 200);
     free (grant);
     return failure;
 }

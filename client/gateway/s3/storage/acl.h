@@ -18,10 +18,10 @@ enum acl_level { ACL_PRIVATE, ACL_READ, ACL_WRITE };
 /* Refuses an x-amz-acl header that this gateway or operation would not obey. */
 const failure_t *acl_check (const s3_t *s3);
 /* Returns the grant that x-amz-acl asks for, or "" for a private ACL. It is owned. */
-char *acl_take (const s3_t *s3);
+char *acl_from_request (const s3_t *s3);
 /* Returns the level of GRANT for SUBJECT, the path of a bucket or an object. Above
  * ACL_PRIVATE, ID and KEY are its access key. The caller frees key->dir in any case. */
 enum acl_level acl_verify (const s3_t *s3, const char *grant, const char *subject,
-                           char id[SIGN_ID], keyring_key_t *key);
+                           char id[SIGNATURE_ID_SIZE], keyring_key_t *key);
 
 #endif

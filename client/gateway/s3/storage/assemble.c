@@ -58,14 +58,14 @@ static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload
     return rc;
 }
 
-static int assemble_once (store_t *store, const assembly_t *self, dfs_error_t *err)
+static int assemble_once (backend_t *store, const assembly_t *self, dfs_error_t *err)
 {
-    dfs_upload_t *upload = store_upload (store, self->path, &self->options, err);
+    dfs_upload_t *upload = backend_upload (store, self->path, &self->options, err);
     int rc =
-        upload ? add_sources (store_dfs (store, NULL), self, upload, err) : err->code;
+        upload ? add_sources (backend_dfs (store, NULL), self, upload, err) : err->code;
 
     if (rc == 0)
-        rc = attached_store (upload, self->attached, self->content, err);
+        rc = metadata_store (upload, self->metadata, self->content, err);
     if (rc == 0 && self->before_commit)
         rc = self->before_commit (self->arg, err);
     if (rc == 0)
@@ -74,7 +74,7 @@ static int assemble_once (store_t *store, const assembly_t *self, dfs_error_t *e
     return rc;
 }
 
-int assemble (store_t *store, assembly_t *self, dfs_error_t *err)
+int assemble (backend_t *store, assembly_t *self, dfs_error_t *err)
 {
     int rc = assemble_once (store, self, err);
 

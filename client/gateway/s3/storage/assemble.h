@@ -11,8 +11,8 @@
 
 typedef struct assembly {
     const char *path;
-    upload_options_t options;
-    const attached_t *attached;
+    backend_put_options_t options;
+    const metadata_t *metadata;
     const content_t *content; /* NULL: the object gets no stored ETag */
     const dfs_at_t *sources;
     size_t n;
@@ -25,7 +25,7 @@ typedef struct assembly {
     bool rewrite;
 } assembly_t;
 
-int assemble (store_t *store, assembly_t *self, dfs_error_t *err);
+int assemble (backend_t *store, assembly_t *self, dfs_error_t *err);
 /* Passes the content of the file SOURCE to TAKE, which returns 0 or a negative code. */
 int assemble_read (dfs_t *dfs, dfs_at_t source,
                    int (*take) (const void *data, size_t len, void *arg,

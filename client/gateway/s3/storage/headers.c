@@ -10,7 +10,7 @@
 #include "client/gateway/s3/storage/metadata.h"
 #include "common/filetime.h"
 
-void meta_http_time (uint64_t ns, char out[40])
+void headers_format_time (uint64_t ns, char out[40])
 {
     time_t seconds = filetime_unpack (ns).tv_sec;
     struct tm tm;
@@ -35,18 +35,18 @@ static uint64_t read_mtime (const char *text)
     return *end ? UINT64_MAX : filetime_pack (time);
 }
 
-void meta_take (const head_t *head, upload_options_t *options)
+void headers_read_mtime (const head_t *head, backend_put_options_t *options)
 {
     const char *mtime = head_field (head, "x-amz-meta-mtime");
     options->mtime_ns = mtime ? read_mtime (mtime) : UINT64_MAX;
 }
 
 /* The time of the file. An object has it as the client said it, or not at all. */
-static void tell_mtime (s3_t *s3, const place_t *place)
+static void tell_mtime (s3_t *s3, const object_t *place)
 {
     uint64_t mtime_ns = place->st.mtime_ns;
     struct timespec mtime = filetime_unpack (mtime_ns);
-    char *said = attached_mtime (&place->attached);
+    char *said = metadata_mtime (&place->metadata);
     uint64_t then = said ? read_mtime (said) : UINT64_MAX;
     if (said && (then == mtime_ns || then == UINT64_MAX))
         reply_field (s3->request, "x-amz-meta-mtime", "%s", said);
@@ -56,17 +56,17 @@ static void tell_mtime (s3_t *s3, const place_t *place)
     free (said);
 }
 
-void meta_tell (s3_t *s3, const place_t *place)
+void headers_describe_object (s3_t *s3, const object_t *place)
 {
     char when[40];
-    meta_http_time (place->st.ctime_ns, when);
+    headers_format_time (place->st.ctime_ns, when);
     reply_field (s3->request, "ETag", "%s", place->content.etag);
     reply_field (s3->request, "Last-Modified", "%s", when);
     tell_mtime (s3, place);
-    attached_tell (s3, &place->attached);
+    metadata_add_headers (s3, &place->metadata);
 }
 
-void meta_tell_bytes (s3_t *s3, const place_t *place, unsigned part)
+void headers_describe_content (s3_t *s3, const object_t *place, unsigned part)
 {
     const content_t *content = &place->content;
     const char *mode = head_field (s3->head, "x-amz-checksum-mode");
@@ -85,7 +85,7 @@ void meta_tell_bytes (s3_t *s3, const place_t *place, unsigned part)
 
 /* --- conditions --- */
 
-bool meta_names (const char *list, const char *etag)
+bool headers_etag_matches (const char *list, const char *etag)
 {
     size_t len = strlen (etag) - 2;
     if (strcmp (list, "*") == 0)
@@ -115,8 +115,8 @@ static bool changed_since (const dfs_stat_t *st, const char *text, bool standard
     return end ? filetime_unpack (st->ctime_ns).tv_sec > timegm (&tm) : standard;
 }
 
-const failure_t *meta_check (const head_t *head, const char *prefix,
-                             const place_t *place, bool *unchanged)
+const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
+                             const object_t *place, bool *unchanged)
 {
     const char *match = condition (head, prefix, "if-match");
     const char *none = condition (head, prefix, "if-none-match");
@@ -127,26 +127,26 @@ const failure_t *meta_check (const head_t *head, const char *prefix,
         return match ? &FAILURE_PRECONDITION : NULL;
     const dfs_stat_t *st = &place->st;
     const char *etag = place->content.etag;
-    if (match && !meta_names (match, etag))
+    if (match && !headers_etag_matches (match, etag))
         return &FAILURE_PRECONDITION;
     if (!match && before && changed_since (st, before, false))
         return &FAILURE_PRECONDITION;
-    if (none ? meta_names (none, etag) : since && !changed_since (st, since, true))
+    if (none ? headers_etag_matches (none, etag) : since && !changed_since (st, since, true))
         *unchanged = true;
     return NULL;
 }
 
-const failure_t *meta_allow (const s3_t *s3, dfs_t *dfs, place_t *place,
-                             upload_options_t *options)
+const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *place,
+                             backend_put_options_t *options)
 {
     const head_t *head = s3->head;
     bool unchanged;
     options->flags = DFS_PUT_CREATE | DFS_PUT_REPLACE | DFS_PUT_OBJECT;
     if (!head_field (head, "if-match") && !head_field (head, "if-none-match"))
         return NULL;
-    const failure_t *failure = place ? place_look (dfs, place, NULL) : NULL;
+    const failure_t *failure = place ? object_load (dfs, place, NULL) : NULL;
     if (!failure)
-        failure = meta_check (head, "", place, &unchanged);
+        failure = headers_check_conditions (head, "", place, &unchanged);
     if (failure)
         return place ? failure : &FAILURE_NO_KEY;
     if (unchanged)
@@ -158,15 +158,15 @@ const failure_t *meta_allow (const s3_t *s3, dfs_t *dfs, place_t *place,
     return NULL;
 }
 
-const failure_t *meta_find_target (const s3_t *s3, dfs_t *dfs, place_t *place,
-                                   upload_options_t *options)
+const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *place,
+                                   backend_put_options_t *options)
 {
     dfs_error_t err = {0};
 
-    place_clear (place);
-    const int rc = place_find (s3, dfs, s3->bucket, s3->key, place, &err);
-    const failure_t *failure = rc == DFS_ENOENT ? place_bucket (s3, dfs)
-                               : rc < 0         ? failure_of (&err, &FAILURE_NO_BUCKET)
+    object_clear (place);
+    const int rc = object_find (s3, dfs, s3->bucket, s3->key, place, &err);
+    const failure_t *failure = rc == DFS_ENOENT ? object_check_bucket (s3, dfs)
+                               : rc < 0         ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                                                 : NULL;
-    return failure ? failure : meta_allow (s3, dfs, rc == 0 ? place : NULL, options);
+    return failure ? failure : headers_check_write (s3, dfs, rc == 0 ? place : NULL, options);
 }

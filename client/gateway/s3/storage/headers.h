@@ -7,28 +7,28 @@
 #include "client/gateway/s3/storage/object.h"
 
 /* Takes what HEAD says of the new object into OPTIONS. */
-void meta_take (const head_t *head, upload_options_t *options);
+void headers_read_mtime (const head_t *head, backend_put_options_t *options);
 /* The fields of a reply about the object PLACE, which was looked at. */
-void meta_tell (s3_t *s3, const place_t *place);
+void headers_describe_object (s3_t *s3, const object_t *place);
 /* Those about the bytes that come with it: of PART, or 0 and what a range says. */
-void meta_tell_bytes (s3_t *s3, const place_t *place, unsigned part);
+void headers_describe_content (s3_t *s3, const object_t *place, unsigned part);
 
 /* Whether LIST ("\"a\", \"b\"" or "*") names ETAG; quotes may be missing. */
-bool meta_names (const char *list, const char *etag);
+bool headers_etag_matches (const char *list, const char *etag);
 /* Whether the conditions of HEAD hold for the object PLACE, which was looked at (NULL:
  * there is none): NULL, or why not. PREFIX is "" or "x-amz-copy-source-". *UNCHANGED:
  * the client has it (304). */
-const failure_t *meta_check (const head_t *head, const char *prefix,
-                             const place_t *place, bool *unchanged);
+const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
+                             const object_t *place, bool *unchanged);
 /* Whether a new object may come where PLACE is (NULL: there is none): NULL, and what
  * OPTIONS need so that it holds when the object comes; or why not. */
-const failure_t *meta_allow (const s3_t *s3, dfs_t *dfs, place_t *place,
-                             upload_options_t *options);
-/* Looks up the request's object as PLACE, which need not exist, and calls meta_allow.
+const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *place,
+                             backend_put_options_t *options);
+/* Looks up the request's object as PLACE, which need not exist, and calls headers_check_write.
  */
-const failure_t *meta_find_target (const s3_t *s3, dfs_t *dfs, place_t *place,
-                                   upload_options_t *options);
+const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *place,
+                                   backend_put_options_t *options);
 /* As HTTP shows times. */
-void meta_http_time (uint64_t ns, char out[40]);
+void headers_format_time (uint64_t ns, char out[40]);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* Hands the content of BODY on; what it was is known at its end. */
 static const failure_t *fill (body_t *body, dfs_upload_t **upload,
-                              const store_options_t *options, content_t *content)
+                              const ingest_options_t *options, content_t *content)
 {
     const failure_t *failure = NULL;
     dfs_error_t err = {0};
@@ -26,17 +26,17 @@ static const failure_t *fill (body_t *body, dfs_upload_t **upload,
     }
     if (n == 0 && err.code == 0) {
         body_content (body, content);
-        attached_store (*upload, options->attached, content, &err);
+        metadata_store (*upload, options->metadata, content, &err);
     }
     if (n == 0 && err.code == 0)
         dfs_upload_commit (upload, NULL, &err);
     dfs_upload_discard (upload);
     if (err.code == DFS_EEXIST)
         return &FAILURE_PRECONDITION;
-    return err.code ? failure_of (&err, &FAILURE_NO_BUCKET) : failure;
+    return err.code ? failure_from_error (&err, &FAILURE_NO_BUCKET) : failure;
 }
 
-void store_describe (s3_t *s3, const content_t *content)
+void ingest_add_headers (s3_t *s3, const content_t *content)
 {
     reply_field (s3->request, "ETag", "%s", content->etag);
     if (content->kind != CHECKSUM_NONE) {
@@ -48,61 +48,61 @@ void store_describe (s3_t *s3, const content_t *content)
 
 /* What no quota has room for is refused before it is sent. */
 static dfs_upload_t *start (const s3_t *s3, const char *path, const body_t *body,
-                            const upload_options_t *options, dfs_error_t *err)
+                            const backend_put_options_t *options, dfs_error_t *err)
 {
     uint64_t length = body_length (body);
     if (length != UINT64_MAX &&
         dfs_quota_fits (s3->dfs, path, length, false, err) == DFS_EQUOTA)
         return NULL;
-    return store_upload (s3->gateway->store, path, options, err);
+    return backend_upload (s3->gateway->store, path, options, err);
 }
 
-const failure_t *store_object (s3_t *s3, const char *path,
-                               const store_options_t *options, content_t *content)
+const failure_t *ingest_body (s3_t *s3, const char *path,
+                               const ingest_options_t *options, content_t *content)
 {
     const failure_t *failure;
     body_t *body = body_new (s3, &failure);
     if (!body)
         return failure;
-    body_note (body, options->kind);
+    body_enable_checksums (body, options->kind);
     dfs_error_t err = {0};
     dfs_upload_t *upload = start (s3, path, body, &options->upload, &err);
     failure = upload ? fill (body, &upload, options, content)
-                     : failure_of (&err, &FAILURE_NO_BUCKET);
+                     : failure_from_error (&err, &FAILURE_NO_BUCKET);
     body_destroy (&body);
     return failure;
 }
 
 /* --- the object of the request --- */
 
-int store_folder (dfs_t *dfs, const char *object, const attached_t *attached,
+int ingest_folder (dfs_t *dfs, const char *object, const metadata_t *metadata,
                   dfs_error_t *err)
 {
     const dfs_at_t at = {0, object};
-    attached_t old = {0};
+    metadata_t old = {0};
     dfs_attr_t attr;
     int rc = dfs_object_folder (dfs, object, err);
 
     if (rc == 0)
-        rc = attached_read (dfs, at, &old, NULL, &attr, err);
+        rc = metadata_read (dfs, at, &old, NULL, &attr, err);
     if (rc == 0)
-        rc = attached_write (dfs, at, attached, &old, err);
-    attached_clear (&old);
+        rc = metadata_write (dfs, at, metadata, &old, err);
+    metadata_clear (&old);
     return rc;
 }
 
 /* The key `a/` without bytes is the directory. */
 static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *object,
-                                    const attached_t *attached, content_t *content)
+                                    const metadata_t *metadata, content_t *content)
 {
     const failure_t *failure;
     dfs_error_t err = {0};
     size_t len;
 
-    free (body_slurp (s3, 0, &len, &failure));
-    content_read ("", 0, 0, content);
-    return !failure && store_folder (dfs, object, attached, &err) < 0
-               ? failure_of (&err, &FAILURE_NO_BUCKET)
+    free (body_read_all (s3, 0, &len, &failure));
+    content_parse ("", 0, 0, content);
+    return !failure && ingest_folder (dfs, object, metadata, &err) < 0
+               ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                : failure;
 }
 
@@ -115,31 +115,31 @@ static bool is_empty (const s3_t *s3)
 
 /* Whether something has to be known of what is there, or of the bucket, before the body
  * comes. A short one is soon here; then storing it tells. */
-static bool must_look (const s3_t *s3, const place_t *place)
+static bool must_look (const s3_t *s3, const object_t *place)
 {
     return place->folder || head_length (request_head (s3->request)) > SHORT ||
            head_field (s3->head, "if-match") || head_field (s3->head, "if-none-match");
 }
 
-const failure_t *store_request (s3_t *s3, content_t *content)
+const failure_t *ingest_object (s3_t *s3, content_t *content)
 {
-    place_t place = {0};
-    attached_t attached = {0};
-    store_options_t options = {.attached = &attached};
+    object_t place = {0};
+    metadata_t metadata = {0};
+    ingest_options_t options = {.metadata = &metadata};
     dfs_t *dfs = s3->dfs;
-    const failure_t *failure = attached_take (s3, &attached);
+    const failure_t *failure = metadata_from_request (s3, &metadata);
 
-    place_name (s3, s3->bucket, s3->key, &place);
+    object_init (s3, s3->bucket, s3->key, &place);
     if (!failure)
         failure = must_look (s3, &place)
-                      ? meta_find_target (s3, dfs, &place, &options.upload)
-                      : meta_allow (s3, dfs, NULL, &options.upload);
-    meta_take (s3->head, &options.upload);
+                      ? headers_find_target (s3, dfs, &place, &options.upload)
+                      : headers_check_write (s3, dfs, NULL, &options.upload);
+    headers_read_mtime (s3->head, &options.upload);
     if (!failure)
         failure = place.folder && place.st.type != DFS_FILE && is_empty (s3)
-                      ? put_folder (s3, dfs, place.object, &attached, content)
-                      : store_object (s3, place.bytes, &options, content);
-    attached_clear (&attached);
-    place_clear (&place);
+                      ? put_folder (s3, dfs, place.object, &metadata, content)
+                      : ingest_body (s3, place.bytes, &options, content);
+    metadata_clear (&metadata);
+    object_clear (&place);
     return failure;
 }

@@ -8,22 +8,22 @@
 #include "client/gateway/cluster/backend.h"
 #include "client/gateway/s3/storage/metadata.h"
 
-typedef struct store_options {
-    upload_options_t upload;
-    const attached_t *attached;
+typedef struct ingest_options {
+    backend_put_options_t upload;
+    const metadata_t *metadata;
     enum checksum_kind kind; /* the checksum to compute if the client sends none */
-} store_options_t;
+} ingest_options_t;
 
 /* Stores the body as the file PATH, and describes it in CONTENT. */
-const failure_t *store_object (s3_t *s3, const char *path,
-                               const store_options_t *options, content_t *content);
+const failure_t *ingest_body (s3_t *s3, const char *path,
+                               const ingest_options_t *options, content_t *content);
 /* Stores the body as the request's object, with its metadata and under its conditions.
  */
-const failure_t *store_request (s3_t *s3, content_t *content);
+const failure_t *ingest_object (s3_t *s3, content_t *content);
 /* Makes the directory for OBJECT, whose key ends in a slash, and gives it ATTACHED. */
-int store_folder (dfs_t *dfs, const char *object, const attached_t *attached,
+int ingest_folder (dfs_t *dfs, const char *object, const metadata_t *metadata,
                   dfs_error_t *err);
 /* Adds the ETag and the checksum of a stored body to the reply. */
-void store_describe (s3_t *s3, const content_t *content);
+void ingest_add_headers (s3_t *s3, const content_t *content);
 
 #endif

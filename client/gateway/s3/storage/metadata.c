@@ -15,7 +15,7 @@
 #define MTIME       OWN "mtime" /* the file has it, too */
 #define FIELDS_MAX  40
 #define BYTES_MAX   (8 * 1024) /* of names and values, as Amazon has it */
-#define READ_MAX    (ATTACHED_KINDS + 1) /* attributes at once */
+#define READ_MAX    (METADATA_KINDS + 1) /* attributes at once */
 
 static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
                                              CONTENT_XATTR};
@@ -117,25 +117,25 @@ static char *take_headers (const s3_t *s3, const failure_t **failure)
     return NULL;
 }
 
-void attached_clear (attached_t *self)
+void metadata_clear (metadata_t *self)
 {
-    for (int kind = 0; kind < ATTACHED_KINDS; kind++)
+    for (int kind = 0; kind < METADATA_KINDS; kind++)
         free (self->text[kind]);
-    *self = (attached_t){0};
+    *self = (metadata_t){0};
 }
 
-const failure_t *attached_take (const s3_t *s3, attached_t *self)
+const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
 {
     const char *tags = head_field (s3->head, "x-amz-tagging");
     const failure_t *failure;
 
-    self->text[ATTACHED_GRANT] = acl_take (s3);
-    self->text[ATTACHED_TAGS] = tags_of_header (tags ? tags : "", &failure);
-    self->text[ATTACHED_HEADERS] = take_headers (s3, &failure);
+    self->text[METADATA_GRANT] = acl_from_request (s3);
+    self->text[METADATA_TAGS] = tags_from_header (tags ? tags : "", &failure);
+    self->text[METADATA_HEADERS] = take_headers (s3, &failure);
     return failure;
 }
 
-int attached_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
+int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
                          char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err)
 {
     dfs_xattr_t found[READ_MAX];
@@ -150,20 +150,20 @@ int attached_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
     return rc;
 }
 
-int attached_read (dfs_t *dfs, dfs_at_t at, attached_t *self, char **content,
+int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
                    dfs_attr_t *attr, dfs_error_t *err)
 {
     char *texts[READ_MAX] = {0};
-    int rc = attached_read_texts (dfs, at, xattrs, texts,
-                                  ATTACHED_KINDS + (content != NULL), attr, err);
+    int rc = metadata_read_texts (dfs, at, xattrs, texts,
+                                  METADATA_KINDS + (content != NULL), attr, err);
 
     memcpy (self->text, texts, sizeof self->text);
     if (content)
-        *content = texts[ATTACHED_KINDS];
+        *content = texts[METADATA_KINDS];
     return rc;
 }
 
-int attached_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,
+int metadata_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,
                          dfs_error_t *err)
 {
     dfs_error_t why = {0};
@@ -172,26 +172,26 @@ int attached_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *
     return rc == 0 || rc == DFS_ENOATTR ? 0 : fail (err, rc, "%s", why.text);
 }
 
-int attached_write (dfs_t *dfs, dfs_at_t at, const attached_t *self,
-                    const attached_t *old, dfs_error_t *err)
+int metadata_write (dfs_t *dfs, dfs_at_t at, const metadata_t *self,
+                    const metadata_t *old, dfs_error_t *err)
 {
     int rc = 0;
 
-    for (int kind = 0; rc == 0 && kind < ATTACHED_KINDS; kind++)
+    for (int kind = 0; rc == 0 && kind < METADATA_KINDS; kind++)
         if (strcmp (self->text[kind], old ? old->text[kind] : "") != 0)
-            rc = attached_write_text (dfs, at, xattrs[kind], self->text[kind], err);
+            rc = metadata_write_text (dfs, at, xattrs[kind], self->text[kind], err);
     return rc;
 }
 
-int attached_store (dfs_upload_t *upload, const attached_t *self,
+int metadata_store (dfs_upload_t *upload, const metadata_t *self,
                     const content_t *content, dfs_error_t *err)
 {
-    char *described = content ? content_write (content) : NULL;
+    char *described = content ? content_format (content) : NULL;
     int rc = described ? dfs_upload_xattr (upload, CONTENT_XATTR, described,
                                            strlen (described), err)
                        : 0;
 
-    for (int kind = 0; rc == 0 && kind < ATTACHED_KINDS; kind++) {
+    for (int kind = 0; rc == 0 && kind < METADATA_KINDS; kind++) {
         const char *text = self->text[kind] ? self->text[kind] : "";
         rc = dfs_upload_xattr (upload, xattrs[kind], *text ? text : NULL, strlen (text),
                                err);
@@ -200,11 +200,11 @@ int attached_store (dfs_upload_t *upload, const attached_t *self,
     return rc;
 }
 
-char *attached_mtime (const attached_t *self)
+char *metadata_mtime (const metadata_t *self)
 {
-    const char *text = self->text[ATTACHED_HEADERS];
+    const char *text = self->text[METADATA_HEADERS];
     field_t *fields = NULL;
-    int n = url_query (text, FIELDS_MAX, false, &fields);
+    int n = url_parse_query (text, FIELDS_MAX, false, &fields);
     const char *value = n > 0 ? field_find (fields, (size_t)n, MTIME) : NULL;
     char *copy = value ? strdup (value) : NULL;
     assert (copy || !value);
@@ -222,12 +222,12 @@ static void confine (s3_t *s3, const char *type)
         reply_field (s3->request, "Content-Security-Policy", "sandbox");
 }
 
-void attached_tell (s3_t *s3, const attached_t *self)
+void metadata_add_headers (s3_t *s3, const metadata_t *self)
 {
-    const char *key = s3->key, *text = self->text[ATTACHED_HEADERS];
-    const size_t tags = tags_count (self->text[ATTACHED_TAGS]);
+    const char *key = s3->key, *text = self->text[METADATA_HEADERS];
+    const size_t tags = tags_count (self->text[METADATA_TAGS]);
     field_t *fields = NULL;
-    int n = url_query (text, FIELDS_MAX, false, &fields);
+    int n = url_parse_query (text, FIELDS_MAX, false, &fields);
     size_t there = n > 0 ? (size_t)n : 0;
     for (size_t i = 0; i < COUNT (kept); i++) {
         const char *value = s3_query (s3, kept[i][2]);

@@ -14,7 +14,7 @@
 
 #define LOOK_TRIES 5 /* at a file that is replaced again and again */
 
-char *place_join (const s3_t *self, const char *bucket, const char *name)
+char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {
     const char *root = self->gateway->node->gateway.s3_root;
     char *path = NULL;
@@ -24,7 +24,7 @@ char *place_join (const s3_t *self, const char *bucket, const char *name)
     return path;
 }
 
-bool place_is_bucket (const char *name)
+bool s3_is_bucket_name (const char *name)
 {
     size_t len = strlen (name);
     if (len < 3 || len > 63 || !isalnum ((unsigned char)name[len - 1]) ||
@@ -47,46 +47,46 @@ static bool is_below (const char *path, const char *dir)
            (strncmp (path, dir, len) == 0 && (path[len] == '/' || path[len] == 0));
 }
 
-bool place_reaches (const s3_t *self, const char *path)
+bool s3_path_in_scope (const s3_t *self, const char *path)
 {
     return is_below (path, self->access.dir);
 }
 
-bool place_reaches_key (const s3_t *self, const char *bucket, const char *key)
+bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
 {
     bool folder;
-    char *name = key ? keys_path (key, &folder) : NULL;
-    char *path = place_join (self, bucket, name);
-    bool reaches = place_reaches (self, path);
+    char *name = key ? key_path_encode (key, &folder) : NULL;
+    char *path = s3_path_join (self, bucket, name);
+    bool reaches = s3_path_in_scope (self, path);
     free (name);
     free (path);
     return reaches;
 }
 
-bool place_reaches_prefix (const s3_t *self, const char *bucket, const char *prefix)
+bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix)
 {
     const char *slash = strrchr (prefix, '/');
     char *dir = strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
     assert (dir);
-    bool reaches = place_reaches_key (self, bucket, dir);
+    bool reaches = s3_key_in_scope (self, bucket, dir);
     free (dir);
     return reaches;
 }
 
-bool place_leads (const s3_t *self, const char *bucket)
+bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
 {
-    char *top = place_join (self, bucket, NULL);
-    bool leads = is_below (self->access.dir, top) || place_reaches (self, top);
+    char *top = s3_path_join (self, bucket, NULL);
+    bool leads = is_below (self->access.dir, top) || s3_path_in_scope (self, top);
     free (top);
     return leads;
 }
 
 /* --- finding --- */
 
-char *place_object (const s3_t *self, const char *bucket, const char *key)
+char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
 {
     bool folder;
-    char *dir = place_join (self, bucket, NULL), *name = keys_path (key, &folder);
+    char *dir = s3_path_join (self, bucket, NULL), *name = key_path_encode (key, &folder);
     char *path = NULL;
     if (asprintf (&path, "%s//%s%s", dir, name, folder ? "/" : "") < 0)
         abort ();
@@ -118,9 +118,9 @@ static int is_key (dfs_t *dfs, const char *path, dfs_error_t *err)
     return rc < 0 ? rc : rc == 0;
 }
 
-int place_seek_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
+int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
 {
-    char *inside = keys_join (path, "/", OBJECT_PLAIN);
+    char *inside = key_path_concat (path, "/", OBJECT_PLAIN);
     int rc;
 
     /* DFS_ENOTDIR means that PATH became a file again between the two look-ups. */
@@ -135,9 +135,9 @@ int place_seek_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *
 }
 
 /* Finds the file with the bytes of the object, else the directory that is one. */
-static int seek (dfs_t *dfs, place_t *place, dfs_error_t *err)
+static int seek (dfs_t *dfs, object_t *place, dfs_error_t *err)
 {
-    int rc = place_seek_file (dfs, place->bytes, &place->st, err);
+    int rc = object_find_file (dfs, place->bytes, &place->st, err);
     if (rc != DFS_ENOENT || !place->folder)
         return rc;
     rc = look_at (dfs, place->object, &place->st, err);
@@ -151,24 +151,24 @@ static int seek (dfs_t *dfs, place_t *place, dfs_error_t *err)
     return rc;
 }
 
-void place_name (const s3_t *self, const char *bucket, const char *key, place_t *place)
+void object_init (const s3_t *self, const char *bucket, const char *key, object_t *place)
 {
-    char *object = place_object (self, bucket, key);
-    *place = (place_t){.object = object, .folder = object[strlen (object) - 1] == '/'};
+    char *object = s3_object_path (self, bucket, key);
+    *place = (object_t){.object = object, .folder = object[strlen (object) - 1] == '/'};
     if (asprintf (&place->bytes, "%s%s", object, place->folder ? OBJECT_SLASH : "") < 0)
         abort ();
 }
 
-int place_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
-                place_t *place, dfs_error_t *err)
+int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
+                object_t *place, dfs_error_t *err)
 {
-    place_name (self, bucket, key, place);
+    object_init (self, bucket, key, place);
     return seek (dfs, place, err);
 }
 
-const failure_t *place_bucket (const s3_t *self, dfs_t *dfs)
+const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs)
 {
-    char *path = place_join (self, self->bucket, NULL);
+    char *path = s3_path_join (self, self->bucket, NULL);
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     int rc = dfs_stat (dfs, path, true, &st, &err);
@@ -177,28 +177,28 @@ const failure_t *place_bucket (const s3_t *self, dfs_t *dfs)
     free (path);
     return there     ? NULL
            : rc == 0 ? &FAILURE_NO_BUCKET
-                     : failure_of (&err, &FAILURE_NO_BUCKET);
+                     : failure_from_error (&err, &FAILURE_NO_BUCKET);
 }
 
-const failure_t *place_must (const s3_t *self, dfs_t *dfs, place_t *place)
+const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *place)
 {
     dfs_error_t err = {0};
-    int rc = self->key ? place_find (self, dfs, self->bucket, self->key, place, &err)
+    int rc = self->key ? object_find (self, dfs, self->bucket, self->key, place, &err)
                        : DFS_ENOENT;
     if (rc != DFS_ENOENT)
-        return rc < 0 ? failure_of (&err, &FAILURE_NO_KEY) : NULL;
-    const failure_t *failure = place_bucket (self, dfs);
+        return rc < 0 ? failure_from_error (&err, &FAILURE_NO_KEY) : NULL;
+    const failure_t *failure = object_check_bucket (self, dfs);
     return failure ? failure : self->key ? &FAILURE_NO_KEY : NULL;
 }
 
-void place_clear (place_t *place)
+void object_clear (object_t *place)
 {
     free (place->object);
     free (place->bytes);
-    attached_clear (&place->attached);
+    metadata_clear (&place->metadata);
     content_clear (&place->content);
     dfs_stat_clear (&place->st);
-    *place = (place_t){0};
+    *place = (object_t){0};
 }
 
 static void take_attr (const dfs_attr_t *attr, dfs_stat_t *st)
@@ -214,13 +214,13 @@ static void take_attr (const dfs_attr_t *attr, dfs_stat_t *st)
 
 /* Reads what is attached to the file AT, which PLACE is, and opens it when FILE is not
  * NULL. *SAME: all is of one version, that which was found before, if it was. */
-static int read_all (dfs_t *dfs, dfs_at_t at, place_t *place, dfs_file_t **file,
+static int read_all (dfs_t *dfs, dfs_at_t at, object_t *place, dfs_file_t **file,
                      bool *same, dfs_error_t *err)
 {
-    attached_t attached;
+    metadata_t metadata;
     char *content;
     dfs_attr_t attr, now;
-    int rc = attached_read (dfs, at, &attached, &content, &attr, err);
+    int rc = metadata_read (dfs, at, &metadata, &content, &attr, err);
     *same = rc == 0 && S_ISREG (attr.mode);
     if (*same && !place->st.inode)
         take_attr (&attr, &place->st);
@@ -231,10 +231,10 @@ static int read_all (dfs_t *dfs, dfs_at_t at, place_t *place, dfs_file_t **file,
         *same = rc == 0 && now.version == attr.version;
     }
     if (*same) {
-        content_read (content, attr.size, attr.version, &place->content);
-        place->attached = attached;
+        content_parse (content, attr.size, attr.version, &place->content);
+        place->metadata = metadata;
     } else {
-        attached_clear (&attached);
+        metadata_clear (&metadata);
         if (file)
             dfs_file_close (file);
     }
@@ -242,7 +242,7 @@ static int read_all (dfs_t *dfs, dfs_at_t at, place_t *place, dfs_file_t **file,
     return rc;
 }
 
-const failure_t *place_look (dfs_t *dfs, place_t *place, dfs_file_t **file)
+const failure_t *object_load (dfs_t *dfs, object_t *place, dfs_file_t **file)
 {
     for (int i = 0; i < LOOK_TRIES && place->st.type == DFS_FILE; i++) {
         dfs_error_t err = {0};
@@ -254,92 +254,92 @@ const failure_t *place_look (dfs_t *dfs, place_t *place, dfs_file_t **file)
         if (rc == 0 || rc == DFS_ESTALE) /* another file has its name */
             rc = seek (dfs, place, &err);
         if (rc < 0)
-            return failure_of (&err, &FAILURE_NO_KEY);
+            return failure_from_error (&err, &FAILURE_NO_KEY);
     }
     if (place->st.type == DFS_FILE)
         return &FAILURE_SLOW_DOWN;
-    content_read ("", 0, 0, &place->content);
+    content_parse ("", 0, 0, &place->content);
     dfs_error_t err = {0};
     dfs_attr_t attr;
-    if (attached_read (dfs, (dfs_at_t){place->st.inode, ""}, &place->attached, NULL,
+    if (metadata_read (dfs, (dfs_at_t){place->st.inode, ""}, &place->metadata, NULL,
                        &attr, &err) < 0)
         return err.code == DFS_ESTALE ? &FAILURE_NO_KEY
-                                      : failure_of (&err, &FAILURE_NO_KEY);
+                                      : failure_from_error (&err, &FAILURE_NO_KEY);
     return NULL;
 }
 
-const failure_t *place_read (const s3_t *self, dfs_t *dfs, place_t *place,
+const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *place,
                              dfs_file_t **file)
 {
     dfs_error_t err = {0};
     bool same;
     /* Most are files, and one answer tells of them. */
-    place_name (self, self->bucket, self->key, place);
+    object_init (self, self->bucket, self->key, place);
     int rc = read_all (dfs, (dfs_at_t){0, place->bytes}, place, file, &same, &err);
     if (same)
         return NULL;
     bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !place->folder;
-    place_clear (place);
+    object_clear (place);
     const failure_t *failure =
-        missing ? place_bucket (self, dfs) : place_must (self, dfs, place);
+        missing ? object_check_bucket (self, dfs) : object_require (self, dfs, place);
     if (missing && !failure)
         failure = &FAILURE_NO_KEY;
-    return failure ? failure : place_look (dfs, place, file);
+    return failure ? failure : object_load (dfs, place, file);
 }
 
 /* --- the object or bucket of the request --- */
 
-const failure_t *place_exists (const s3_t *self)
+const failure_t *object_check_exists (const s3_t *self)
 {
-    place_t place = {0};
-    const failure_t *failure = place_leads (self, self->bucket)
-                                   ? place_must (self, self->dfs, &place)
+    object_t place = {0};
+    const failure_t *failure = s3_bucket_is_visible (self, self->bucket)
+                                   ? object_require (self, self->dfs, &place)
                                    : &FAILURE_ACCESS_DENIED;
 
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }
 
-const failure_t *place_subject (const s3_t *self, place_t *place)
+const failure_t *object_read_subject (const s3_t *self, object_t *place)
 {
     dfs_error_t err = {0};
 
     if (self->key)
-        return place_read (self, self->dfs, place, NULL);
-    if (!place_leads (self, self->bucket))
+        return object_read (self, self->dfs, place, NULL);
+    if (!s3_bucket_is_visible (self, self->bucket))
         return &FAILURE_ACCESS_DENIED;
-    place->object = place_join (self, self->bucket, NULL);
+    place->object = s3_path_join (self, self->bucket, NULL);
     if (look_at (self->dfs, place->object, &place->st, &err) < 0)
-        return failure_of (&err, &FAILURE_NO_BUCKET);
-    return place->st.type == DFS_DIRECTORY ? place_look (self->dfs, place, NULL)
+        return failure_from_error (&err, &FAILURE_NO_BUCKET);
+    return place->st.type == DFS_DIRECTORY ? object_load (self->dfs, place, NULL)
                                            : &FAILURE_NO_BUCKET;
 }
 
-const failure_t *place_set (const s3_t *self, const char *name, const char *text,
+const failure_t *object_set_xattr (const s3_t *self, const char *name, const char *text,
                             unsigned status)
 {
-    place_t place = {0};
+    object_t place = {0};
     dfs_error_t err = {0};
-    const failure_t *failure = place_subject (self, &place);
+    const failure_t *failure = object_read_subject (self, &place);
 
-    if (!failure && attached_write_text (self->dfs, (dfs_at_t){place.st.inode, ""},
+    if (!failure && metadata_write_text (self->dfs, (dfs_at_t){place.st.inode, ""},
                                          name, text, &err) < 0)
-        failure = failure_of (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
+        failure = failure_from_error (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
     if (!failure)
-        reply_whole (self->request, status, NULL, "", 0);
-    place_clear (&place);
+        reply_send (self->request, status, NULL, "", 0);
+    object_clear (&place);
     return failure;
 }
 
-const failure_t *place_setting (const s3_t *self, const char *path, const char *name,
+const failure_t *object_get_setting (const s3_t *self, const char *path, const char *name,
                                 char **value)
 {
     dfs_error_t err = {0};
-    dfs_t *dfs = store_dfs (self->gateway->store, &err);
+    dfs_t *dfs = backend_dfs (self->gateway->store, &err);
 
     *value = NULL;
     if (dfs && dfs_setting_get (dfs, path, name, value, &err) == 0)
         return NULL;
-    const failure_t *failure = failure_of (&err, NULL);
+    const failure_t *failure = failure_from_error (&err, NULL);
     return failure && failure->status >= 500 ? failure : NULL; /* a bad path has none */
 }

@@ -33,7 +33,7 @@ static bool next_rule (char **text, cors_rule_t *rule)
     fields_free (rule->fields, rule->n);
     *rule = (cors_rule_t){0};
     const int n =
-        line && *line ? url_query (line, FIELDS_MAX, false, &rule->fields) : -1;
+        line && *line ? url_parse_query (line, FIELDS_MAX, false, &rule->fields) : -1;
     rule->n = n > 0 ? (size_t)n : 0;
     return n >= 0;
 }
@@ -117,8 +117,8 @@ static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *ori
 
 static const failure_t *apply_rules (s3_t *s3, const char *origin)
 {
-    char *path = place_join (s3, s3->bucket, NULL), *text;
-    const failure_t *failure = place_setting (s3, path, CORS_XATTR, &text);
+    char *path = s3_path_join (s3, s3->bucket, NULL), *text;
+    const failure_t *failure = object_get_setting (s3, path, CORS_XATTR, &text);
     cors_rule_t rule = {0};
     bool allowed = false;
 
@@ -143,7 +143,7 @@ const failure_t *cors_preflight (s3_t *s3)
 {
     const char *origin = head_field (s3->head, "origin");
 
-    request_operation (s3->request, "Preflight");
+    request_set_operation (s3->request, "Preflight");
     if (!origin || !head_field (s3->head, "access-control-request-method"))
         return &FAILURE_BAD_PREFLIGHT;
     reply_field (
@@ -152,7 +152,7 @@ const failure_t *cors_preflight (s3_t *s3)
     const failure_t *failure =
         s3->bucket ? apply_rules (s3, origin) : &FAILURE_CORS_DENIED;
     if (!failure)
-        reply_whole (s3->request, 200, NULL, "", 0);
+        reply_send (s3->request, 200, NULL, "", 0);
     return failure;
 }
 
@@ -210,7 +210,7 @@ static int read_element (const char *path, const char *text, void *arg)
     return -1;
 }
 
-char *cors_of_document (const char *text, size_t len, const failure_t **failure)
+char *cors_from_document (const char *text, size_t len, const failure_t **failure)
 {
     char *stored = NULL;
     size_t size;
@@ -233,11 +233,11 @@ const failure_t *s3_put_cors (s3_t *s3)
 {
     const failure_t *failure;
     size_t len;
-    char *text = body_slurp (s3, BODY_MAX, &len, &failure);
-    char *stored = text ? cors_of_document (text, len, &failure) : NULL;
+    char *text = body_read_all (s3, BODY_MAX, &len, &failure);
+    char *stored = text ? cors_from_document (text, len, &failure) : NULL;
 
     if (stored)
-        failure = place_set (s3, CORS_XATTR, stored, 200);
+        failure = object_set_xattr (s3, CORS_XATTR, stored, 200);
     free (text);
     free (stored);
     return failure;
@@ -245,7 +245,7 @@ const failure_t *s3_put_cors (s3_t *s3)
 
 const failure_t *s3_delete_cors (s3_t *s3)
 {
-    return place_set (s3, CORS_XATTR, "", 204);
+    return object_set_xattr (s3, CORS_XATTR, "", 204);
 }
 
 static void reply_rules (s3_t *s3, char *text)
@@ -253,7 +253,7 @@ static void reply_rules (s3_t *s3, char *text)
     xml_t *xml = xml_new ();
     cors_rule_t rule = {0};
 
-    xml_open (xml, "CORSConfiguration", XML_SPACE);
+    xml_open (xml, "CORSConfiguration", XML_S3_NAMESPACE);
     while (next_rule (&text, &rule)) {
         xml_open (xml, "CORSRule", NULL);
         for (int element = 0; element < ELEMENTS; element++)
@@ -268,20 +268,20 @@ static void reply_rules (s3_t *s3, char *text)
 const failure_t *s3_get_cors (s3_t *s3)
 {
     static const char *const name = CORS_XATTR;
-    place_t place = {0};
+    object_t place = {0};
     dfs_error_t err = {0};
     dfs_attr_t attr;
     char *text = NULL;
-    const failure_t *failure = place_subject (s3, &place);
+    const failure_t *failure = object_read_subject (s3, &place);
 
-    if (!failure && attached_read_texts (s3->dfs, (dfs_at_t){place.st.inode, ""}, &name,
+    if (!failure && metadata_read_texts (s3->dfs, (dfs_at_t){place.st.inode, ""}, &name,
                                          &text, 1, &attr, &err) < 0)
-        failure = failure_of (&err, &FAILURE_NO_BUCKET);
+        failure = failure_from_error (&err, &FAILURE_NO_BUCKET);
     if (!failure && !*text)
         failure = &FAILURE_NO_CORS;
     if (!failure)
         reply_rules (s3, text);
     free (text);
-    place_clear (&place);
+    object_clear (&place);
     return failure;
 }

@@ -15,6 +15,6 @@ const failure_t *cors_preflight (s3_t *s3);
 void cors_allow (s3_t *s3);
 /* Converts a CORSConfiguration to the stored form. Returns owned, or NULL with
  * *FAILURE. */
-char *cors_of_document (const char *text, size_t len, const failure_t **failure);
+char *cors_from_document (const char *text, size_t len, const failure_t **failure);
 
 #endif

@@ -49,13 +49,13 @@ static const setting_t *find (const char *name)
 const failure_t *s3_get_setting (s3_t *s3)
 {
     const setting_t *setting = find (s3->route->query);
-    const failure_t *failure = place_exists (s3);
+    const failure_t *failure = object_check_exists (s3);
 
     assert (setting);
     if (failure || setting->absent)
         return failure ? failure : setting->absent;
     xml_t *xml = xml_new ();
-    xml_open (xml, setting->element, XML_SPACE);
+    xml_open (xml, setting->element, XML_S3_NAMESPACE);
     xml_put (xml, setting->text, strlen (setting->text));
     xml_reply (s3->request, 200, &xml);
     return NULL;
@@ -63,9 +63,9 @@ const failure_t *s3_get_setting (s3_t *s3)
 
 const failure_t *s3_delete_setting (s3_t *s3)
 {
-    const failure_t *failure = place_exists (s3);
+    const failure_t *failure = object_check_exists (s3);
 
     if (!failure)
-        reply_whole (s3->request, 204, NULL, "", 0);
+        reply_send (s3->request, 204, NULL, "", 0);
     return failure;
 }
