@@ -19,8 +19,8 @@
 
 typedef struct apply {
     const link_tree_t *from, *to;
-    const link_options_t *options;
-    link_done_t *done;
+    const link_apply_options_t *options;
+    link_progress_t *done;
     atomic_ullong fetched;
     window_t window;
     size_t running;
@@ -115,7 +115,7 @@ static int set_attributes (dfs_t *dfs, const char *path, const link_change_t *ch
 static int make_special (const touch_t *self, dfs_error_t *err)
 {
     const link_tree_t *from = self->apply->from;
-    char *source = link_path (from->path, self->change->path);
+    char *source = link_path_join (from->path, self->change->path);
     dfs_attr_t attr;
     int rc = dfs_at_stat (from->dfs, (dfs_at_t){0, source}, false, &attr, err);
 
@@ -141,7 +141,7 @@ static int make_above (dfs_t *dfs, const char *path, dfs_error_t *err)
 static int remove_old (const touch_t *self, bool directory, dfs_error_t *err)
 {
     dfs_t *dfs = self->apply->to->dfs, *then = self->apply->options->then;
-    int rc = then ? link_remove (then, dfs, self->path, directory, err)
+    int rc = then ? precondition_remove (then, dfs, self->path, directory, err)
                   : dfs_unlink (dfs, self->path, directory, err);
 
     return rc == DFS_ENOENT ? 0 : rc;
@@ -152,8 +152,8 @@ static int change_xattrs (const touch_t *self, dfs_error_t *err)
     const link_tree_t *from = self->apply->from;
     const link_tree_t *base =
         self->change->act == LINK_MAKE ? NULL : self->apply->options->base;
-    char *source = link_path (from->path, self->change->path);
-    char *was = base ? link_path (base->path, self->change->path) : NULL;
+    char *source = link_path_join (from->path, self->change->path);
+    char *was = base ? link_path_join (base->path, self->change->path) : NULL;
     int rc = carry_xattrs (from->dfs, source, self->apply->to->dfs, self->path,
                            base ? base->dfs : NULL, was, err);
 
@@ -165,7 +165,7 @@ static int change_xattrs (const touch_t *self, dfs_error_t *err)
 static int change_attributes (const touch_t *self, dfs_error_t *err)
 {
     dfs_t *dfs = self->apply->to->dfs, *then = self->apply->options->then;
-    int rc = then ? link_unchanged (then, dfs, self->change, self->path, err) : 1;
+    int rc = then ? precondition_check_attributes (then, dfs, self->change, self->path, err) : 1;
 
     if (rc <= 0)
         return rc;
@@ -177,7 +177,7 @@ static int touch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     const touch_t *self = arg;
     const link_change_t *change = self->change;
-    const link_options_t *options = self->apply->options;
+    const link_apply_options_t *options = self->apply->options;
     int rc = 0;
 
     if (!change)
@@ -217,7 +217,7 @@ static void touch (apply_t *self, const link_change_t *change, const char *path)
     touch_t *touched = calloc (1, sizeof *touched);
 
     assert (touched);
-    *touched = (touch_t){self, change, link_path (self->to->path, path)};
+    *touched = (touch_t){self, change, link_path_join (self->to->path, path)};
     settle (self, CALLS);
     start (self, touch_run, touched, touch_done);
 }
@@ -246,7 +246,7 @@ static int batch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     batch_t *self = arg;
     dfs_t *then = self->apply->options->then;
-    int rc = then ? link_expect (then, self->items, self->n, err) : 0;
+    int rc = then ? precondition_guard_uploads (then, self->items, self->n, err) : 0;
 
     self->begun = rc == 0;
     return rc < 0 ? rc
@@ -308,8 +308,8 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
     }
     batch_t *self = *self_p;
     self->items[self->n++] =
-        (carry_item_t){.source = link_path (apply->from->path, change->path),
-                       .dest = link_path (apply->to->path, dest_of (change)),
+        (carry_item_t){.source = link_path_join (apply->from->path, change->path),
+                       .dest = link_path_join (apply->to->path, dest_of (change)),
                        .unsure = change->unsure,
                        .there = change->there && !apply->options->then};
     self->bytes += change->size;
@@ -344,7 +344,7 @@ static void copy_files (apply_t *self, const link_plan_t *plan)
 /* --- all of it --- */
 
 /* Names and attributes of ACT: of directories, or of everything else. */
-static void change_names (apply_t *self, const link_plan_t *plan, enum link_act act,
+static void change_names (apply_t *self, const link_plan_t *plan, enum link_action act,
                           bool directories)
 {
     for (size_t i = 0; i < plan->n_changes && !self->canceled; i++) {
@@ -359,7 +359,7 @@ static void change_names (apply_t *self, const link_plan_t *plan, enum link_act 
 static void protect (apply_t *self, const link_plan_t *plan)
 {
     for (size_t i = 0; i < plan->privates.n && !self->canceled; i++) {
-        char *path = link_path (self->to->path, plan->privates.paths[i]);
+        char *path = link_path_join (self->to->path, plan->privates.paths[i]);
         dfs_error_t why, err;
         if (dfs_share_private (self->to->dfs, path, true, &why) < 0 &&
             why.code != DFS_ENOENT) {
@@ -394,11 +394,11 @@ static void count (const link_plan_t *plan, const apply_t *self)
 }
 
 int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_t *plan,
-                const link_options_t *options, link_done_t *done, dfs_error_t *err)
+                const link_apply_options_t *options, link_progress_t *done, dfs_error_t *err)
 {
     apply_t self = {.from = from, .to = to, .options = options, .done = done};
 
-    *done = (link_done_t){0};
+    *done = (link_progress_t){0};
     window_init (&self.window);
     count (plan, &self);
     remove_gone (&self, plan, true);

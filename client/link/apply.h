@@ -13,7 +13,7 @@ typedef struct link_done {
     uint64_t fetched;            /* bytes that the other cluster was asked for */
     uint64_t removed;            /* names */
     uint64_t failed;
-} link_done_t;
+} link_progress_t;
 
 typedef struct link_options {
     bool remove;   /* what only the copy has */
@@ -28,15 +28,15 @@ typedef struct link_options {
     /* Before so many bytes are fetched; as in remote_copy.h. May be NULL. */
     void (*pace) (uint64_t bytes, const atomic_bool *cancel, void *arg);
     /* About ten times a second; non-zero ends it (DFS_ECANCELED). */
-    int (*progress) (const link_done_t *done, void *arg);
+    int (*progress) (const link_progress_t *done, void *arg);
     /* PATH, whole, could not be made so; the others go on. */
     void (*failed) (const char *path, const dfs_error_t *err, void *arg);
     void *arg;
-} link_options_t;
+} link_apply_options_t;
 
 /* Does what PLAN says to TO. Returns 0 when all of it is done, else the first failure.
  * *DONE tells how far it got. */
 int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_t *plan,
-                const link_options_t *options, link_done_t *done, dfs_error_t *err);
+                const link_apply_options_t *options, link_progress_t *done, dfs_error_t *err);
 
 #endif

@@ -45,7 +45,7 @@ static void pause_ns (uint64_t ns)
 
 static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
-    touched_t *self = arg;
+    change_tracker_t *self = arg;
 
     pthread_mutex_lock (&self->lock);
     self->late = self->late || self->live;
@@ -66,7 +66,7 @@ static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
     return atomic_load (&self->stop);
 }
 
-static void set_deaf (touched_t *self, bool deaf)
+static void set_deaf (change_tracker_t *self, bool deaf)
 {
     pthread_mutex_lock (&self->lock);
     self->deaf = deaf;
@@ -75,7 +75,7 @@ static void set_deaf (touched_t *self, bool deaf)
 
 static void *run (void *arg)
 {
-    touched_t *self = arg;
+    change_tracker_t *self = arg;
 
     while (!atomic_load (&self->stop)) {
         set_deaf (self, false);
@@ -91,9 +91,9 @@ static void *run (void *arg)
 
 /* --- who asks --- */
 
-touched_t *touched_new (dfs_t *dfs)
+change_tracker_t *change_tracker_new (dfs_t *dfs)
 {
-    touched_t *self = calloc (1, sizeof *self);
+    change_tracker_t *self = calloc (1, sizeof *self);
 
     assert (self);
     self->dfs = dfs;
@@ -106,9 +106,9 @@ touched_t *touched_new (dfs_t *dfs)
     return self;
 }
 
-void touched_destroy (touched_t **self_p)
+void change_tracker_destroy (change_tracker_t **self_p)
 {
-    touched_t *self = *self_p;
+    change_tracker_t *self = *self_p;
 
     if (!self)
         return;
@@ -125,9 +125,9 @@ void touched_destroy (touched_t **self_p)
     free (self);
 }
 
-bool touched_directory (const char *path, uint64_t inode, void *arg)
+bool change_tracker_note_directory (const char *path, uint64_t inode, void *arg)
 {
-    touched_t *self = arg;
+    change_tracker_t *self = arg;
     char *before = map_get (self->dirs, inode);
     bool same = before && strcmp (before, path) == 0;
 
@@ -140,12 +140,12 @@ bool touched_directory (const char *path, uint64_t inode, void *arg)
     return false;
 }
 
-uint64_t *touched_newest (touched_t *self)
+uint64_t *change_tracker_max_inode (change_tracker_t *self)
 {
     return &self->newest;
 }
 
-void touched_forget (touched_t *self)
+void change_tracker_invalidate (change_tracker_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->all = true;
@@ -153,7 +153,7 @@ void touched_forget (touched_t *self)
 }
 
 /* At first: whoever listens knows of all that comes after a comparison of the whole. */
-static void await_live (touched_t *self)
+static void await_live (change_tracker_t *self)
 {
     bool waits = true;
 
@@ -169,7 +169,7 @@ static void await_live (touched_t *self)
 /* All that was changed before has come here when this returns 0: brokers gather for a
  * moment, and send in one turn what is due and answers to what came before it. On a
  * busy machine the thread that listens may still have to run. */
-static int hear (touched_t *self, dfs_error_t *err)
+static int hear (change_tracker_t *self, dfs_error_t *err)
 {
     dfs_moment_t moment;
 
@@ -178,7 +178,7 @@ static int hear (touched_t *self, dfs_error_t *err)
     return rc < 0 ? rc : dfs_moment (self->dfs, "0s", &moment, err);
 }
 
-bool touched_late (touched_t *self)
+bool change_tracker_has_late_events (change_tracker_t *self)
 {
     pthread_mutex_lock (&self->lock);
     bool late = self->late;
@@ -188,7 +188,7 @@ bool touched_late (touched_t *self)
 
 /* How many inodes were told; what is told from now on may be of a later moment than the
  * one that is asked for next. False: anything may have changed. */
-static bool mark (touched_t *self, size_t *told)
+static bool mark (change_tracker_t *self, size_t *told)
 {
     pthread_mutex_lock (&self->lock);
     bool known = self->live && !self->all;
@@ -202,7 +202,7 @@ static bool mark (touched_t *self, size_t *told)
 
 /* What was told becomes *INODES, owned; behind the first MARK it is kept as well. False:
  * anything may have changed. */
-static bool take (touched_t *self, size_t mark, uint64_t **inodes, size_t *n)
+static bool take (change_tracker_t *self, size_t mark, uint64_t **inodes, size_t *n)
 {
     pthread_mutex_lock (&self->lock);
     bool known = self->live && !self->all;
@@ -239,7 +239,7 @@ static int by_path (const void *a, const void *b)
 /* Directories among INODES, and for each of the others that which it is in: ROWS, by their
  * paths. What is in no directory of the tree is not of it, or new with its directory. Of a file
  * that is newer than all that the tree had each name is new, and its directory was told. */
-static int find_dirs (touched_t *self, uint64_t *inodes, size_t n, found_t *rows,
+static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_t *rows,
                       size_t *found, dfs_error_t *err)
 {
     uint64_t *parents = calloc (n + 1, sizeof *parents);
@@ -303,7 +303,7 @@ static link_dir_t dir_of (const found_t *rows, size_t n, parents_changed_t *chan
 }
 
 /* ROWS, N of them, become DIRS, FOUND of them. */
-static int name_changes (touched_t *self, const found_t *rows, size_t n, link_dir_t *dirs,
+static int name_changes (change_tracker_t *self, const found_t *rows, size_t n, link_dir_t *dirs,
                          size_t found, dfs_error_t *err)
 {
     parents_changed_t *changed = calloc (found + 1, sizeof *changed);
@@ -328,7 +328,7 @@ static int name_changes (touched_t *self, const found_t *rows, size_t n, link_di
 }
 
 /* 1, and *DIRS are those that INODES tell of, N of them; 0: they are too many. */
-static int list_dirs (touched_t *self, uint64_t *inodes, size_t told, link_dir_t **dirs,
+static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t told, link_dir_t **dirs,
                       size_t *n, dfs_error_t *err)
 {
     found_t *rows = calloc (told + 1, sizeof *rows);
@@ -348,7 +348,7 @@ static int list_dirs (touched_t *self, uint64_t *inodes, size_t told, link_dir_t
     return rc < 0 ? rc : few;
 }
 
-int touched_take (touched_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
+int change_tracker_collect (change_tracker_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
                   dfs_error_t *err)
 {
     dfs_moment_t moment = {0};
@@ -382,7 +382,7 @@ int touched_take (touched_t *self, uint64_t *version, link_dir_t **dirs, size_t 
     *dirs = NULL;
     *n = 0;
     if (rc < 0)
-        touched_forget (self);
+        change_tracker_invalidate (self);
     map_destroy (&self->dirs, free);
     self->dirs = map_new (0);
     return rc;

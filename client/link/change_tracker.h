@@ -7,27 +7,27 @@
 
 #include "client/link/compare.h"
 
-typedef struct touched touched_t;
+typedef struct touched change_tracker_t;
 
 /* DFS must stay open for as long. */
-touched_t *touched_new (dfs_t *dfs);
-void touched_destroy (touched_t **self_p);
+change_tracker_t *change_tracker_new (dfs_t *dfs);
+void change_tracker_destroy (change_tracker_t **self_p);
 
 /* As link_scope_t wants it, with SELF as its ARG: PATH is directory INODE. */
-bool touched_directory (const char *path, uint64_t inode, void *self);
+bool change_tracker_note_directory (const char *path, uint64_t inode, void *self);
 /* Likewise: of each comparison. */
-uint64_t *touched_newest (touched_t *self);
+uint64_t *change_tracker_max_inode (change_tracker_t *self);
 /* What was taken last is not done: the whole is to be compared. */
-void touched_forget (touched_t *self);
+void change_tracker_invalidate (change_tracker_t *self);
 
 /* The directories in which something has changed since the last call and until *VERSION,
  * which is that of now: 1, and *DIRS is owned, N of them in the order of listings; for
  * link_dirs_free. 0: not all is known, the whole is to be compared, and tells of each
  * directory. What comes later is kept for the next call. */
-int touched_take (touched_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
+int change_tracker_collect (change_tracker_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
                   dfs_error_t *err);
 /* Something was told since, maybe of a change that the last call should have known: it
  * is to be called again even if the version is the same. */
-bool touched_late (touched_t *self);
+bool change_tracker_has_late_events (change_tracker_t *self);
 
 #endif

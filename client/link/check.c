@@ -5,16 +5,16 @@
 
 int link_check (const link_tree_t *from, const link_tree_t *to,
                 void (*differs) (const char *path, void *arg), void *arg,
-                link_checked_t *checked, dfs_error_t *err)
+                link_check_result_t *checked, dfs_error_t *err)
 {
     link_plan_t plan;
 
-    *checked = (link_checked_t){0};
+    *checked = (link_check_result_t){0};
     int rc = link_compare (from, to, &plan, err);
     if (rc < 0)
         return rc;
     checked->names = plan.there;
-    rc = link_settle (from, to, &plan, err);
+    rc = link_compare_content (from, to, &plan, err);
     for (size_t i = 0; rc == 0 && i < plan.n_gone; i++, checked->differs++)
         differs (plan.gone[i].path, arg);
     for (size_t i = 0; rc == 0 && i < plan.n_changes; i++) {

@@ -29,7 +29,7 @@ typedef struct comparison {
     const link_scope_t *scope;
     const char *top; /* of the directory that is compared, below that of the tree */
     bool recursive;
-    pull_t *there; /* what the copy has, and was not met; NULL: nothing */
+    list_stream_t *there; /* what the copy has, and was not met; NULL: nothing */
     later_t *later; /* directories that are compared with all below them */
     size_t n_later, later_cap;
     level_t *levels;
@@ -67,19 +67,19 @@ static bool is_own (const comparison_t *self, const char *path)
 }
 
 /* The next name of the copy, or NULL. */
-static const pulled_t *next_of (comparison_t *self)
+static const list_stream_entry_t *next_of (comparison_t *self)
 {
-    const pulled_t *next;
+    const list_stream_entry_t *next;
 
-    while ((next = self->there ? pull_peek (self->there) : NULL) &&
+    while ((next = self->there ? list_stream_peek (self->there) : NULL) &&
            is_own (self, next->path))
-        pull_next (self->there);
+        list_stream_next (self->there);
     return next;
 }
 
 static void step (comparison_t *self)
 {
-    pull_next (self->there);
+    list_stream_next (self->there);
     self->plan->there++;
 }
 
@@ -93,7 +93,7 @@ static bool is_below (const char *path, const char *top)
 
 /* --- the plan --- */
 
-static link_change_t change_of (enum link_act act, const char *path,
+static link_change_t change_of (enum link_action act, const char *path,
                                 const dfs_stat_t *st)
 {
     link_change_t change = {.act = act,
@@ -135,11 +135,11 @@ static void touch (comparison_t *self)
 static void drop_next (comparison_t *self, bool replaced)
 {
     link_plan_t *plan = self->plan;
-    const pulled_t *next = next_of (self);
+    const list_stream_entry_t *next = next_of (self);
     char *path = copy (next->path);
 
     plan->gone = grow (plan->gone, plan->n_gone, &self->gone_cap, sizeof *plan->gone);
-    plan->gone[plan->n_gone++] = (link_gone_t){path, next->type == DFS_DIRECTORY, replaced};
+    plan->gone[plan->n_gone++] = (link_removal_t){path, next->type == DFS_DIRECTORY, replaced};
     do {
         step (self);
         plan->removed++;
@@ -147,7 +147,7 @@ static void drop_next (comparison_t *self, bool replaced)
 }
 
 /* Of enum dfs_attr_fields. */
-static int difference (const pulled_t *there, const dfs_stat_t *st)
+static int difference (const list_stream_entry_t *there, const dfs_stat_t *st)
 {
     return (there->mode != st->mode ? DFS_ATTR_MODE : 0) |
            (there->uid != st->uid || there->gid != st->gid ? OWNER : 0) |
@@ -168,7 +168,7 @@ static void leave (comparison_t *self)
 }
 
 static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
-                   const list_extra_t *extra, const pulled_t *there)
+                   const list_extra_t *extra, const list_stream_entry_t *there)
 {
     if (extra->is_private && !(there && there->is_private))
         link_paths_add (&self->plan->privates, path);
@@ -190,7 +190,7 @@ static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
 /* The copy's names before PATH (NULL: all that are left) are gone on the other side. */
 static void pass (comparison_t *self, const char *path)
 {
-    const pulled_t *next;
+    const list_stream_entry_t *next;
 
     while ((next = next_of (self))) {
         if (path && path_order (next->path, path) >= 0)
@@ -207,7 +207,7 @@ static void pass (comparison_t *self, const char *path)
     }
 }
 
-static bool same_content (const comparison_t *self, const pulled_t *there,
+static bool same_content (const comparison_t *self, const list_stream_entry_t *there,
                           const dfs_stat_t *st)
 {
     if (self->scope->same && there->inode == st->inode && there->version == st->version)
@@ -221,7 +221,7 @@ static bool same_content (const comparison_t *self, const pulled_t *there,
 }
 
 /* A file or the like that both sides have. */
-static void compare_leaf (comparison_t *self, const char *path, const pulled_t *there,
+static void compare_leaf (comparison_t *self, const char *path, const list_stream_entry_t *there,
                           const dfs_stat_t *st, uint64_t xattrs)
 {
     bool content = same_content (self, there, st), other = xattrs != there->xattrs;
@@ -282,7 +282,7 @@ static int meet (comparison_t *self, const char *path, const dfs_stat_t *listed,
     while (self->depth > 1 &&
            !is_below (path, self->levels[self->depth - 1].change.path))
         leave (self);
-    const pulled_t *there = next_of (self);
+    const list_stream_entry_t *there = next_of (self);
     if (there && strcmp (there->path, path) != 0)
         there = NULL;
     if (there && there->type != st->type) {
@@ -312,7 +312,7 @@ static int meet_below (const char *path, const dfs_stat_t *st,
                        const list_extra_t *extra, void *arg)
 {
     comparison_t *self = arg;
-    char *whole = link_path (self->top, path);
+    char *whole = link_path_join (self->top, path);
     int rc = meet (self, whole, st, extra);
 
     free (whole);
@@ -337,8 +337,8 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
                         dfs_error_t *err)
 {
     const char *top = dir->path;
-    char *source = link_path (from->path, top), *dest = link_path (to->path, top);
-    pull_what_t what = {self->recursive, dir->names, dir->n};
+    char *source = link_path_join (from->path, top), *dest = link_path_join (to->path, top);
+    list_stream_query_t what = {self->recursive, dir->names, dir->n};
     dfs_stat_t st = {0}, there = {0};
     list_extra_t its = {0}, had = {0};
     int rc = look (from->dfs, source, &st, &its, err);
@@ -348,16 +348,16 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
 
     self->top = top;
     if (found == 0)
-        self->there = pull_new (to->dfs, dest, top, &what, &there, &had);
+        self->there = list_stream_open (to->dfs, dest, top, &what, &there, &had);
     else if (found == DFS_ENOENT) {
         self->recursive = true;
-        what = (pull_what_t){.recursive = true};
+        what = (list_stream_query_t){.recursive = true};
     } else
         rc = found;
     if (rc == 0)
         rc = meet (self, top, &st, &its);
     if (rc == 0)
-        rc = pull_list (from->dfs, source, &what, meet_below, self, err);
+        rc = list_stream_each (from->dfs, source, &what, meet_below, self, err);
     if (rc == DFS_EPERM && its.denied && *top)
         rc = 0;
     if (rc == 0)
@@ -367,7 +367,7 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
             link_change_clear (&self->levels[--self->depth].change);
         else
             leave (self);
-    int listed = pull_end (&self->there, rc < 0 ? NULL : err);
+    int listed = list_stream_close (&self->there, rc < 0 ? NULL : err);
     dfs_stat_clear (&st);
     dfs_stat_clear (&there);
     free (source);

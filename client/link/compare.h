@@ -8,14 +8,14 @@
 #include "client/lib/dfs.h"
 #include "client/lib/namespace/list.h"
 
-enum link_act {
+enum link_action {
     LINK_MAKE,      /* a directory, symlink or special file */
     LINK_FILE,      /* content and attributes */
     LINK_ATTRIBUTES /* only these; of directories after all that is done in them */
 };
 
 typedef struct link_change {
-    enum link_act act;
+    enum link_action act;
     enum dfs_type type;
     bool there;  /* there is a file or symlink with this name */
     bool unsure; /* which may be the same: its contents must be looked at */
@@ -35,7 +35,7 @@ typedef struct link_gone {
     char *path;
     bool directory;
     bool replaced; /* something of another type comes in its place */
-} link_gone_t;
+} link_removal_t;
 
 typedef struct link_paths {
     char **paths; /* below the top */
@@ -45,7 +45,7 @@ typedef struct link_paths {
 typedef struct link_plan {
     link_change_t *changes; /* directories before what is in them */
     size_t n_changes;
-    link_gone_t *gone; /* trees and files that only the copy has */
+    link_removal_t *gone; /* trees and files that only the copy has */
     size_t n_gone;
     link_paths_t privates; /* directories that are private only at the source */
     link_paths_t omitted;  /* directories that cannot be read at the source; the copy

@@ -14,8 +14,8 @@ static int look (const link_tree_t *from, const link_tree_t *to, link_change_t *
     carry_item_t items[CARRY_FILES] = {{0}};
 
     for (size_t i = 0; i < n; i++) {
-        items[i].source = link_path (from->path, changes[i]->path);
-        items[i].dest = link_path (to->path, changes[i]->path);
+        items[i].source = link_path_join (from->path, changes[i]->path);
+        items[i].dest = link_path_join (to->path, changes[i]->path);
         items[i].unsure = true;
     }
     int rc = carry_files (from->dfs, to->dfs, items, n, &options, err);
@@ -36,7 +36,7 @@ static bool is_nothing (const link_change_t *change, void *arg)
     return change->act == LINK_ATTRIBUTES && !change->set && !change->xattrs;
 }
 
-int link_settle (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
+int link_compare_content (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
                  dfs_error_t *err)
 {
     link_change_t *unsure[CARRY_FILES];

@@ -7,7 +7,7 @@
 
 /* PLAN, which makes TO like FROM, loses the files that are unsure and the same: their bytes
  * are only cut or kept in another way. */
-int link_settle (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
+int link_compare_content (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
                  dfs_error_t *err);
 
 #endif

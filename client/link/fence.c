@@ -13,7 +13,7 @@
 #include "msgs/config/cluster.h"
 
 /* From now on PATH there is changed at OWN, and says so. Its dfs-link leaves it alone. */
-static int mark (dfs_t *there, tree_t *its, const tree_t *tree, const cluster_t *own,
+static int mark (dfs_t *there, mirror_record_t *its, const mirror_record_t *tree, const cluster_t *own,
                  dfs_error_t *err)
 {
     char *home = NULL, id[33];
@@ -25,24 +25,24 @@ static int mark (dfs_t *there, tree_t *its, const tree_t *tree, const cluster_t 
     if (rc < 0)
         return rc;
     digest_hex (own->id, 16, id);
-    tree_set (&its->path, tree->source);
-    tree_set (&its->cluster, own->name);
-    tree_set (&its->source, tree->path);
-    tree_set (&its->id, id);
-    tree_set (&its->trouble, NULL);
+    mirror_record_set_text (&its->path, tree->source);
+    mirror_record_set_text (&its->cluster, own->name);
+    mirror_record_set_text (&its->source, tree->path);
+    mirror_record_set_text (&its->id, id);
+    mirror_record_set_text (&its->trouble, NULL);
     its->home = its->lost = false;
     its->late = true;
     its->version = its->whole = its->time_ns = 0;
-    return tree_save (there, its, err);
+    return mirror_record_save (there, its, err);
 }
 
 /* It follows already, or what is at that path comes from somewhere else. */
-static bool is_settled (const tree_t *its)
+static bool is_settled (const mirror_record_t *its)
 {
     return its->record && !its->home;
 }
 
-static int note (tree_t *tree, void *arg, dfs_error_t *err)
+static int note (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     const char *trouble = arg;
 
@@ -50,21 +50,21 @@ static int note (tree_t *tree, void *arg, dfs_error_t *err)
         return fail (err, DFS_ENOENT,
                      "the former primary already knows about the takeover");
     tree->lost = trouble != NULL;
-    tree_set (&tree->trouble, trouble);
+    mirror_record_set_text (&tree->trouble, trouble);
     return 0;
 }
 
 /* Negative: to be tried again. */
-static int tell (dfs_t *here, dfs_t *there, const tree_t *tree, const cluster_t *own,
+static int tell (dfs_t *here, dfs_t *there, const mirror_record_t *tree, const cluster_t *own,
                  dfs_error_t *err)
 {
     char trouble[256];
-    tree_t its = {0};
-    int rc = tree_load (there, tree->source, &its, err);
+    mirror_record_t its = {0};
+    int rc = mirror_record_load (there, tree->source, &its, err);
 
     if (rc == DFS_ENOENT || (rc == 0 && !is_settled (&its)))
         rc = mark (there, &its, tree, own, err);
-    tree_clear (&its);
+    mirror_record_clear (&its);
     if (rc == DFS_ENOENT) /* there is no such directory any more */
         rc = 0;
     if (rc < 0 && rc != DFS_EPERM)
@@ -75,15 +75,15 @@ static int tell (dfs_t *here, dfs_t *there, const tree_t *tree, const cluster_t 
               tree->cluster);
     if (rc == DFS_EPERM && tree->trouble && strcmp (tree->trouble, trouble) == 0)
         return rc;
-    int noted = tree_change (here, tree->path, note, rc < 0 ? trouble : NULL, err);
+    int noted = mirror_record_update (here, tree->path, note, rc < 0 ? trouble : NULL, err);
     return noted < 0 ? noted : rc;
 }
 
-void late_look (dfs_t *here, const tree_t *tree, const char *config)
+void fence_old_primary (dfs_t *here, const mirror_record_t *tree, const char *config)
 {
     const dfs_options_t options = {0};
     dfs_error_t err = {0};
-    dfs_t *there = known_open (config, tree->cluster, &options, &err);
+    dfs_t *there = remote_clusters_open (config, tree->cluster, &options, &err);
     cluster_t *own = there ? cluster_load_client (config, &err) : NULL;
     char path[300];
 

@@ -9,6 +9,6 @@
 
 /* TREE of HERE was taken over without its old home, which is told that if it answers; TREE is
  * not `lost` any more then. CONFIG is the path of the own cluster.cfg. */
-void late_look (dfs_t *here, const tree_t *tree, const char *config);
+void fence_old_primary (dfs_t *here, const mirror_record_t *tree, const char *config);
 
 #endif

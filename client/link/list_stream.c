@@ -16,18 +16,18 @@
 struct pull {
     dfs_t *dfs;
     const char *path, *top;
-    pull_what_t what;
+    list_stream_query_t what;
     pthread_t thread;
     pthread_mutex_t lock; /* of what follows */
     pthread_cond_t room, names;
-    pulled_t all[AHEAD];
+    list_stream_entry_t all[AHEAD];
     size_t from, to; /* read and written so far; their place is modulo AHEAD */
     bool listed, unwanted;
     int code;
     dfs_error_t err;
 };
 
-char *link_path (const char *dir, const char *name)
+char *link_path_join (const char *dir, const char *name)
 {
     bool slash = *dir && *name && strcmp (dir, "/") != 0;
     char *path = NULL;
@@ -48,7 +48,7 @@ static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t 
 
     assert (st && extra && n <= ASKED);
     for (size_t i = 0; i < n; i++) {
-        paths[i] = link_path (path, names[i]);
+        paths[i] = link_path_join (path, names[i]);
         codes[i] = DFS_EUNAVAIL;
     }
     stat_hashed (dfs, paths, n, false, st, extra, codes, err);
@@ -65,7 +65,7 @@ static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t 
     return rc;
 }
 
-int pull_list (dfs_t *dfs, const char *path, const pull_what_t *what,
+int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *what,
                list_hashed_f *each, void *arg, dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = what->recursive};
@@ -79,11 +79,11 @@ int pull_list (dfs_t *dfs, const char *path, const pull_what_t *what,
     return rc;
 }
 
-static void pulled_clear (pulled_t *entry)
+static void pulled_clear (list_stream_entry_t *entry)
 {
     free (entry->path);
     free (entry->target);
-    *entry = (pulled_t){0};
+    *entry = (list_stream_entry_t){0};
 }
 
 /* --- the thread --- */
@@ -91,8 +91,8 @@ static void pulled_clear (pulled_t *entry)
 static int add (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
                 void *arg)
 {
-    pull_t *self = arg;
-    pulled_t entry = {.path = link_path (self->top, path),
+    list_stream_t *self = arg;
+    list_stream_entry_t entry = {.path = link_path_join (self->top, path),
                       .target = st->target ? strdup (st->target) : NULL,
                       .type = st->type,
                       .mode = list_copy_mode (st, extra),
@@ -123,9 +123,9 @@ static int add (const char *path, const dfs_stat_t *st, const list_extra_t *extr
 
 static void *run (void *arg)
 {
-    pull_t *self = arg;
+    list_stream_t *self = arg;
     dfs_error_t err = {0};
-    int rc = pull_list (self->dfs, self->path, &self->what, add, self, &err);
+    int rc = list_stream_each (self->dfs, self->path, &self->what, add, self, &err);
 
     pthread_mutex_lock (&self->lock);
     self->listed = true;
@@ -138,11 +138,11 @@ static void *run (void *arg)
 
 /* --- who reads --- */
 
-pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
-                  const pull_what_t *what, const dfs_stat_t *st,
+list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
+                  const list_stream_query_t *what, const dfs_stat_t *st,
                   const list_extra_t *extra)
 {
-    pull_t *self = calloc (1, sizeof *self);
+    list_stream_t *self = calloc (1, sizeof *self);
 
     assert (self);
     self->dfs = dfs;
@@ -159,17 +159,17 @@ pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
     return self;
 }
 
-const pulled_t *pull_peek (pull_t *self)
+const list_stream_entry_t *list_stream_peek (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
     while (self->from == self->to && !self->listed)
         pthread_cond_wait (&self->names, &self->lock);
-    const pulled_t *next = self->from < self->to ? &self->all[self->from % AHEAD] : NULL;
+    const list_stream_entry_t *next = self->from < self->to ? &self->all[self->from % AHEAD] : NULL;
     pthread_mutex_unlock (&self->lock);
     return next;
 }
 
-void pull_next (pull_t *self)
+void list_stream_next (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
     pulled_clear (&self->all[self->from++ % AHEAD]);
@@ -177,9 +177,9 @@ void pull_next (pull_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
-int pull_end (pull_t **self_p, dfs_error_t *err)
+int list_stream_close (list_stream_t **self_p, dfs_error_t *err)
 {
-    pull_t *self = *self_p;
+    list_stream_t *self = *self_p;
 
     if (!self)
         return 0;

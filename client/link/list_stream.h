@@ -6,7 +6,7 @@
 
 #include "client/lib/namespace/list.h"
 
-typedef struct pull pull_t;
+typedef struct pull list_stream_t;
 
 /* A name of the tree. */
 typedef struct pulled {
@@ -17,7 +17,7 @@ typedef struct pulled {
     uint64_t xattrs; /* as client/lib/namespace/list.h has it */
     uint8_t tree[32];
     bool has_tree, is_private;
-} pulled_t;
+} list_stream_entry_t;
 
 /* What is listed: all that is in a directory, with RECURSIVE below it as well; or, where
  * NAMES is not NULL, only these N. */
@@ -25,26 +25,26 @@ typedef struct pull_what {
     bool recursive;
     char *const *names;
     size_t n;
-} pull_what_t;
+} list_stream_query_t;
 
 /* As list_hashed. */
-int pull_list (dfs_t *dfs, const char *path, const pull_what_t *what,
+int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *what,
                list_hashed_f *each, void *arg, dfs_error_t *err);
 
 /* Directory PATH of DFS, which is called TOP in the tree and has the attributes ST and
- * EXTRA: first itself, then WHAT is in it. What is borrowed must stay until pull_end.
+ * EXTRA: first itself, then WHAT is in it. What is borrowed must stay until list_stream_close.
  */
-pull_t *pull_new (dfs_t *dfs, const char *path, const char *top,
-                  const pull_what_t *what, const dfs_stat_t *st,
+list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
+                  const list_stream_query_t *what, const dfs_stat_t *st,
                   const list_extra_t *extra);
-/* The next one, borrowed until pull_next; NULL at the end, and after a failure. */
-const pulled_t *pull_peek (pull_t *self);
-void pull_next (pull_t *self);
+/* The next one, borrowed until list_stream_next; NULL at the end, and after a failure. */
+const list_stream_entry_t *list_stream_peek (list_stream_t *self);
+void list_stream_next (list_stream_t *self);
 /* Ends it, also before its end. Returns what was wrong with the listing, or 0. NULL is
  * fine. */
-int pull_end (pull_t **self_p, dfs_error_t *err);
+int list_stream_close (list_stream_t **self_p, dfs_error_t *err);
 
 /* DIR + "/" + NAME; one of them may be "", and DIR "/". Returns owned. */
-char *link_path (const char *dir, const char *name);
+char *link_path_join (const char *dir, const char *name);
 
 #endif

@@ -37,7 +37,7 @@ typedef struct links {
     const char *user;
     pthread_t thread;
     atomic_bool stop;
-    follower_t **all;
+    mirror_sync_t **all;
     size_t n;
     char trouble[508]; /* why the trees are not known, as the log has it */
 } links_t;
@@ -45,7 +45,7 @@ typedef struct links {
 static bool is_followed (const links_t *self, const char *path)
 {
     for (size_t i = 0; i < self->n; i++)
-        if (strcmp (follower_path (self->all[i]), path) == 0)
+        if (strcmp (mirror_sync_path (self->all[i]), path) == 0)
             return true;
     return false;
 }
@@ -55,8 +55,8 @@ static void forget_ended (links_t *self)
     size_t left = 0;
 
     for (size_t i = 0; i < self->n; i++)
-        if (follower_has_ended (self->all[i]))
-            follower_destroy (&self->all[i]);
+        if (mirror_sync_has_ended (self->all[i]))
+            mirror_sync_destroy (&self->all[i]);
         else
             self->all[left++] = self->all[i];
     self->n = left;
@@ -66,33 +66,33 @@ static void look (links_t *self, dfs_t **dfs)
 {
     const dfs_options_t options = {.config = self->cluster->path, .user = self->user};
     dfs_error_t err = {0};
-    trees_t trees = {0};
+    mirror_records_t trees = {0};
     char path[300], source[300];
 
     forget_ended (self);
     if (!*dfs)
         *dfs = dfs_open (&options, &err);
-    if (*dfs && trees_load (*dfs, &trees, &err) >= 0)
+    if (*dfs && mirror_records_load (*dfs, &trees, &err) >= 0)
         *self->trouble = 0;
     else if (strcmp (self->trouble, err.text) != 0) {
         snprintf (self->trouble, sizeof self->trouble, "%s", err.text);
         log_warn ("no_trees", "err=\"%s\"", err.text);
     }
     for (size_t i = 0; i < trees.n; i++) {
-        const tree_t *tree = &trees.all[i];
+        const mirror_record_t *tree = &trees.all[i];
         if ((tree->home && !tree->lost) || tree->late || is_followed (self, tree->path))
             continue;
         self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
         assert (self->all);
         self->all[self->n] =
-            follower_new (self->cluster->path, self->user, tree->path, &err);
+            mirror_sync_new (self->cluster->path, self->user, tree->path, &err);
         if (self->all[self->n])
             log_info (tree->home ? "looks_for_old_home" : "follows", "path=%s home=%s:%s",
                       log_quote (path, sizeof path, tree->path), tree->cluster,
                       log_quote (source, sizeof source, tree->source));
         self->n += self->all[self->n] != NULL;
     }
-    trees_clear (&trees);
+    mirror_records_clear (&trees);
 }
 
 static void *run (void *arg)
@@ -107,9 +107,9 @@ static void *run (void *arg)
             nanosleep (&(struct timespec){.tv_nsec = 50 * MS}, NULL);
     }
     for (size_t i = 0; i < self->n; i++)
-        follower_stop (self->all[i]); /* each may wait for a line that is down */
+        mirror_sync_stop (self->all[i]); /* each may wait for a line that is down */
     for (size_t i = 0; i < self->n; i++)
-        follower_destroy (&self->all[i]);
+        mirror_sync_destroy (&self->all[i]);
     free (self->all);
     dfs_close (&dfs);
     return NULL;

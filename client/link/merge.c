@@ -200,7 +200,7 @@ static void drop (merge_t *self, const char *path, bool replaced)
     link_plan_t *out = self->out;
 
     out->gone = one_more (out->gone, out->n_gone, sizeof *out->gone);
-    out->gone[out->n_gone++] = (link_gone_t){.path = copy (path), .replaced = replaced};
+    out->gone[out->n_gone++] = (link_removal_t){.path = copy (path), .replaced = replaced};
 }
 
 /* "a/report.odt": "a/report (from b, 2026-12-24 14.05).odt", by the time of the file, so
@@ -381,7 +381,7 @@ static void merge_change (merge_t *self, const link_change_t *change)
 
 /* Something else has the name PATH of TOP here, and they changed no more than the attributes
  * of what had it: these are no reason to keep that. */
-static bool is_in_vain (const merge_t *self, const link_gone_t *top, const char *path)
+static bool is_in_vain (const merge_t *self, const link_removal_t *top, const char *path)
 {
     const link_change_t *their = their_change (self, path);
 
@@ -391,7 +391,7 @@ static bool is_in_vain (const merge_t *self, const link_gone_t *top, const char 
 
 /* TOP is gone here: there goes what they left as it was, and no directory of what they
  * changed. */
-static void merge_gone (merge_t *self, const link_gone_t *top)
+static void merge_gone (merge_t *self, const link_removal_t *top)
 {
     const link_names_t *base = self->base;
 
@@ -443,7 +443,7 @@ static int keep (const char *path, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-int link_names (const link_tree_t *tree, link_names_t *names, dfs_error_t *err)
+int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = true, .brief = true};
     int rc;

@@ -7,7 +7,7 @@
 #include "client/link/compare.h"
 
 /* Names of the tree as both had it, by path_order. */
-typedef struct link_names {
+typedef struct link_names_load {
     char **paths;
     size_t n;
 } link_names_t;
@@ -24,7 +24,7 @@ void link_merge (const link_names_t *base, const link_plan_t *mine,
 void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs);
 
 /* All of TREE, without the top. */
-int link_names (const link_tree_t *tree, link_names_t *names, dfs_error_t *err);
+int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err);
 void link_names_clear (link_names_t *names);
 
 #endif

@@ -19,8 +19,8 @@ static const struct {
     size_t offset;
     bool text;
 } fields[] = {
-#define TEXT(name)   {#name, offsetof (tree_t, name), true}
-#define NUMBER(name) {#name, offsetof (tree_t, name), false}
+#define TEXT(name)   {#name, offsetof (mirror_record_t, name), true}
+#define NUMBER(name) {#name, offsetof (mirror_record_t, name), false}
     TEXT (path),         TEXT (cluster),      TEXT (source),    TEXT (hours),
     TEXT (trouble),      TEXT (id),           NUMBER (version), NUMBER (time_ns),
     NUMBER (bandwidth),  NUMBER (remove_max), NUMBER (seen_ns), NUMBER (files_left),
@@ -33,7 +33,7 @@ static const struct {
     const char *key;
     size_t offset;
 } flags[] = {
-#define FLAG(name) {#name, offsetof (tree_t, name)}
+#define FLAG(name) {#name, offsetof (mirror_record_t, name)}
     FLAG (home),
     FLAG (spread),
     FLAG (lost),
@@ -42,22 +42,22 @@ static const struct {
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 
-static char **text_at (tree_t *tree, size_t i)
+static char **text_at (mirror_record_t *tree, size_t i)
 {
     return (char **)(void *)((char *)tree + fields[i].offset);
 }
 
-static uint64_t *number_at (tree_t *tree, size_t i)
+static uint64_t *number_at (mirror_record_t *tree, size_t i)
 {
     return (uint64_t *)(void *)((char *)tree + fields[i].offset);
 }
 
-static bool *flag_at (tree_t *tree, size_t i)
+static bool *flag_at (mirror_record_t *tree, size_t i)
 {
     return (bool *)(void *)((char *)tree + flags[i].offset);
 }
 
-void tree_set (char **field, const char *text)
+void mirror_record_set_text (char **field, const char *text)
 {
     char *copy = text ? strdup (text) : NULL;
 
@@ -66,12 +66,12 @@ void tree_set (char **field, const char *text)
     *field = copy;
 }
 
-void tree_clear (tree_t *tree)
+void mirror_record_clear (mirror_record_t *tree)
 {
     for (size_t i = 0; i < N_FIELDS; i++)
         if (fields[i].text)
             free (*text_at (tree, i));
-    *tree = (tree_t){0};
+    *tree = (mirror_record_t){0};
 }
 
 /* Names need be no UTF-8, which JSON is: those are hexadecimal digits. */
@@ -95,18 +95,18 @@ static void take_text (char **field, const json_t *value)
     const char *hex = json_string_value (json_object_get (value, "hex"));
 
     if (json_is_string (value))
-        tree_set (field, json_string_value (value));
+        mirror_record_set_text (field, json_string_value (value));
     if (!hex)
         return;
     size_t len = strlen (hex) / 2;
     char *text = calloc (1, len + 1);
     assert (text);
     if (digest_unhex (hex, (uint8_t *)text, len) == 0)
-        tree_set (field, text);
+        mirror_record_set_text (field, text);
     free (text);
 }
 
-static int parse (const char *text, size_t len, tree_t *tree, dfs_error_t *err)
+static int parse (const char *text, size_t len, mirror_record_t *tree, dfs_error_t *err)
 {
     json_t *o = json_loadb (text, len, 0, NULL);
 
@@ -125,7 +125,7 @@ static int parse (const char *text, size_t len, tree_t *tree, dfs_error_t *err)
                : fail (err, DFS_EDAMAGED, "malformed mirror record");
 }
 
-static char *print (tree_t *tree)
+static char *print (mirror_record_t *tree)
 {
     json_t *o = json_object ();
 
@@ -146,39 +146,39 @@ static char *print (tree_t *tree)
 
 /* --- in the cluster --- */
 
-char *tree_file (const char *path)
+char *mirror_record_file (const char *path)
 {
     uint8_t digest[32];
     char hex[65], *file = NULL;
 
     digest_sha256 (path, strlen (path), digest);
     digest_hex (digest, 16, hex);
-    if (asprintf (&file, TREES_DIR "/%s", hex) < 0)
+    if (asprintf (&file, MIRROR_RECORD_DIR "/%s", hex) < 0)
         abort ();
     return file;
 }
 
-static int load_file (dfs_t *dfs, const char *file, tree_t *tree, dfs_error_t *err)
+static int load_file (dfs_t *dfs, const char *file, mirror_record_t *tree, dfs_error_t *err)
 {
     dfs_get_item_t item = {.source = file, .length = UINT64_MAX};
     dfs_error_t why = {0};
     void *text = NULL;
     int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, &why);
 
-    *tree = (tree_t){0};
+    *tree = (mirror_record_t){0};
     if (rc == 0)
         rc = parse (text, item.size, tree, &why);
     free (text);
     tree->record = item.version;
     if (rc == 0)
         return 0;
-    tree_clear (tree);
+    mirror_record_clear (tree);
     return fail (err, rc, "%s: %s", file, why.text);
 }
 
-int tree_load (dfs_t *dfs, const char *path, tree_t *tree, dfs_error_t *err)
+int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *tree, dfs_error_t *err)
 {
-    char *file = tree_file (path);
+    char *file = mirror_record_file (path);
     int rc = load_file (dfs, file, tree, err);
 
     free (file);
@@ -188,9 +188,9 @@ int tree_load (dfs_t *dfs, const char *path, tree_t *tree, dfs_error_t *err)
                : rc;
 }
 
-int tree_save (dfs_t *dfs, tree_t *tree, dfs_error_t *err)
+int mirror_record_save (dfs_t *dfs, mirror_record_t *tree, dfs_error_t *err)
 {
-    char *file = tree_file (tree->path), *text = print (tree);
+    char *file = mirror_record_file (tree->path), *text = print (tree);
     dfs_put_item_t item = {
         .dest = file, .mode = 0644, .mtime_ns = UINT64_MAX, .if_version = tree->record};
     const dfs_put_options_t options = {
@@ -204,33 +204,33 @@ int tree_save (dfs_t *dfs, tree_t *tree, dfs_error_t *err)
     return rc;
 }
 
-int tree_forget (dfs_t *dfs, const char *path, dfs_error_t *err)
+int mirror_record_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    char *file = tree_file (path);
+    char *file = mirror_record_file (path);
     int rc = dfs_unlink (dfs, file, false, err);
 
     free (file);
     return rc;
 }
 
-int tree_change (dfs_t *dfs, const char *path,
-                 int (*change) (tree_t *tree, void *arg, dfs_error_t *err), void *arg,
+int mirror_record_update (dfs_t *dfs, const char *path,
+                 int (*change) (mirror_record_t *tree, void *arg, dfs_error_t *err), void *arg,
                  dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
 
-    for (int i = 0; i < TREE_TRIES && rc == DFS_ECONFLICT; i++) {
-        tree_t tree;
-        rc = tree_load (dfs, path, &tree, err);
+    for (int i = 0; i < MIRROR_RECORD_TRIES && rc == DFS_ECONFLICT; i++) {
+        mirror_record_t tree;
+        rc = mirror_record_load (dfs, path, &tree, err);
         if (rc < 0)
             return rc;
         rc = change (&tree, arg, err);
         if (rc < 0) {
-            tree_clear (&tree);
+            mirror_record_clear (&tree);
             return rc;
         }
-        rc = tree_save (dfs, &tree, err);
-        tree_clear (&tree);
+        rc = mirror_record_save (dfs, &tree, err);
+        mirror_record_clear (&tree);
     }
     return rc;
 }
@@ -248,22 +248,22 @@ static int keep (const char *name, const dfs_stat_t *st, void *arg)
         return 0;
     names->all = realloc (names->all, (names->n + 1) * sizeof *names->all);
     assert (names->all);
-    if (asprintf (&names->all[names->n++], TREES_DIR "/%s", name) < 0)
+    if (asprintf (&names->all[names->n++], MIRROR_RECORD_DIR "/%s", name) < 0)
         abort ();
     return 0;
 }
 
 static int by_path (const void *a, const void *b)
 {
-    return strcmp (((const tree_t *)a)->path, ((const tree_t *)b)->path);
+    return strcmp (((const mirror_record_t *)a)->path, ((const mirror_record_t *)b)->path);
 }
 
-int trees_load (dfs_t *dfs, trees_t *trees, dfs_error_t *err)
+int mirror_records_load (dfs_t *dfs, mirror_records_t *trees, dfs_error_t *err)
 {
     names_t names = {0};
-    int rc = dfs_list (dfs, TREES_DIR, NULL, keep, &names, err);
+    int rc = dfs_list (dfs, MIRROR_RECORD_DIR, NULL, keep, &names, err);
 
-    *trees = (trees_t){0};
+    *trees = (mirror_records_t){0};
     if (rc == DFS_ENOENT) /* there was never one */
         return 0;
     trees->all = calloc (names.n + 1, sizeof *trees->all);
@@ -281,14 +281,14 @@ int trees_load (dfs_t *dfs, trees_t *trees, dfs_error_t *err)
     if (trees->n > 1)
         qsort (trees->all, trees->n, sizeof *trees->all, by_path);
     if (rc < 0)
-        trees_clear (trees);
+        mirror_records_clear (trees);
     return rc;
 }
 
-void trees_clear (trees_t *trees)
+void mirror_records_clear (mirror_records_t *trees)
 {
     for (size_t i = 0; i < trees->n; i++)
-        tree_clear (&trees->all[i]);
+        mirror_record_clear (&trees->all[i]);
     free (trees->all);
-    *trees = (trees_t){0};
+    *trees = (mirror_records_t){0};
 }

@@ -6,7 +6,7 @@
 
 #include "client/lib/dfs.h"
 
-#define TREES_DIR "/.dfs/trees"
+#define MIRROR_RECORD_DIR "/.dfs/trees"
 
 typedef struct tree {
     char *path;    /* here */
@@ -31,33 +31,33 @@ typedef struct tree {
     uint64_t omitted; /* directories that it may not read at the primary */
     char *trouble; /* why it gets nowhere, or NULL */
     uint64_t record; /* version of the file; 0: there is none */
-} tree_t;
+} mirror_record_t;
 
 typedef struct trees {
-    tree_t *all; /* by their paths */
+    mirror_record_t *all; /* by their paths */
     size_t n;
-} trees_t;
+} mirror_records_t;
 
-int trees_load (dfs_t *dfs, trees_t *trees, dfs_error_t *err);
-void trees_clear (trees_t *trees);
+int mirror_records_load (dfs_t *dfs, mirror_records_t *trees, dfs_error_t *err);
+void mirror_records_clear (mirror_records_t *trees);
 
 /* DFS_ENOENT: nothing is said of PATH. */
-int tree_load (dfs_t *dfs, const char *path, tree_t *tree, dfs_error_t *err);
-#define TREE_TRIES 20 /* to change one that others change at the same time */
+int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *tree, dfs_error_t *err);
+#define MIRROR_RECORD_TRIES 20 /* to change one that others change at the same time */
 /* DFS_ECONFLICT or DFS_EEXIST: somebody else has changed it since it was loaded. */
-int tree_save (dfs_t *dfs, tree_t *tree, dfs_error_t *err);
-int tree_forget (dfs_t *dfs, const char *path, dfs_error_t *err);
-void tree_clear (tree_t *tree);
+int mirror_record_save (dfs_t *dfs, mirror_record_t *tree, dfs_error_t *err);
+int mirror_record_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
+void mirror_record_clear (mirror_record_t *tree);
 /* *FIELD, a text of a tree, becomes a copy of TEXT, which may be NULL. */
-void tree_set (char **field, const char *text);
+void mirror_record_set_text (char **field, const char *text);
 
 /* Loads, has CHANGE made, and saves; again when somebody else was faster. CHANGE returns
  * a negative code to end it. */
-int tree_change (dfs_t *dfs, const char *path,
-                 int (*change) (tree_t *tree, void *arg, dfs_error_t *err), void *arg,
+int mirror_record_update (dfs_t *dfs, const char *path,
+                 int (*change) (mirror_record_t *tree, void *arg, dfs_error_t *err), void *arg,
                  dfs_error_t *err);
 
 /* The file of PATH. Returns owned. */
-char *tree_file (const char *path);
+char *mirror_record_file (const char *path);
 
 #endif

@@ -24,7 +24,7 @@
 
 /* --- both clusters --- */
 
-static int open_here (follower_t *self, dfs_error_t *err)
+static int open_here (mirror_sync_t *self, dfs_error_t *err)
 {
     const dfs_options_t options = {.config = self->config, .user = self->user};
 
@@ -34,27 +34,27 @@ static int open_here (follower_t *self, dfs_error_t *err)
     return self->here ? 0 : err->code;
 }
 
-static int open_there (follower_t *self, dfs_error_t *err)
+static int open_there (mirror_sync_t *self, dfs_error_t *err)
 {
     const dfs_options_t options = {0};
 
     if (self->there && strcmp (self->cluster, self->tree.cluster) != 0) {
-        touched_destroy (&self->touched);
+        change_tracker_destroy (&self->touched);
         dfs_close (&self->there);
     }
     if (self->there)
         return 0;
-    tree_set (&self->cluster, self->tree.cluster);
-    self->there = known_open (self->config, self->cluster, &options, err);
+    mirror_record_set_text (&self->cluster, self->tree.cluster);
+    self->there = remote_clusters_open (self->config, self->cluster, &options, err);
     if (!self->there)
         return err->code;
     dfs_confine (self->there); /* a copy has the names that lead on, and not what is there */
-    self->touched = touched_new (self->there);
+    self->touched = change_tracker_new (self->there);
     return 0;
 }
 
 /* Only one dfs-link follows; the directory says where its files come from. */
-static int begin (follower_t *self, dfs_error_t *err)
+static int begin (mirror_sync_t *self, dfs_error_t *err)
 {
     char *home = NULL;
     dfs_stat_t st = {0};
@@ -70,9 +70,9 @@ static int begin (follower_t *self, dfs_error_t *err)
         rc = home_set (self->here, self->path, home, err);
     self->inode = st.inode;
     if (rc == 0)
-        rc = follower_hold (self, err);
+        rc = mirror_sync_lock (self, err);
     if (rc == 0 && self->touched) /* another one may have done something */
-        touched_forget (self->touched);
+        change_tracker_invalidate (self->touched);
     link_settings_destroy (&self->settings);
     if (rc == 0 &&
         !(self->settings = link_settings_load (self->here, self->path, err))) {
@@ -85,7 +85,7 @@ static int begin (follower_t *self, dfs_error_t *err)
 }
 
 /* A directory above the mirror was renamed or removed. */
-static bool has_moved (const follower_t *self)
+static bool has_moved (const mirror_sync_t *self)
 {
     dfs_stat_t st = {0};
     int rc = dfs_stat (self->here, self->path, false, &st, NULL);
@@ -97,7 +97,7 @@ static bool has_moved (const follower_t *self)
 
 /* --- the thread --- */
 
-static void rest (const follower_t *self, uint64_t ns)
+static void rest (const mirror_sync_t *self, uint64_t ns)
 {
     uint64_t until = clock_mono () + ns;
 
@@ -106,53 +106,53 @@ static void rest (const follower_t *self, uint64_t ns)
 }
 
 /* Who is in the other cluster comes in here. */
-static uint64_t renew_guests (follower_t *self)
+static uint64_t renew_guests (mirror_sync_t *self)
 {
     uint64_t now = clock_wall ();
     dfs_error_t err = {0};
     size_t n = 0;
 
-    if (guests_renew (self->here, self->config, self->tree.cluster, &n, &err) < 0)
-        follower_tell_trouble (self, &err);
+    if (remote_users_sync (self->here, self->config, self->tree.cluster, &n, &err) < 0)
+        mirror_sync_report_error (self, &err);
     else {
         self->as_of = now;
         self->trouble[0] = 0;
-        follower_tell (self, &(news_t){.self = self});
+        mirror_sync_report (self, &(sync_report_t){.self = self});
     }
     if (self->gone) /* somebody has ended that meanwhile */
-        guests_end (self->here, self->tree.cluster, &err);
+        remote_users_remove_all (self->here, self->tree.cluster, &err);
     return TELL + n * PERSON;
 }
 
 /* Returns how long to wait for the next one. */
-static uint64_t turn (follower_t *self)
+static uint64_t turn (mirror_sync_t *self)
 {
     dfs_error_t err = {0};
-    tree_t tree = {0};
+    mirror_record_t tree = {0};
     int rc = open_here (self, &err);
 
     if (rc == 0)
-        rc = tree_load (self->here, self->path, &tree, &err);
+        rc = mirror_record_load (self->here, self->path, &tree, &err);
     /* Who followed ends, and lets go of its lock. */
     self->gone = rc == DFS_ENOENT || tree.late ||
                  (tree.home && (!tree.lost || self->begun));
     if (rc < 0 || self->gone) {
-        tree_clear (&tree);
+        mirror_record_clear (&tree);
         return LOOK;
     }
-    tree_clear (&self->tree);
+    mirror_record_clear (&self->tree);
     self->tree = tree;
     if (tree.people)
         return renew_guests (self);
     if (tree.home) {
-        late_look (self->here, &self->tree, self->config);
+        fence_old_primary (self->here, &self->tree, self->config);
         return TELL;
     }
-    pace_set (&self->pace, tree.bandwidth, tree.hours);
+    throttle_set (&self->pace, tree.bandwidth, tree.hours);
     if (!self->begun || has_moved (self))
         rc = begin (self, &err);
     else if (clock_mono () >= self->held_at + TELL)
-        rc = follower_hold (self, &err);
+        rc = mirror_sync_lock (self, &err);
     if (rc == DFS_EINUSE) /* another dfs-link does it */
         return TELL;
     bool follows = rc == 0;
@@ -160,11 +160,11 @@ static uint64_t turn (follower_t *self)
     if (rc == 0)
         rc = open_there (self, &err);
     if (rc == 0)
-        rc = follower_round (self, &err);
+        rc = mirror_sync_round (self, &err);
     if (follows && !self->begun) /* another one has taken over meanwhile */
         return TELL;
     if (rc < 0 && !atomic_load (&self->stop) && !self->gone)
-        follower_tell_trouble (self, &err);
+        mirror_sync_report_error (self, &err);
     /* Lists of large directories leave the line, and the home, half of the time. */
     uint64_t pause = self->compared * (rc < 0 ? REST : 1);
     return pause < LOOK ? LOOK : pause < REST_MAX ? pause : REST_MAX;
@@ -172,22 +172,22 @@ static uint64_t turn (follower_t *self)
 
 static void *run (void *arg)
 {
-    follower_t *self = arg;
+    mirror_sync_t *self = arg;
 
     while (!atomic_load (&self->stop) && !self->gone)
         rest (self, turn (self));
     link_settings_destroy (&self->settings);
-    touched_destroy (&self->touched);
+    change_tracker_destroy (&self->touched);
     dfs_close (&self->there);
     dfs_close (&self->here);
     atomic_store (&self->ended, true);
     return NULL;
 }
 
-follower_t *follower_new (const char *config, const char *user, const char *path,
+mirror_sync_t *mirror_sync_new (const char *config, const char *user, const char *path,
                           dfs_error_t *err)
 {
-    follower_t *self = calloc (1, sizeof *self);
+    mirror_sync_t *self = calloc (1, sizeof *self);
 
     assert (self);
     self->config = config;
@@ -204,33 +204,33 @@ follower_t *follower_new (const char *config, const char *user, const char *path
     return NULL;
 }
 
-void follower_stop (follower_t *self)
+void mirror_sync_stop (mirror_sync_t *self)
 {
     atomic_store (&self->stop, true);
 }
 
-void follower_destroy (follower_t **self_p)
+void mirror_sync_destroy (mirror_sync_t **self_p)
 {
-    follower_t *self = *self_p;
+    mirror_sync_t *self = *self_p;
 
     if (!self)
         return;
-    follower_stop (self);
+    mirror_sync_stop (self);
     pthread_join (self->thread, NULL);
     pthread_mutex_destroy (&self->pace.lock);
-    tree_clear (&self->tree);
+    mirror_record_clear (&self->tree);
     free (self->cluster);
     free (self->path);
     free (self);
     *self_p = NULL;
 }
 
-const char *follower_path (const follower_t *self)
+const char *mirror_sync_path (const mirror_sync_t *self)
 {
     return self->path;
 }
 
-bool follower_has_ended (const follower_t *self)
+bool mirror_sync_has_ended (const mirror_sync_t *self)
 {
     return atomic_load (&self->ended);
 }

@@ -6,17 +6,17 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct follower follower_t;
+typedef struct follower mirror_sync_t;
 
 /* CONFIG is that of the own cluster; borrowed, as is USER. NULL: no thread. */
-follower_t *follower_new (const char *config, const char *user, const char *path,
+mirror_sync_t *mirror_sync_new (const char *config, const char *user, const char *path,
                           dfs_error_t *err);
 /* It ends soon; does not wait for that. */
-void follower_stop (follower_t *self);
+void mirror_sync_stop (mirror_sync_t *self);
 /* Ends it, and waits. */
-void follower_destroy (follower_t **self_p);
-const char *follower_path (const follower_t *self);
+void mirror_sync_destroy (mirror_sync_t **self_p);
+const char *mirror_sync_path (const mirror_sync_t *self);
 /* Nobody wants it to follow any more. */
-bool follower_has_ended (const follower_t *self);
+bool mirror_sync_has_ended (const mirror_sync_t *self);
 
 #endif

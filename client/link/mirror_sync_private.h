@@ -23,11 +23,11 @@ struct follower {
     char shown[300]; /* that, in the log */
     pthread_t thread;
     atomic_bool stop, ended;
-    pace_t pace;
+    throttle_t pace;
     /* the thread's */
     dfs_t *here, *there;
     char *cluster;      /* that THERE is */
-    touched_t *touched; /* changes at the primary */
+    change_tracker_t *touched; /* changes at the primary */
     link_settings_t *settings;
     uint64_t top;              /* the inode that the source path led to */
     uint64_t whole_at;         /* all of it was compared; 0: not yet */
@@ -36,7 +36,7 @@ struct follower {
     bool begun;                /* this dfs-link follows, and no other */
     uint64_t inode;            /* of the directory, whose lock says so */
     uint64_t held_at;          /* it did */
-    tree_t tree;               /* as it was loaded last */
+    mirror_record_t tree;               /* as it was loaded last */
     uint64_t told_at, fetched; /* bytes, by then */
     uint64_t as_of;            /* wall clock: the copy was as its home */
     uint64_t whole;            /* version here that is one moment of it */
@@ -46,19 +46,19 @@ struct follower {
 };
 
 typedef struct news {
-    follower_t *self;
-    const link_done_t *done; /* of a round under way, or NULL */
+    mirror_sync_t *self;
+    const link_progress_t *done; /* of a round under way, or NULL */
     uint64_t rate, version;  /* VERSION 0: as it was */
     const char *trouble;
-} news_t;
+} sync_report_t;
 
 /* These two write the mirror's state to its record. */
-void follower_tell (follower_t *self, const news_t *news);
-void follower_tell_trouble (follower_t *self, const dfs_error_t *err);
+void mirror_sync_report (mirror_sync_t *self, const sync_report_t *news);
+void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 /* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
  * it. */
-int follower_hold (follower_t *self, dfs_error_t *err);
+int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err);
 /* Copies one version of the primary. Returns 1 if the primary had changed. */
-int follower_round (follower_t *self, dfs_error_t *err);
+int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
 
 #endif

@@ -18,14 +18,14 @@
 
 /* --- the record --- */
 
-static int write_news (tree_t *tree, void *arg, dfs_error_t *err)
+static int write_news (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
-    const news_t *news = arg;
-    const link_done_t *done = news->done;
+    const sync_report_t *news = arg;
+    const link_progress_t *done = news->done;
 
     if (tree->home)
         return fail (err, DFS_ENOENT, "this cluster is now the primary");
-    pace_set (&news->self->pace, tree->bandwidth, tree->hours);
+    throttle_set (&news->self->pace, tree->bandwidth, tree->hours);
     tree->seen_ns = clock_wall ();
     tree->files_left = done ? done->files_total - done->files : 0;
     tree->bytes_left = done ? done->bytes_total - done->bytes : 0;
@@ -41,25 +41,25 @@ static int write_news (tree_t *tree, void *arg, dfs_error_t *err)
         tree->time_ns = news->self->as_of;
     if (news->self->whole)
         tree->whole = news->self->whole;
-    tree_set (&tree->trouble, news->trouble);
+    mirror_record_set_text (&tree->trouble, news->trouble);
     return 0;
 }
 
-void follower_tell (follower_t *self, const news_t *news)
+void mirror_sync_report (mirror_sync_t *self, const sync_report_t *news)
 {
     dfs_error_t err = {0};
 
     self->told_at = clock_mono ();
     int rc =
-        tree_change (self->here, self->path, write_news, (void *)(uintptr_t)news, &err);
+        mirror_record_update (self->here, self->path, write_news, (void *)(uintptr_t)news, &err);
     self->gone |= rc == DFS_ENOENT;
     if (rc < 0 && !self->gone)
         log_warn ("not_told", "path=%s err=\"%s\"", self->shown, err.text);
 }
 
-void follower_tell_trouble (follower_t *self, const dfs_error_t *err)
+void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
 {
-    const news_t news = {.self = self, .trouble = err->text};
+    const sync_report_t news = {.self = self, .trouble = err->text};
     bool known = strncmp (self->trouble, err->text, sizeof self->trouble - 11) == 0;
 
     if (known && clock_mono () - self->told_at < TELL)
@@ -68,19 +68,19 @@ void follower_tell_trouble (follower_t *self, const dfs_error_t *err)
         log_warn ("trouble", "path=%s err=\"%s\"", self->shown, err->text);
     snprintf (self->trouble, sizeof self->trouble, "%.390s", err->text);
     if (self->here)
-        follower_tell (self, &news);
+        mirror_sync_report (self, &news);
 }
 
 /* --- a round --- */
 
 static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
 {
-    pace_wait (&((follower_t *)arg)->pace, bytes, cancel);
+    throttle_wait (&((mirror_sync_t *)arg)->pace, bytes, cancel);
 }
 
 /* A dfs-link that was not heard for a while has lost its lock to another one, and is
  * not told. */
-int follower_hold (follower_t *self, dfs_error_t *err)
+int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .owner = 1, .flock = true};
     int rc = dfs_lock (self->here, self->inode, &lock, false, false, err);
@@ -94,33 +94,33 @@ int follower_hold (follower_t *self, dfs_error_t *err)
     return rc;
 }
 
-static int on_progress (const link_done_t *done, void *arg)
+static int on_progress (const link_progress_t *done, void *arg)
 {
-    follower_t *self = arg;
+    mirror_sync_t *self = arg;
     uint64_t passed = clock_mono () - self->told_at;
 
     if (passed >= TELL) {
-        const news_t news = {
+        const sync_report_t news = {
             .self = self,
             .done = done,
             .rate = (done->fetched - self->fetched) * SEC / passed,
         };
         self->fetched = done->fetched;
-        if (follower_hold (self, NULL) != DFS_EINUSE)
-            follower_tell (self, &news);
+        if (mirror_sync_lock (self, NULL) != DFS_EINUSE)
+            mirror_sync_report (self, &news);
     }
     return atomic_load (&self->stop) || self->gone || !self->begun;
 }
 
 /* An empty home is no order: so many names may go in a round. */
-static uint64_t removal_max (const follower_t *self, const link_plan_t *plan)
+static uint64_t removal_max (const mirror_sync_t *self, const link_plan_t *plan)
 {
     uint64_t most = plan->there / 3 > REMOVE_MAX ? plan->there / 3 : REMOVE_MAX;
 
     return most > self->tree.remove_max ? most : self->tree.remove_max;
 }
 
-static int check_removal (const follower_t *self, const link_plan_t *plan,
+static int check_removal (const mirror_sync_t *self, const link_plan_t *plan,
                           dfs_error_t *err)
 {
     if (plan->removed <= removal_max (self, plan))
@@ -133,7 +133,7 @@ static int check_removal (const follower_t *self, const link_plan_t *plan,
 }
 
 /* A plan for some directories counts trees that go as a name each. */
-static void count_names (const follower_t *self, link_plan_t *plan)
+static void count_names (const mirror_sync_t *self, link_plan_t *plan)
 {
     dfs_usage_t usage = {0};
 
@@ -141,7 +141,7 @@ static void count_names (const follower_t *self, link_plan_t *plan)
         plan->there = usage.files + usage.directories + usage.others;
     uint64_t most = removal_max (self, plan);
     for (size_t i = 0; i < plan->n_gone && plan->removed <= most; i++) {
-        char *path = link_path (self->path, plan->gone[i].path);
+        char *path = link_path_join (self->path, plan->gone[i].path);
         if (plan->gone[i].directory &&
             dfs_usage (self->here, (dfs_at_t){0, path}, &usage, NULL) == 0)
             plan->removed += usage.files + usage.directories + usage.others;
@@ -161,19 +161,19 @@ static size_t count_listed (const link_dir_t *dirs, size_t n)
 
 static bool on_directory (const char *path, uint64_t inode, void *arg)
 {
-    return touched_directory (path, inode, ((follower_t *)arg)->touched);
+    return change_tracker_note_directory (path, inode, ((mirror_sync_t *)arg)->touched);
 }
 
 static int on_settings (const char *path, const list_extra_t *extra, void *arg)
 {
-    follower_t *self = arg;
+    mirror_sync_t *self = arg;
     const link_tree_t from = {self->there, self->tree.source};
 
     return link_settings_note (self->settings, &from, path, extra, NULL);
 }
 
 /* DIRS NULL: all of it, else those N directories. */
-static int copy (follower_t *self, const link_dir_t *dirs, size_t n, dfs_error_t *err)
+static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n, dfs_error_t *err)
 {
     const link_tree_t from = {self->there, self->tree.source};
     const link_tree_t to = {self->here, self->path};
@@ -183,11 +183,11 @@ static int copy (follower_t *self, const link_dir_t *dirs, size_t n, dfs_error_t
                                 .directory = on_directory,
                                 .settings = on_settings,
                                 .arg = self,
-                                .newest = touched_newest (self->touched)};
-    const link_options_t options = {
+                                .newest = change_tracker_max_inode (self->touched)};
+    const link_apply_options_t options = {
         .remove = true, .pace = on_fetch, .progress = on_progress, .arg = self};
     link_plan_t plan;
-    link_done_t done;
+    link_progress_t done;
 
     uint64_t began = clock_mono ();
     if (!dirs)
@@ -218,14 +218,14 @@ static int copy (follower_t *self, const link_dir_t *dirs, size_t n, dfs_error_t
 
 /* A mirror follows a path. If that leads to another directory now, no list of changes
  * tells. */
-static int check_source (follower_t *self, dfs_error_t *err)
+static int check_source (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
     dfs_error_t why;
     int rc = dfs_stat (self->there, self->tree.source, false, &st, &why);
 
     if (st.inode != self->top)
-        touched_forget (self->touched);
+        change_tracker_invalidate (self->touched);
     self->top = st.inode;
     dfs_stat_clear (&st);
     return rc < 0 ? fail (err, rc, "%.64s:%.200s: %.200s", self->cluster,
@@ -234,7 +234,7 @@ static int check_source (follower_t *self, dfs_error_t *err)
 }
 
 /* Makes the copy like its home is now, which *VERSION says then. */
-static int renew (follower_t *self, uint64_t *version, dfs_error_t *err)
+static int renew (mirror_sync_t *self, uint64_t *version, dfs_error_t *err)
 {
     link_dir_t *dirs = NULL;
     uint64_t began = clock_wall ();
@@ -242,9 +242,9 @@ static int renew (follower_t *self, uint64_t *version, dfs_error_t *err)
 
     if (self->trouble[0] || self->more || self->tree.check ||
         clock_mono () > self->whole_at + WHOLE)
-        touched_forget (self->touched);
+        change_tracker_invalidate (self->touched);
     int rc = check_source (self, err);
-    int some = rc < 0 ? rc : touched_take (self->touched, version, &dirs, &n, err);
+    int some = rc < 0 ? rc : change_tracker_collect (self->touched, version, &dirs, &n, err);
     const uint64_t top = self->top;
     rc = some < 0 ? some : check_source (self, err);
     if (rc == 0 && top != self->top) /* it was replaced just now */
@@ -261,12 +261,12 @@ static int renew (follower_t *self, uint64_t *version, dfs_error_t *err)
                   (double)self->compared / (double)SEC);
     }
     if (rc < 0)
-        touched_forget (self->touched);
+        change_tracker_invalidate (self->touched);
     link_dirs_free (dirs, n);
     return rc;
 }
 
-int follower_round (follower_t *self, dfs_error_t *err)
+int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_moment_t moment = {0}, here = {0};
     uint64_t now = clock_wall ();
@@ -275,7 +275,7 @@ int follower_round (follower_t *self, dfs_error_t *err)
     if (rc < 0)
         return rc;
     bool news = moment.version != self->tree.version || self->trouble[0] ||
-                self->more || self->tree.check || touched_late (self->touched);
+                self->more || self->tree.check || change_tracker_has_late_events (self->touched);
     if (news) {
         rc = renew (self, &moment.version, err);
         if (rc < 0)
@@ -291,6 +291,6 @@ int follower_round (follower_t *self, dfs_error_t *err)
         return 0;
     if (dfs_moment (self->here, "0s", &here, err) == 0)
         self->whole = here.version;
-    follower_tell (self, &(news_t){.self = self, .version = moment.version});
+    mirror_sync_report (self, &(sync_report_t){.self = self, .version = moment.version});
     return news;
 }

@@ -81,7 +81,7 @@ static int check_directory (dfs_t *then, dfs_t *now, const char *path, dfs_stat_
                : fail (err, DFS_ECONFLICT, "was modified in the meantime");
 }
 
-int link_unchanged (dfs_t *then, dfs_t *now, const link_change_t *change, const char *path,
+int precondition_check_attributes (dfs_t *then, dfs_t *now, const link_change_t *change, const char *path,
                     dfs_error_t *err)
 {
     dfs_stat_t st = {0};
@@ -95,7 +95,7 @@ int link_unchanged (dfs_t *then, dfs_t *now, const link_change_t *change, const 
     return rc;
 }
 
-int link_remove (dfs_t *then, dfs_t *now, const char *path, bool directory,
+int precondition_remove (dfs_t *then, dfs_t *now, const char *path, bool directory,
                  dfs_error_t *err)
 {
     dfs_stat_t st;
@@ -111,7 +111,7 @@ int link_remove (dfs_t *then, dfs_t *now, const char *path, bool directory,
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-int link_expect (dfs_t *then, carry_item_t *items, size_t n, dfs_error_t *err)
+int precondition_guard_uploads (dfs_t *then, carry_item_t *items, size_t n, dfs_error_t *err)
 {
     const char *paths[CARRY_FILES] = {NULL};
     dfs_stat_t was[CARRY_FILES] = {{0}};

@@ -10,12 +10,12 @@
 
 /* 1: PATH may get the attributes of CHANGE, as it is as it was; a directory, whatever is in
  * it. 0: nothing is there. DFS_ECONFLICT: somebody has changed, moved or made it. */
-int link_unchanged (dfs_t *then, dfs_t *now, const link_change_t *change, const char *path,
+int precondition_check_attributes (dfs_t *then, dfs_t *now, const link_change_t *change, const char *path,
                     dfs_error_t *err);
 /* Removes PATH, a directory only if that is DIRECTORY, on the same terms. */
-int link_remove (dfs_t *then, dfs_t *now, const char *path, bool directory,
+int precondition_remove (dfs_t *then, dfs_t *now, const char *path, bool directory,
                  dfs_error_t *err);
 /* The N files ITEMS replace what was at their places, and nothing else. */
-int link_expect (dfs_t *then, carry_item_t *items, size_t n, dfs_error_t *err);
+int precondition_guard_uploads (dfs_t *then, carry_item_t *items, size_t n, dfs_error_t *err);
 
 #endif

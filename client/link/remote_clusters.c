@@ -11,7 +11,7 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-const char *known_split (const char *operand, char **name)
+const char *remote_clusters_split_path (const char *operand, char **name)
 {
     const char *colon = strstr (operand, ":/");
 
@@ -37,7 +37,7 @@ static int by_name (const void *a, const void *b)
     return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
-char **known_names (const char *config)
+char **remote_clusters_names (const char *config)
 {
     char *path = cluster_known (config, NULL);
     char **names = calloc (1, sizeof *names);
@@ -61,25 +61,25 @@ char **known_names (const char *config)
     return names;
 }
 
-void known_names_free (char **names)
+void remote_clusters_free_names (char **names)
 {
     for (char **name = names; name && *name; name++)
         free (*name);
     free (names);
 }
 
-int known_check (const char *config, const char *name, dfs_error_t *err)
+int remote_clusters_check (const char *config, const char *name, dfs_error_t *err)
 {
     char list[300] = "";
 
     if (is_known (config, name))
         return 0;
-    char **names = known_names (config);
+    char **names = remote_clusters_names (config);
     for (char **known = names; *known; known++) {
         size_t len = strlen (list);
         snprintf (list + len, sizeof list - len, "%s%.100s", len ? ", " : "", *known);
     }
-    known_names_free (names);
+    remote_clusters_free_names (names);
     return fail (err, DFS_ENOENT,
                  *list ? "unknown cluster '%.100s'; the known clusters are: %s"
                        : "unknown cluster '%.100s'; no remote clusters are configured: "
@@ -87,7 +87,7 @@ int known_check (const char *config, const char *name, dfs_error_t *err)
                  name, list);
 }
 
-dfs_t *known_open (const char *config, const char *name, const dfs_options_t *options,
+dfs_t *remote_clusters_open (const char *config, const char *name, const dfs_options_t *options,
                    dfs_error_t *err)
 {
     char *path = cluster_known (config, name), *user = cluster_user (path);
@@ -96,7 +96,7 @@ dfs_t *known_open (const char *config, const char *name, const dfs_options_t *op
 
     its.config = path;
     its.user = user;
-    if (known_check (config, name, err) == 0)
+    if (remote_clusters_check (config, name, err) == 0)
         dfs = dfs_open (&its, err);
     free (user);
     free (path);

@@ -11,16 +11,16 @@
 
 /* "b:/docs" names the path "/docs" of cluster "b": *NAME becomes "b", and the path is
  * returned, borrowed. NULL, and *NAME as well, when OPERAND is not of that form. */
-const char *known_split (const char *operand, char **name);
+const char *remote_clusters_split_path (const char *operand, char **name);
 
 /* CONFIG is the path of the own cluster's cluster.cfg. DFS_ENOENT, with those that are
  * known in its text, when NAME is not. */
-int known_check (const char *config, const char *name, dfs_error_t *err);
+int remote_clusters_check (const char *config, const char *name, dfs_error_t *err);
 /* All names, sorted, and a NULL; each and the list are to be freed. */
-char **known_names (const char *config);
-void known_names_free (char **names);
+char **remote_clusters_names (const char *config);
+void remote_clusters_free_names (char **names);
 /* Connects; OPTIONS say all but where. NULL on failure. */
-dfs_t *known_open (const char *config, const char *name, const dfs_options_t *options,
+dfs_t *remote_clusters_open (const char *config, const char *name, const dfs_options_t *options,
                    dfs_error_t *err);
 
 #endif

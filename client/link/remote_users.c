@@ -140,7 +140,7 @@ static int ask_there (const char *config, const char *cluster, char **as,
     const dfs_options_t options = {0};
     char *path = cluster_known (config, cluster);
     cluster_t *its = NULL;
-    dfs_t *there = known_open (config, cluster, &options, err);
+    dfs_t *there = remote_clusters_open (config, cluster, &options, err);
     int rc = there ? 0 : err->code;
 
     if (rc == 0 && !(its = cluster_load_client (path, err)))
@@ -175,7 +175,7 @@ static bool is_person (const char *name, const char *as)
            strcmp (name, CLUSTER_LINK_USER) != 0;
 }
 
-int guests_renew (dfs_t *here, const char *config, const char *cluster, size_t *n,
+int remote_users_sync (dfs_t *here, const char *config, const char *cluster, size_t *n,
                   dfs_error_t *err)
 {
     persons_t ours = {0}, theirs = {0};
@@ -198,7 +198,7 @@ int guests_renew (dfs_t *here, const char *config, const char *cluster, size_t *
     return rc;
 }
 
-int guests_end (dfs_t *here, const char *cluster, dfs_error_t *err)
+int remote_users_remove_all (dfs_t *here, const char *cluster, dfs_error_t *err)
 {
     persons_t ours = {0};
     int rc = persons_ask (here, &ours, err);

@@ -8,9 +8,9 @@
 
 /* Makes the people of CLUSTER, as they are called HERE, those who are there now: *N of them
  * have keys. CONFIG is the path of the own cluster.cfg. For administrators. */
-int guests_renew (dfs_t *here, const char *config, const char *cluster, size_t *n,
+int remote_users_sync (dfs_t *here, const char *config, const char *cluster, size_t *n,
                   dfs_error_t *err);
 /* Nobody comes in from there any more. */
-int guests_end (dfs_t *here, const char *cluster, dfs_error_t *err);
+int remote_users_remove_all (dfs_t *here, const char *cluster, dfs_error_t *err);
 
 #endif

@@ -26,8 +26,8 @@ struct link_settings {
 
 static char *file_of (const char *path)
 {
-    char *record = tree_file (path),
-         *file = link_path (SETTINGS_DIR, strrchr (record, '/') + 1);
+    char *record = mirror_record_file (path),
+         *file = link_path_join (SETTINGS_DIR, strrchr (record, '/') + 1);
 
     free (record);
     return file;
@@ -137,7 +137,7 @@ static int add_share (const dfs_grant_t *grant, void *shares)
 static int ask_shares (const link_tree_t *from, const char *path, json_t *entry,
                        dfs_error_t *err)
 {
-    char *source = link_path (from->path, path);
+    char *source = link_path_join (from->path, path);
     json_t *shares = json_object ();
     dfs_rights_t rights;
     int rc = dfs_rights (from->dfs, source, NULL, &rights, add_share, shares, err);

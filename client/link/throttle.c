@@ -31,7 +31,7 @@ static bool parse_time (const char **text, int *minute)
     return m < 60 && *minute <= DAY;
 }
 
-int pace_parse (const char *hours, int *from, int *to, dfs_error_t *err)
+int throttle_parse_hours (const char *hours, int *from, int *to, dfs_error_t *err)
 {
     const char *p = hours;
     bool ok = parse_time (&p, from);
@@ -47,7 +47,7 @@ int pace_parse (const char *hours, int *from, int *to, dfs_error_t *err)
     return 0;
 }
 
-static bool holds_now (const pace_t *self)
+static bool holds_now (const throttle_t *self)
 {
     time_t now = (time_t)(clock_wall () / SEC);
     struct tm tm;
@@ -60,7 +60,7 @@ static bool holds_now (const pace_t *self)
 }
 
 /* Brings CARRIED up to now. */
-static void carry (pace_t *self)
+static void carry (throttle_t *self)
 {
     uint64_t now = clock_mono ();
     double room = (double)self->bandwidth * (double)(now - self->at) / (double)SEC;
@@ -72,11 +72,11 @@ static void carry (pace_t *self)
         self->carried += room;
 }
 
-void pace_set (pace_t *self, uint64_t bandwidth, const char *hours)
+void throttle_set (throttle_t *self, uint64_t bandwidth, const char *hours)
 {
     int from = 0, to = 0;
 
-    if (hours && pace_parse (hours, &from, &to, NULL) < 0)
+    if (hours && throttle_parse_hours (hours, &from, &to, NULL) < 0)
         bandwidth = 0;
     pthread_mutex_lock (&self->lock);
     carry (self);
@@ -87,14 +87,14 @@ void pace_set (pace_t *self, uint64_t bandwidth, const char *hours)
 }
 
 /* Until the line has carried BYTES more, but not long. */
-static uint64_t pause_for (const pace_t *self, double bytes)
+static uint64_t pause_for (const throttle_t *self, double bytes)
 {
     double ns = bytes / (double)(self->bandwidth + 1) * (double)SEC;
 
     return ns < (double)LOOK ? (uint64_t)ns + 1 : LOOK;
 }
 
-void pace_wait (pace_t *self, uint64_t bytes, const atomic_bool *cancel)
+void throttle_wait (throttle_t *self, uint64_t bytes, const atomic_bool *cancel)
 {
     pthread_mutex_lock (&self->lock);
     carry (self);

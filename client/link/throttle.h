@@ -12,7 +12,7 @@
 #include "common/error.h"
 #include "common/units.h"
 
-#define PACE_LEAST (64 * KIB) /* a second: uploads end that get no chunk for long */
+#define THROTTLE_MIN_BANDWIDTH (64 * KIB) /* a second: uploads end that get no chunk for long */
 
 typedef struct pace {
     pthread_mutex_t lock; /* of what follows */
@@ -21,14 +21,14 @@ typedef struct pace {
     double asked;         /* bytes since the start */
     double carried;       /* of these, until AT */
     uint64_t at;
-} pace_t;
+} throttle_t;
 
 /* "08:00-18:00" or "8-18", by the clock of this machine; "22-6" goes over midnight. */
-int pace_parse (const char *hours, int *from, int *to, dfs_error_t *err);
+int throttle_parse_hours (const char *hours, int *from, int *to, dfs_error_t *err);
 /* From now on, also for who waits already. HOURS NULL: always. What is wrong with them
  * is no bound. */
-void pace_set (pace_t *self, uint64_t bandwidth, const char *hours);
+void throttle_set (throttle_t *self, uint64_t bandwidth, const char *hours);
 /* Waits until BYTES more may be asked for, or *CANCEL (may be NULL). */
-void pace_wait (pace_t *self, uint64_t bytes, const atomic_bool *cancel);
+void throttle_wait (throttle_t *self, uint64_t bytes, const atomic_bool *cancel);
 
 #endif

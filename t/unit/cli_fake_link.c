@@ -28,29 +28,29 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
 }
 
 int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_t *plan,
-                const link_options_t *options, link_done_t *done, dfs_error_t *err)
+                const link_apply_options_t *options, link_progress_t *done, dfs_error_t *err)
 {
     (void)from;
     (void)to;
     (void)plan;
     (void)options;
-    *done = (link_done_t){0};
+    *done = (link_progress_t){0};
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
 int link_check (const link_tree_t *from, const link_tree_t *to,
                 void (*differs) (const char *path, void *arg), void *arg,
-                link_checked_t *checked, dfs_error_t *err)
+                link_check_result_t *checked, dfs_error_t *err)
 {
     (void)from;
     (void)to;
     (void)differs;
     (void)arg;
-    *checked = (link_checked_t){0};
+    *checked = (link_check_result_t){0};
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-int link_settle (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
+int link_compare_content (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
                  dfs_error_t *err)
 {
     (void)from;
@@ -96,7 +96,7 @@ void link_merge (const link_names_t *base, const link_plan_t *mine,
     *out = (link_plan_t){0};
 }
 
-int link_names (const link_tree_t *tree, link_names_t *names, dfs_error_t *err)
+int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err)
 {
     (void)tree;
     *names = (link_names_t){0};
@@ -116,7 +116,7 @@ int home_lead (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-int guests_renew (dfs_t *here, const char *config, const char *cluster, size_t *n,
+int remote_users_sync (dfs_t *here, const char *config, const char *cluster, size_t *n,
                   dfs_error_t *err)
 {
     (void)here;
@@ -126,7 +126,7 @@ int guests_renew (dfs_t *here, const char *config, const char *cluster, size_t *
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-int guests_end (dfs_t *here, const char *cluster, dfs_error_t *err)
+int remote_users_remove_all (dfs_t *here, const char *cluster, dfs_error_t *err)
 {
     (void)here;
     (void)cluster;

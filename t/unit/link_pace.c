@@ -47,7 +47,7 @@ static void hours_are_written_in_many_ways (void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        int rc = pace_parse (cases[i].text, &from, &to, &err);
+        int rc = throttle_parse_hours (cases[i].text, &from, &to, &err);
         if ((rc == 0) != (cases[i].from >= 0) ||
             (rc == 0 && (from != cases[i].from || to != cases[i].to)))
             fail_msg ("'%s'", cases[i].text);
@@ -56,41 +56,41 @@ static void hours_are_written_in_many_ways (void **state)
 
 static void so_much_a_second (void **state)
 {
-    pace_t pace = {.lock = PTHREAD_MUTEX_INITIALIZER};
-    pace_t slow = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    throttle_t pace = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    throttle_t slow = {.lock = PTHREAD_MUTEX_INITIALIZER};
     atomic_bool canceled = true;
 
     (void)state;
-    pace_wait (&pace, 1000 * MIB, NULL); /* no bound */
-    pace_set (&pace, MIB, NULL);
+    throttle_wait (&pace, 1000 * MIB, NULL); /* no bound */
+    throttle_set (&pace, MIB, NULL);
     uint64_t began = clock_mono ();
     for (int i = 0; i < 5; i++)
-        pace_wait (&pace, 100 * KIB, NULL);
+        throttle_wait (&pace, 100 * KIB, NULL);
     assert_true (clock_mono () - began >= 380 * MS);
-    pace_set (&slow, KIB, NULL);
-    pace_wait (&slow, MIB, NULL);
-    pace_wait (&slow, 3600 * MIB, &canceled); /* they are not asked for */
+    throttle_set (&slow, KIB, NULL);
+    throttle_wait (&slow, MIB, NULL);
+    throttle_wait (&slow, 3600 * MIB, &canceled); /* they are not asked for */
     assert_true (slow.asked - slow.carried <= (double)MIB);
 }
 
 static void *lift (void *arg)
 {
     nanosleep (&(struct timespec){.tv_nsec = 200 * MS}, NULL);
-    pace_set (arg, 0, NULL);
+    throttle_set (arg, 0, NULL);
     return NULL;
 }
 
 static void a_bound_that_is_lifted_holds_nobody (void **state)
 {
-    pace_t pace = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    throttle_t pace = {.lock = PTHREAD_MUTEX_INITIALIZER};
     pthread_t thread;
 
     (void)state;
-    pace_set (&pace, KIB, NULL);
-    pace_wait (&pace, MIB, NULL);
+    throttle_set (&pace, KIB, NULL);
+    throttle_wait (&pace, MIB, NULL);
     uint64_t began = clock_mono ();
     assert_int_equal (pthread_create (&thread, NULL, lift, &pace), 0);
-    pace_wait (&pace, 1, NULL);
+    throttle_wait (&pace, 1, NULL);
     uint64_t ns = clock_mono () - began;
     pthread_join (thread, NULL);
     assert_true (ns >= 190 * MS && ns < 600 * SEC);

@@ -131,7 +131,7 @@ static void plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
 
     compare (mine, base, &my_plan);
     compare (theirs, base, &their_plan);
-    assert_int_equal (link_names (&tree, &names, NULL), 0);
+    assert_int_equal (link_names_load (&tree, &names, NULL), 0);
     link_merge (&names, &my_plan, &their_plan, "a", out);
     link_plan_clear (&my_plan);
     link_plan_clear (&their_plan);
@@ -193,7 +193,7 @@ static void nothing_is_lost_in_a_return (void **state)
 static void do_some (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
 {
     link_change_t *some = calloc (plan->n_changes + 1, sizeof *some);
-    link_gone_t *gone = calloc (plan->n_gone + 1, sizeof *gone);
+    link_removal_t *gone = calloc (plan->n_gone + 1, sizeof *gone);
     link_plan_t part = {.changes = some, .gone = gone};
 
     assert_true (some && gone);
@@ -269,7 +269,7 @@ static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
     dfs_error_t err;
 
     snprintf (dest, sizeof dest, "/%s", name);
-    assert_int_equal (link_expect (then, &item, 1, &err), 0);
+    assert_int_equal (precondition_guard_uploads (then, &item, 1, &err), 0);
     const node_t *there = model_find (now, name);
     if (there ? item.no_replace || there->content + 1 != item.if_version
               : item.if_version != 0)
@@ -286,7 +286,7 @@ static bool change_name (const dfs_t *mine, dfs_t *then, dfs_t *now,
     char path[200];
 
     snprintf (path, sizeof path, "/%s", change->as ? change->as : change->path);
-    int rc = change->act == LINK_ATTRIBUTES ? link_unchanged (then, now, change, path, &err)
+    int rc = change->act == LINK_ATTRIBUTES ? precondition_check_attributes (then, now, change, path, &err)
                                              : 1;
     return rc < 0 ? false : rc == 0 || model_apply (mine, now, &plan);
 }
@@ -300,7 +300,7 @@ static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan, bool 
         char path[200];
         snprintf (path, sizeof path, "/%s", plan->gone[i].path);
         if (plan->gone[i].replaced == replaced)
-            done = link_remove (then, now, path, true, &err) == 0 && done;
+            done = precondition_remove (then, now, path, true, &err) == 0 && done;
     }
     return done;
 }
@@ -379,7 +379,7 @@ static void a_large_tree_takes_no_longer_for_each_name (void **state)
 {
     enum { MANY = 200000 };
     link_names_t base = {calloc (MANY, sizeof *base.paths), MANY};
-    link_gone_t *gone = calloc (MANY, sizeof *gone);
+    link_removal_t *gone = calloc (MANY, sizeof *gone);
     link_plan_t mine = {.gone = gone, .n_gone = MANY / 2};
     link_plan_t theirs = {.gone = gone + MANY / 4, .n_gone = MANY / 2}, out;
 

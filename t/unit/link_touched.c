@@ -120,14 +120,14 @@ void parents_changed_clear (parents_changed_t *dir)
 
 /* What is taken is N directories, of which the one is /docs; -1: all is to be compared.
  */
-static void assert_taken (touched_t *touched, int n)
+static void assert_taken (change_tracker_t *touched, int n)
 {
     link_dir_t *dirs;
     dfs_error_t err;
     uint64_t at;
     size_t found;
 
-    assert_int_equal (touched_take (touched, &at, &dirs, &found, &err), n >= 0);
+    assert_int_equal (change_tracker_collect (touched, &at, &dirs, &found, &err), n >= 0);
     assert_int_equal (at, version);
     assert_int_equal (found, n > 0 ? n : 0);
     if (n > 0)
@@ -141,23 +141,23 @@ static void what_is_heard_late_is_taken_next (void **state)
 
     (void)state;
     version = 10;
-    touched_t *touched = touched_new (&there);
+    change_tracker_t *touched = change_tracker_new (&there);
     await_live ();
     assert_taken (touched, -1);
-    assert_false (touched_directory ("/docs", DOCS, touched));
-    *touched_newest (touched) = 77; /* a file in it */
-    assert_false (touched_late (touched));
+    assert_false (change_tracker_note_directory ("/docs", DOCS, touched));
+    *change_tracker_max_inode (touched) = 77; /* a file in it */
+    assert_false (change_tracker_has_late_events (touched));
 
     version = 11; /* of that file: the thread that hears of it does not run yet */
     assert_taken (touched, 0);
-    assert_false (touched_late (touched));
+    assert_false (change_tracker_has_late_events (touched));
     tell (77);
-    assert_true (touched_late (touched));
+    assert_true (change_tracker_has_late_events (touched));
     assert_taken (touched, 1);
     assert_in_range (since, 1, 10);
-    assert_false (touched_late (touched));
+    assert_false (change_tracker_has_late_events (touched));
     assert_taken (touched, 0);
-    touched_destroy (&touched);
+    change_tracker_destroy (&touched);
 }
 
 int main (void)

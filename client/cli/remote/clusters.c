@@ -86,7 +86,7 @@ int clusters_id (const char *name, char id[33], dfs_error_t *err)
 int clusters_check (const char *name, dfs_error_t *err)
 {
     char *config = own_config ();
-    int rc = known_check (config, name, err);
+    int rc = remote_clusters_check (config, name, err);
 
     free (config);
     return rc;
@@ -97,7 +97,7 @@ dfs_t *clusters_open (const char *name)
     const dfs_options_t options = tool_options (tool_common.timeout_ms);
     char *config = own_config ();
     dfs_error_t err = {0};
-    dfs_t *dfs = known_open (config, name, &options, &err);
+    dfs_t *dfs = remote_clusters_open (config, name, &options, &err);
 
     free (config);
     if (!dfs)
@@ -279,7 +279,7 @@ static int add_card (const char *operand, const char *as, bool users)
 static int add (const users_options_t *wish, const char *operand, const char *as)
 {
     char *config = own_config ();
-    bool known = wish->users && known_check (config, operand, NULL) == 0;
+    bool known = wish->users && remote_clusters_check (config, operand, NULL) == 0;
 
     free (config);
     return known ? clusters_users_admit (operand) : add_card (operand, as, wish->users);
@@ -289,7 +289,7 @@ static int add (const users_options_t *wish, const char *operand, const char *as
 
 static int list (void)
 {
-    char *config = own_config (), **names = known_names (config);
+    char *config = own_config (), **names = remote_clusters_names (config);
     json_t *array = json_array ();
 
     for (char **name = names; *name; name++)
@@ -302,7 +302,7 @@ static int list (void)
         out_json (array);
     else
         json_decref (array);
-    known_names_free (names);
+    remote_clusters_free_names (names);
     free (config);
     return 0;
 }
@@ -331,7 +331,7 @@ static int forget_cluster (const char *name)
     dfs_error_t err = {0};
     int status = 0;
 
-    if (known_check (config, name, &err) < 0)
+    if (remote_clusters_check (config, name, &err) < 0)
         status = tool_fail (NULL, &err);
     else if ((status = clusters_users_revoke (name)) == 0) {
         forget (path);

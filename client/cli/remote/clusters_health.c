@@ -162,7 +162,7 @@ static void print_json (const row_t *rows, size_t n)
 static row_t *find_all (size_t *n)
 {
     dfs_error_t err = {0};
-    char *config = clusters_config (NULL), **names = known_names (config);
+    char *config = clusters_config (NULL), **names = remote_clusters_names (config);
     cluster_t *own = cluster_load_client (config, &err);
     size_t known = 0;
 

@@ -30,24 +30,24 @@ static char *record_of (const char *name)
 /* A dfs-link asks the other cluster from then on who is there. */
 static int note (dfs_t *dfs, const char *name, const char *path, dfs_error_t *err)
 {
-    tree_t tree = {0};
+    mirror_record_t tree = {0};
     char id[33];
-    int rc = tree_load (dfs, path, &tree, err);
+    int rc = mirror_record_load (dfs, path, &tree, err);
 
     if (rc == DFS_ENOENT)
         rc = 0;
     if (rc == 0)
         rc = clusters_id (name, id, err);
     if (rc == 0) {
-        tree_set (&tree.path, path);
-        tree_set (&tree.cluster, name);
-        tree_set (&tree.source, "");
-        tree_set (&tree.id, id);
+        mirror_record_set_text (&tree.path, path);
+        mirror_record_set_text (&tree.cluster, name);
+        mirror_record_set_text (&tree.source, "");
+        mirror_record_set_text (&tree.id, id);
         tree.people = true;
         tree.time_ns = clock_wall ();
-        rc = tree_save (dfs, &tree, err);
+        rc = mirror_record_save (dfs, &tree, err);
     }
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     return rc == DFS_ECONFLICT ? 0
                                : rc; /* a dfs-link has noted something: it was there */
 }
@@ -58,7 +58,7 @@ int clusters_users_admit (const char *name)
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     size_t n = 0;
-    int rc = guests_renew (dfs, config, name, &n, &err);
+    int rc = remote_users_sync (dfs, config, name, &n, &err);
 
     if (rc == 0)
         rc = mirror_admin_ensure_user (dfs, &err);
@@ -87,16 +87,16 @@ int clusters_users_revoke (const char *name)
     char *path = record_of (name);
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
-    tree_t tree = {0};
-    int rc = tree_load (dfs, path, &tree, &err);
+    mirror_record_t tree = {0};
+    int rc = mirror_record_load (dfs, path, &tree, &err);
 
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     /* Who may not read that has let nobody in. */
     bool some = rc != DFS_ENOENT && rc != DFS_EPERM;
     if (rc == 0)
-        rc = tree_forget (dfs, path, &err);
+        rc = mirror_record_remove (dfs, path, &err);
     if (rc == 0)
-        rc = guests_end (dfs, name, &err);
+        rc = remote_users_remove_all (dfs, name, &err);
     int status = some && rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
     free (path);

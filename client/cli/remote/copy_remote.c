@@ -23,12 +23,12 @@ typedef struct copying {
     const copy_remote_options_t *wish;
     dfs_t *from, *to;
     int status;
-    link_done_t sum; /* of the operands that are done */
+    link_progress_t sum; /* of the operands that are done */
 } copying_t;
 
 /* --- telling --- */
 
-int copy_remote_progress (const link_done_t *done, void *arg)
+int copy_remote_progress (const link_progress_t *done, void *arg)
 {
     const dfs_progress_t now = {.bytes = done->bytes,
                                 .bytes_total = done->bytes_total,
@@ -47,7 +47,7 @@ static void on_failure (const char *path, const dfs_error_t *err, void *arg)
     tool_worst (&self->status, tool_fail (path, err));
 }
 
-static void add_up (link_done_t *sum, const link_done_t *done)
+static void add_up (link_progress_t *sum, const link_progress_t *done)
 {
     sum->files += done->files;
     sum->bytes += done->bytes;
@@ -55,7 +55,7 @@ static void add_up (link_done_t *sum, const link_done_t *done)
     sum->removed += done->removed;
 }
 
-static void tell_sum (const link_done_t *sum)
+static void tell_sum (const link_progress_t *sum)
 {
     char bytes[32], fetched[32];
 
@@ -91,13 +91,13 @@ static void copy (copying_t *self, const char *from, const char *to,
                   const link_plan_t *plan)
 {
     const link_tree_t source = {self->from, from}, dest = {self->to, to};
-    const link_options_t options = {.remove = self->wish->remove,
+    const link_apply_options_t options = {.remove = self->wish->remove,
                                     .no_clobber = self->wish->no_clobber,
                                     .progress = copy_remote_progress,
                                     .failed = on_failure,
                                     .arg = self};
     link_plan_t found = {0};
-    link_done_t done = {0};
+    link_progress_t done = {0};
     dfs_error_t err = {0};
     int rc = plan ? 0 : link_compare (&source, &dest, &found, &err);
 
@@ -173,7 +173,7 @@ static char *cluster_of (const char *operand, const char **path)
     char *name, *above;
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    const char *there = known_split (operand, &name);
+    const char *there = remote_clusters_split_path (operand, &name);
 
     *path = operand;
     if (!there)

@@ -18,7 +18,7 @@ typedef struct copy_remote {
 /* Does it when one of N operands is of another cluster ("b:/docs"), and says so. */
 bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int *status);
 
-/* As link_options_t wants it: the progress bar, and whether somebody has interrupted. */
+/* As link_apply_options_t wants it: the progress bar, and whether somebody has interrupted. */
 struct link_done;
 int copy_remote_progress (const struct link_done *done, void *arg);
 

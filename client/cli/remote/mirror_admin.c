@@ -34,14 +34,14 @@ void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const cha
     }
     if (key == MIRROR_ADMIN_BANDWIDTH) {
         uint64_t bandwidth = tool_size ("--bandwidth", value);
-        if (bandwidth > 0 && bandwidth < PACE_LEAST)
+        if (bandwidth > 0 && bandwidth < THROTTLE_MIN_BANDWIDTH)
             tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
                         "or 0 for no limit",
                         value);
         wish->bandwidth = value;
         return;
     }
-    if (pace_parse (value, &from, &to, &err) < 0)
+    if (throttle_parse_hours (value, &from, &to, &err) < 0)
         tool_usage ("--hours: %s", err.text);
     wish->hours = value;
 }
@@ -110,9 +110,9 @@ static int check_place (dfs_t *dfs, const char *name, const char *source,
 static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
                         const char *source, const char *path, dfs_error_t *err)
 {
-    tree_t tree = {0};
+    mirror_record_t tree = {0};
     char id[33];
-    int rc = tree_load (dfs, path, &tree, err);
+    int rc = mirror_record_load (dfs, path, &tree, err);
     bool late = rc == 0 && tree.late; /* the other cluster has said how it is called */
     bool other =
         rc == 0 && !late &&
@@ -143,21 +143,21 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const ch
     if (rc == 0)
         rc = clusters_id (name, id, err);
     if (rc == 0) {
-        tree_set (&tree.path, path);
-        tree_set (&tree.cluster, name);
-        tree_set (&tree.source, source);
-        tree_set (&tree.id, id);
+        mirror_record_set_text (&tree.path, path);
+        mirror_record_set_text (&tree.cluster, name);
+        mirror_record_set_text (&tree.source, source);
+        mirror_record_set_text (&tree.id, id);
         tree.bandwidth = bandwidth;
         if (wish->hours)
-            tree_set (&tree.hours, wish->hours);
+            mirror_record_set_text (&tree.hours, wish->hours);
         bool fresh = tree.record == 0 || late;
-        rc = tree_save (dfs, &tree, err);
+        rc = mirror_record_save (dfs, &tree, err);
         if (rc == 0 && fresh)
             tool_say ("%s is now a mirror of %s:%s; copying starts when dfs-link is "
                       "running, and 'dfs-client trees' shows the progress\n",
                       path, name, source);
     }
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     return rc;
 }
 
@@ -167,7 +167,7 @@ static int follow (dfs_t *dfs, const mirror_admin_options_t *wish, const char *n
 {
     int rc = DFS_ECONFLICT;
 
-    for (int i = 0; i < TREE_TRIES && rc == DFS_ECONFLICT; i++)
+    for (int i = 0; i < MIRROR_RECORD_TRIES && rc == DFS_ECONFLICT; i++)
         rc = follow_once (dfs, wish, name, source, path, err);
     return rc;
 }
@@ -209,7 +209,7 @@ static int do_pair (dfs_t *dfs, const mirror_admin_options_t *wish, const char *
 {
     dfs_error_t err = {0};
     char *name, *source = NULL, *path;
-    const char *there = known_split (operands[0], &name);
+    const char *there = remote_clusters_split_path (operands[0], &name);
 
     if (!there)
         tool_usage ("tree %s: '%s' is not of the form CLUSTER:PATH", what, operands[0]);
@@ -229,8 +229,8 @@ static int do_pair (dfs_t *dfs, const mirror_admin_options_t *wish, const char *
 static int forget (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
                    dfs_error_t *err)
 {
-    tree_t tree;
-    int rc = tree_load (dfs, path, &tree, err);
+    mirror_record_t tree;
+    int rc = mirror_record_load (dfs, path, &tree, err);
 
     (void)wish;
     if (rc == DFS_ENOENT) { /* a takeover that broke off leaves only the mark */
@@ -241,8 +241,8 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *wish, const char *p
     }
     if (rc < 0)
         return rc;
-    tree_clear (&tree);
-    rc = tree_forget (dfs, path, err);
+    mirror_record_clear (&tree);
+    rc = mirror_record_remove (dfs, path, err);
     if (rc == 0)
         rc = link_settings_remove (dfs, path, err);
     if (rc == 0)
@@ -250,7 +250,7 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *wish, const char *p
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-static int allow_removal (tree_t *tree, void *arg, dfs_error_t *err)
+static int allow_removal (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     (void)arg;
     (void)err;
@@ -261,7 +261,7 @@ static int allow_removal (tree_t *tree, void *arg, dfs_error_t *err)
 static int go (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path, dfs_error_t *err)
 {
     (void)wish;
-    return tree_change (dfs, path, allow_removal, NULL, err);
+    return mirror_record_update (dfs, path, allow_removal, NULL, err);
 }
 
 static int take (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,

@@ -33,7 +33,7 @@ static void show (const char *path, void *arg)
     free (whole);
 }
 
-static int mend (tree_t *tree, void *arg, dfs_error_t *err)
+static int mend (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     (void)arg;
     (void)err;
@@ -41,7 +41,7 @@ static int mend (tree_t *tree, void *arg, dfs_error_t *err)
     return 0;
 }
 
-static int compare (const tree_t *tree, link_checked_t *checked, dfs_error_t *err)
+static int compare (const mirror_record_t *tree, link_check_result_t *checked, dfs_error_t *err)
 {
     dfs_t *here = tool_open_now (), *there = clusters_open (tree->cluster);
     const link_tree_t from = {there, tree->source}, to = {here, tree->path};
@@ -65,10 +65,10 @@ static int compare (const tree_t *tree, link_checked_t *checked, dfs_error_t *er
 
 int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    link_checked_t checked = {0};
+    link_check_result_t checked = {0};
     char when[64];
-    tree_t tree;
-    int rc = tree_load (dfs, path, &tree, err);
+    mirror_record_t tree;
+    int rc = mirror_record_load (dfs, path, &tree, err);
 
     if (rc < 0)
         return rc;
@@ -92,7 +92,7 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                   path, tree.cluster, tree.source,
                   out_time (tree.time_ns, when, sizeof when), checked.names);
     else if (rc == 0) {
-        rc = tree_change (dfs, path, mend, NULL, err);
+        rc = mirror_record_update (dfs, path, mend, NULL, err);
         if (rc == 0)
             rc = fail (err, DFS_EDAMAGED,
                        "%" PRIu64 " of %" PRIu64
@@ -101,6 +101,6 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                        checked.differs, checked.names, tree.cluster, tree.source);
     }
     link_paths_clear (&checked.omitted);
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     return rc;
 }

@@ -18,7 +18,7 @@
 
 typedef struct place {
     char *name;
-    trees_t trees; /* none: it did not answer, or does not tell */
+    mirror_records_t trees; /* none: it did not answer, or does not tell */
     pthread_t thread;
 } place_t;
 
@@ -31,9 +31,9 @@ static void *ask (void *arg)
     char *config = clusters_config (NULL);
 
     options.trace = NULL; /* it is for one call at a time */
-    dfs_t *dfs = known_open (config, place->name, &options, NULL);
+    dfs_t *dfs = remote_clusters_open (config, place->name, &options, NULL);
     if (dfs)
-        trees_load (dfs, &place->trees, NULL);
+        mirror_records_load (dfs, &place->trees, NULL);
     dfs_close (&dfs);
     free (config);
     return NULL;
@@ -42,7 +42,7 @@ static void *ask (void *arg)
 /* All clusters that are known here; the last one has no name. */
 static place_t *ask_all (void)
 {
-    char *config = clusters_config (NULL), **names = known_names (config);
+    char *config = clusters_config (NULL), **names = remote_clusters_names (config);
     size_t n = 0;
 
     while (names[n])
@@ -74,20 +74,20 @@ static const place_t *all_places (void)
     return places;
 }
 
-static bool has_path (const tree_t *tree, const char *id, const char *path)
+static bool has_path (const mirror_record_t *tree, const char *id, const char *path)
 {
     return !tree->home && tree->version > 0 && tree->id && strcmp (tree->id, id) == 0 &&
            path_is_within (path, tree->source);
 }
 
-const tree_t *mirror_fallback_find (const char *id, const char *path, const char **cluster)
+const mirror_record_t *mirror_fallback_find (const char *id, const char *path, const char **cluster)
 {
-    const tree_t *best = NULL;
+    const mirror_record_t *best = NULL;
     const char *only = *cluster;
 
     for (const place_t *place = all_places (); place->name; place++)
         for (size_t i = 0; i < place->trees.n; i++) {
-            const tree_t *tree = &place->trees.all[i];
+            const mirror_record_t *tree = &place->trees.all[i];
             if ((only && strcmp (place->name, only) != 0) ||
                 !has_path (tree, id, path) || (best && tree->time_ns <= best->time_ns))
                 continue;
@@ -97,7 +97,7 @@ const tree_t *mirror_fallback_find (const char *id, const char *path, const char
     return best;
 }
 
-char *mirror_fallback_path (const tree_t *tree, const char *path)
+char *mirror_fallback_path (const mirror_record_t *tree, const char *path)
 {
     const char *rest = path + strlen (tree->source);
 
@@ -120,7 +120,7 @@ static const struct {
 /* What OPERAND is in a copy of the cluster ID; NULL: in none. "DIR/" and "DIR/." mean
  * something else than "DIR". Returns owned. */
 static char *translate (const char *id, const char *operand, const char **cluster,
-                        const tree_t **tree)
+                        const mirror_record_t **tree)
 {
     size_t len = strlen (operand), cut = 0;
     char *out = NULL;
@@ -145,7 +145,7 @@ static char *translate (const char *id, const char *operand, const char **cluste
 /* OPERANDS become what they are in a copy; false: one is in none, or they are in
  * several clusters. */
 static bool translate_all (const char *id, char **operands, int n, const char **cluster,
-                           const tree_t **tree)
+                           const mirror_record_t **tree)
 {
     char **paths = calloc ((size_t)n + 1, sizeof *paths);
     bool found = n > 0;
@@ -165,7 +165,7 @@ static bool translate_all (const char *id, char **operands, int n, const char **
 bool mirror_fallback_redirect (const char *verb, char **operands, int n, const dfs_error_t *err)
 {
     const char *cluster = NULL;
-    const tree_t *tree = NULL;
+    const mirror_record_t *tree = NULL;
     dfs_error_t why = {0};
     char id[33], when[64], *found = cluster_find (tool_common.config, &why);
     bool configured = found != NULL;

@@ -17,13 +17,13 @@
 #include "client/tool/tool.h"
 #include "common/error.h"
 
-const tree_t *mirror_routing_find (const trees_t *trees, const char *name, const char *path)
+const mirror_record_t *mirror_routing_find (const mirror_records_t *trees, const char *name, const char *path)
 {
-    const tree_t *best = NULL;
+    const mirror_record_t *best = NULL;
     size_t longest = 0;
 
     for (size_t i = 0; i < trees->n; i++) {
-        const tree_t *tree = &trees->all[i];
+        const mirror_record_t *tree = &trees->all[i];
         const char *top = name ? tree->source : tree->path;
         if (tree->home || tree->version == 0 ||
             (name && strcmp (tree->cluster, name) != 0) ||
@@ -37,7 +37,7 @@ const tree_t *mirror_routing_find (const trees_t *trees, const char *name, const
 
 /* NAME is silent, and TREE its copy in CLUSTER, or here (NULL). May be called by
  * several threads: the first one tells. */
-static void tell (const char *name, const char *cluster, const tree_t *tree)
+static void tell (const char *name, const char *cluster, const mirror_record_t *tree)
 {
     static atomic_flag told = ATOMIC_FLAG_INIT;
     char when[64];
@@ -56,7 +56,7 @@ static char *find_abroad (const char *name, const char *path)
     const char *cluster = NULL;
     dfs_error_t err = {0};
     char id[33], *copy = NULL;
-    const tree_t *tree =
+    const mirror_record_t *tree =
         clusters_id (name, id, &err) < 0 ? NULL : mirror_fallback_find (id, path, &cluster);
 
     if (!tree)
@@ -71,16 +71,16 @@ static char *find_abroad (const char *name, const char *path)
 
 static char *find (dfs_t *dfs, const char *name, const char *path)
 {
-    trees_t trees = {0};
+    mirror_records_t trees = {0};
     char *copy = NULL;
 
-    trees_load (dfs, &trees, NULL); /* who may not read them has others' */
-    const tree_t *tree = mirror_routing_find (&trees, name, path);
+    mirror_records_load (dfs, &trees, NULL); /* who may not read them has others' */
+    const mirror_record_t *tree = mirror_routing_find (&trees, name, path);
     if (tree) {
         copy = mirror_fallback_path (tree, path);
         tell (name, NULL, tree);
     }
-    trees_clear (&trees);
+    mirror_records_clear (&trees);
     return copy ? copy : find_abroad (name, path);
 }
 
@@ -92,15 +92,15 @@ static char *text_copy (const char *text)
     return copy;
 }
 
-const trees_t *mirror_routing_records (dfs_t *dfs)
+const mirror_records_t *mirror_routing_records (dfs_t *dfs)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static trees_t trees;
+    static mirror_records_t trees;
     static bool known;
 
     pthread_mutex_lock (&lock);
     if (!known)
-        known = trees_load (dfs, &trees, NULL) >= 0;
+        known = mirror_records_load (dfs, &trees, NULL) >= 0;
     pthread_mutex_unlock (&lock);
     return &trees;
 }
@@ -108,7 +108,7 @@ const trees_t *mirror_routing_records (dfs_t *dfs)
 static bool find_home (dfs_t *dfs, const char *path, char **top, char **name,
                        char **source)
 {
-    const tree_t *tree = mirror_routing_find (mirror_routing_records (dfs), NULL, path);
+    const mirror_record_t *tree = mirror_routing_find (mirror_routing_records (dfs), NULL, path);
     bool below = tree && tree->path[1] && strcmp (tree->path, path) != 0;
     if (below) {
         *top = text_copy (tree->path);
@@ -128,15 +128,15 @@ void mirror_routing_enable (dfs_t *dfs)
 int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err)
 {
     char *top = path_remote (path);
-    tree_t tree = {0};
-    int rc = tree_load (dfs, top, &tree, err);
+    mirror_record_t tree = {0};
+    int rc = mirror_record_load (dfs, top, &tree, err);
 
     if (rc == 0 && tree.whole == 0)
         rc = fail (err, DFS_ENOENT, "the mirror %s has not completed its initial sync",
                    top);
     if (rc == 0)
         *moment = (dfs_moment_t){.version = tree.whole, .time_ns = tree.time_ns};
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     free (top);
     return rc;
 }

@@ -8,11 +8,11 @@
 
 /* Of TREES the one whose copy has PATH of cluster NAME, the nearest one; NULL: none is whole.
  * With NAME NULL: the one here that PATH of this cluster is in. Returns borrowed. */
-const tree_t *mirror_routing_find (const trees_t *trees, const char *name, const char *path);
+const mirror_record_t *mirror_routing_find (const mirror_records_t *trees, const char *name, const char *path);
 
 /* Those of this cluster, asked for once: each file of an upload may want to know. Borrowed;
  * any thread. */
-const trees_t *mirror_routing_records (dfs_t *dfs);
+const mirror_records_t *mirror_routing_records (dfs_t *dfs);
 
 /* From now on DFS reads them while their homes are silent, and the user is told of when they
  * are. What is changed in them is changed at their homes. */

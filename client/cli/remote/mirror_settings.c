@@ -17,7 +17,7 @@
 
 typedef struct adoption {
     dfs_t *dfs;
-    const tree_t *tree;
+    const mirror_record_t *tree;
     char *own_name;
     uint64_t quotas, shares; /* that were set */
 } adoption_t;
@@ -65,7 +65,7 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
 static void adopt (const link_setting_t *setting, void *arg)
 {
     adoption_t *self = arg;
-    char *path = link_path (self->tree->path, setting->path);
+    char *path = link_path_join (self->tree->path, setting->path);
     dfs_error_t err = {0};
 
     if (setting->omitted)
@@ -85,7 +85,7 @@ static void adopt (const link_setting_t *setting, void *arg)
     free (path);
 }
 
-int mirror_settings_adopt (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
+int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
 {
     link_settings_t *settings = link_settings_load (dfs, tree->path, err);
 
@@ -107,7 +107,7 @@ int mirror_settings_adopt (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
 
 static void print_omitted (const link_setting_t *setting, void *top)
 {
-    char *path = link_path (top, setting->path), *shown = tool_shown (path);
+    char *path = link_path_join (top, setting->path), *shown = tool_shown (path);
 
     if (setting->omitted)
         printf ("omitted: %s\n", shown);
@@ -115,7 +115,7 @@ static void print_omitted (const link_setting_t *setting, void *top)
     free (path);
 }
 
-void mirror_settings_print_omitted (dfs_t *dfs, const tree_t *tree)
+void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree)
 {
     dfs_error_t err; /* only administrators may read the names */
     link_settings_t *settings = link_settings_load (dfs, tree->path, &err);
@@ -133,16 +133,16 @@ typedef struct sender {
 
 static void send_omitted (const link_setting_t *setting, void *arg)
 {
-    const link_options_t options = {.no_clobber = true, .progress = copy_remote_progress};
+    const link_apply_options_t options = {.no_clobber = true, .progress = copy_remote_progress};
     sender_t *self = arg;
 
     if (!setting->omitted || self->code < 0)
         return;
-    char *source = link_path (self->mine->path, setting->path);
-    char *dest = link_path (self->theirs->path, setting->path);
+    char *source = link_path_join (self->mine->path, setting->path);
+    char *dest = link_path_join (self->theirs->path, setting->path);
     const link_tree_t from = {self->mine->dfs, source}, to = {self->theirs->dfs, dest};
     link_plan_t plan = {0};
-    link_done_t done;
+    link_progress_t done;
     self->code = link_compare (&from, &to, &plan, self->err);
     if (self->code == 0)
         self->code = link_apply (&from, &to, &plan, &options, &done, self->err);

@@ -25,12 +25,12 @@
 #define SILENT   (60 * SEC) /* no dfs-link is there */
 #define OTHER_MS 3000       /* for the answer of the other cluster */
 
-static bool is_silent (const tree_t *tree)
+static bool is_silent (const mirror_record_t *tree)
 {
     return !tree->home && !tree->late && clock_wall () > tree->seen_ns + SILENT;
 }
 
-const char *mirror_status_state (const tree_t *tree)
+const char *mirror_status_state (const mirror_record_t *tree)
 {
     return tree->spread       ? "spread"
            : tree->home       ? "home"
@@ -45,8 +45,8 @@ const char *mirror_status_state (const tree_t *tree)
 /* --- the other side of a home --- */
 
 typedef struct row {
-    const tree_t *tree;
-    tree_t copy;     /* of a home, as the other cluster has it */
+    const mirror_record_t *tree;
+    mirror_record_t copy;     /* of a home, as the other cluster has it */
     bool follows;    /* COPY is one of this home */
     dfs_error_t err; /* why that is not known */
     pthread_t thread;
@@ -64,8 +64,8 @@ static void *ask (void *arg)
     char *config = clusters_config (NULL);
 
     options.trace = NULL; /* it is for one call at a time */
-    dfs_t *there = known_open (config, row->tree->cluster, &options, &row->err);
-    if (there && tree_load (there, row->tree->source, &row->copy, &row->err) == 0)
+    dfs_t *there = remote_clusters_open (config, row->tree->cluster, &options, &row->err);
+    if (there && mirror_record_load (there, row->tree->source, &row->copy, &row->err) == 0)
         row->follows = !row->copy.home && !row->copy.late &&
                        strcmp (row->copy.source, row->tree->path) == 0;
     if (row->err.code == DFS_ENOENT && there)
@@ -76,7 +76,7 @@ static void *ask (void *arg)
 }
 
 /* All at once: one that is silent holds up nobody. */
-static row_t *ask_all (const trees_t *trees)
+static row_t *ask_all (const mirror_records_t *trees)
 {
     row_t *rows = calloc (trees->n + 1, sizeof *rows);
 
@@ -96,7 +96,7 @@ static row_t *ask_all (const trees_t *trees)
 }
 
 /* Who knows how far the copy is; NULL: nobody. */
-static const tree_t *copy_of (const row_t *row)
+static const mirror_record_t *copy_of (const row_t *row)
 {
     return !row->tree->home ? row->tree : row->follows ? &row->copy : NULL;
 }
@@ -118,7 +118,7 @@ static void clock_text (uint64_t ns, char *out, size_t cap)
 }
 
 /* JSON keeps the values of mirror_status_state. The table uses the terms of the manual. */
-static const char *state_text (const tree_t *tree)
+static const char *state_text (const mirror_record_t *tree)
 {
     static const char *const terms[][2] = {{"home", "primary"},
                                            {"late", "old primary"},
@@ -134,7 +134,7 @@ static const char *state_text (const tree_t *tree)
 
 static void show (table_t *table, const row_t *row)
 {
-    const tree_t *tree = row->tree, *copy = copy_of (row);
+    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
     char of[32] = "-", behind[32] = "-", left[64] = "-", bytes[32], rate[48] = "-";
     uint64_t now = clock_wall ();
 
@@ -164,10 +164,10 @@ static void show (table_t *table, const row_t *row)
 
 static json_t *as_json (const row_t *row)
 {
-    static const tree_t none;
-    const tree_t *tree = row->tree, *copy = copy_of (row);
+    static const mirror_record_t none;
+    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
     char text[64];
-    const tree_t *far = copy ? copy : &none;
+    const mirror_record_t *far = copy ? copy : &none;
     json_t *o = json_pack (
         "{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "path", out_text (tree->path),
         "here", mirror_status_state (tree), "cluster", out_text (tree->cluster), "source",
@@ -209,7 +209,7 @@ static void tell_return (const char *shown, const char *text, const char *home,
  * is shown. */
 static void tell_apart (const row_t *row, const char *path)
 {
-    const tree_t *tree = row->tree;
+    const mirror_record_t *tree = row->tree;
     char *own = clusters_own_name (), *home = NULL, *text = NULL;
 
     if (asprintf (&home, "%s:%s", own, tree->path) < 0 ||
@@ -226,7 +226,7 @@ static void tell_apart (const row_t *row, const char *path)
 }
 
 /* This one was the home. */
-static void tell_late (const tree_t *tree, const char *path)
+static void tell_late (const mirror_record_t *tree, const char *path)
 {
     char *home = NULL, *text = NULL;
 
@@ -244,7 +244,7 @@ static void tell_late (const tree_t *tree, const char *path)
 /* What the table has no room for: why it is stuck, and what the line is given. */
 static void tell_more (dfs_t *dfs, const row_t *row)
 {
-    const tree_t *tree = row->tree, *copy = copy_of (row);
+    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
     char *path = tool_shown (tree->path), size[32];
     char *trouble = copy && copy->trouble ? tool_shown (copy->trouble) : NULL;
 
@@ -286,7 +286,7 @@ static void print_text (dfs_t *dfs, const row_t *rows, size_t n)
 /* --- status --- */
 
 /* Why TREE gets nowhere; NULL: it does. */
-static const char *stuck_by (const tree_t *tree)
+static const char *stuck_by (const mirror_record_t *tree)
 {
     if (tree->late)
         return "another cluster became the primary while this cluster was unreachable";
@@ -298,9 +298,9 @@ static const char *stuck_by (const tree_t *tree)
 json_t *mirror_status_stuck (dfs_t *dfs)
 {
     json_t *array = json_array ();
-    trees_t trees;
+    mirror_records_t trees;
 
-    if (trees_load (dfs, &trees, NULL) < 0) /* who may not read them is told nothing */
+    if (mirror_records_load (dfs, &trees, NULL) < 0) /* who may not read them is told nothing */
         return array;
     for (size_t i = 0; i < trees.n; i++) {
         const char *why = stuck_by (&trees.all[i]);
@@ -309,7 +309,7 @@ json_t *mirror_status_stuck (dfs_t *dfs)
                                                      out_text (trees.all[i].path),
                                                      "trouble", out_text (why)));
     }
-    trees_clear (&trees);
+    mirror_records_clear (&trees);
     return array;
 }
 
@@ -329,13 +329,13 @@ void mirror_status_print_stuck (const json_t *stuck)
 int verb_trees (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    trees_t trees;
+    mirror_records_t trees;
 
     while (tool_next (argc, argv, NULL) != -1)
         ;
     tool_operands (argc, 0, 0);
     dfs_t *dfs = tool_open ();
-    int status = trees_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;
+    int status = mirror_records_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;
     row_t *rows = ask_all (&trees);
     if (status == 0 && tool_common.json) {
         json_t *array = json_array ();
@@ -345,9 +345,9 @@ int verb_trees (int argc, char **argv)
     } else if (status == 0 && trees.n > 0)
         print_text (dfs, rows, trees.n);
     for (size_t i = 0; i < trees.n; i++)
-        tree_clear (&rows[i].copy);
+        mirror_record_clear (&rows[i].copy);
     free (rows);
-    trees_clear (&trees);
+    mirror_records_clear (&trees);
     dfs_close (&dfs);
     return status;
 }

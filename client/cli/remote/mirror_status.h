@@ -8,7 +8,7 @@
 #include "client/link/mirror_record.h"
 
 /* "follower", "stuck", "home" … */
-const char *mirror_status_state (const tree_t *tree);
+const char *mirror_status_state (const mirror_record_t *tree);
 
 /* Those of DFS that have been getting nowhere for a minute, and why: for `status`. Returns
  * owned. */

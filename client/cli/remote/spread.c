@@ -38,14 +38,14 @@ static int join_names (char *const *names, int n, char **joined, dfs_error_t *er
 int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
                  dfs_error_t *err)
 {
-    tree_t tree = {0};
+    mirror_record_t tree = {0};
     char *joined = NULL;
     int rc = join_names (names, n, &joined, err);
 
     if (rc == 0)
         rc = path_make (dfs, path, 0755, err);
     if (rc == 0)
-        rc = tree_load (dfs, path, &tree, err);
+        rc = mirror_record_load (dfs, path, &tree, err);
     if (rc == DFS_ENOENT)
         rc = 0;
     else if (rc == 0 && !tree.spread)
@@ -54,13 +54,13 @@ int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
                    tree.home ? "is already the primary of" : "is already a mirror of",
                    tree.cluster, tree.source);
     if (rc == 0) {
-        tree_set (&tree.path, path);
-        tree_set (&tree.cluster, joined);
-        tree_set (&tree.source, path);
+        mirror_record_set_text (&tree.path, path);
+        mirror_record_set_text (&tree.cluster, joined);
+        mirror_record_set_text (&tree.source, path);
         tree.home = tree.spread = true;
-        rc = tree_save (dfs, &tree, err);
+        rc = mirror_record_save (dfs, &tree, err);
     }
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     free (joined);
     return rc;
 }
@@ -68,9 +68,9 @@ int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
 /* --- a new directory --- */
 
 /* The directory that is spread and has PATH below it; NULL: none. */
-static const tree_t *spread_above (dfs_t *dfs, const char *path)
+static const mirror_record_t *spread_above (dfs_t *dfs, const char *path)
 {
-    const trees_t *trees = mirror_routing_records (dfs);
+    const mirror_records_t *trees = mirror_routing_records (dfs);
 
     for (size_t i = 0; i < trees->n; i++)
         if (trees->all[i].spread && strcmp (path, trees->all[i].path) != 0 &&
@@ -85,7 +85,7 @@ static int make_there (dfs_t *dfs, const char *name, const char *path, uint32_t 
 {
     const dfs_options_t options = tool_options (tool_common.timeout_ms);
     char *config = clusters_config (NULL), *above = path_above (path), *target = NULL;
-    dfs_t *there = known_open (config, name, &options, err);
+    dfs_t *there = remote_clusters_open (config, name, &options, err);
     dfs_error_t why = {0};
 
     if (asprintf (&target, "%s:%s", name, path) < 0)
@@ -108,7 +108,7 @@ static int make_there (dfs_t *dfs, const char *name, const char *path, uint32_t 
 
 int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
 {
-    const tree_t *tree = spread_above (dfs, path);
+    const mirror_record_t *tree = spread_above (dfs, path);
     dfs_stat_t st = {0};
     int rc = 0;
 

@@ -36,14 +36,14 @@ static void pause_ns (uint64_t ns)
 
 /* --- taking over --- */
 
-static int become_home (tree_t *tree, void *arg, dfs_error_t *err)
+static int become_home (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     const bool *lost = arg;
 
     (void)err;
     tree->home = true;
     tree->lost = *lost;
-    tree_set (&tree->trouble, NULL);
+    mirror_record_set_text (&tree->trouble, NULL);
     return 0;
 }
 
@@ -68,12 +68,12 @@ static int wait_quiet (dfs_t *dfs, const char *path, dfs_error_t *err)
     return rc;
 }
 
-static int take_here (dfs_t *dfs, const tree_t *tree, bool lost, dfs_error_t *err)
+static int take_here (dfs_t *dfs, const mirror_record_t *tree, bool lost, dfs_error_t *err)
 {
     int rc = home_set (dfs, tree->path, "being taken over", err);
 
     if (rc == 0)
-        rc = tree_change (dfs, tree->path, become_home, &lost, err);
+        rc = mirror_record_update (dfs, tree->path, become_home, &lost, err);
     if (rc == 0)
         rc = wait_quiet (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
@@ -82,7 +82,7 @@ static int take_here (dfs_t *dfs, const tree_t *tree, bool lost, dfs_error_t *er
 }
 
 /* Returns whether somebody has interrupted. */
-static int show_left (link_done_t *bar, const tree_t *now)
+static int show_left (link_progress_t *bar, const mirror_record_t *now)
 {
     if (now->bytes_left > bar->bytes_total)
         bar->bytes_total = now->bytes_left;
@@ -94,16 +94,16 @@ static int show_left (link_done_t *bar, const tree_t *now)
 }
 
 /* The home takes no more changes, and all that it has is here. */
-static int catch_up (dfs_t *dfs, dfs_t *there, const tree_t *tree, dfs_error_t *err)
+static int catch_up (dfs_t *dfs, dfs_t *there, const mirror_record_t *tree, dfs_error_t *err)
 {
     dfs_moment_t last = {0};
-    link_done_t bar = {0};
+    link_progress_t bar = {0};
     uint64_t until = clock_mono () + PATIENT, seen = 0;
     int rc = dfs_moment (there, "0s", &last, err);
 
     while (rc == 0) {
-        tree_t now;
-        rc = tree_load (dfs, tree->path, &now, err);
+        mirror_record_t now;
+        rc = mirror_record_load (dfs, tree->path, &now, err);
         bool done = rc == 0 && now.version >= last.version;
         /* It says so when it gets nowhere, and a large file may take long. */
         if (rc == 0 && now.seen_ns != seen && now.files_left > 0 && !now.trouble)
@@ -119,7 +119,7 @@ static int catch_up (dfs_t *dfs, dfs_t *there, const tree_t *tree, dfs_error_t *
                 "timed out waiting for dfs-link to copy the remaining changes%s%.300s",
                 now.trouble ? ": " : "; check that dfs-link is running",
                 now.trouble ? now.trouble : "");
-        tree_clear (&now);
+        mirror_record_clear (&now);
         if (done)
             return 0;
         pause_ns (LOOK);
@@ -146,8 +146,8 @@ static bool is_locked (dfs_t *dfs, const char *path)
 static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error_t *err)
 {
     for (uint64_t until = clock_mono () + STARTUP;; pause_ns (LOOK)) {
-        tree_t now;
-        int rc = tree_load (dfs, path, &now, err);
+        mirror_record_t now;
+        int rc = mirror_record_load (dfs, path, &now, err);
         const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
         const bool waits = rc == 0 && (!runs || now.trouble) && clock_mono () < until;
         if (rc == 0 && !runs)
@@ -159,45 +159,45 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
         else if (rc == 0 && now.trouble)
             rc = fail (err, DFS_EUNAVAIL, "dfs-link in cluster %.64s is stuck: %.380s",
                        name, now.trouble);
-        tree_clear (&now);
+        mirror_record_clear (&now);
         if (!waits)
             return rc;
     }
 }
 
 /* There it follows from now on. */
-static int make_follower (dfs_t *dfs, dfs_t *there, const tree_t *tree,
+static int make_follower (dfs_t *dfs, dfs_t *there, const mirror_record_t *tree,
                           const char *own_name, dfs_error_t *err)
 {
-    tree_t its = {0};
+    mirror_record_t its = {0};
     dfs_moment_t now = {0};
-    int rc = tree_load (there, tree->source, &its, err);
+    int rc = mirror_record_load (there, tree->source, &its, err);
 
     if (rc == DFS_ENOENT)
         rc = 0;
     if (rc == 0)
         rc = dfs_moment (dfs, "0s", &now, err);
     if (rc == 0) {
-        tree_set (&its.path, tree->source);
-        tree_set (&its.cluster, own_name);
-        tree_set (&its.source, tree->path);
+        mirror_record_set_text (&its.path, tree->source);
+        mirror_record_set_text (&its.cluster, own_name);
+        mirror_record_set_text (&its.source, tree->path);
         its.home = its.lost = its.late = false;
         its.seen_ns = its.omitted = 0;
-        tree_set (&its.trouble, NULL);
+        mirror_record_set_text (&its.trouble, NULL);
         its.version = now.version;
         its.time_ns = clock_wall ();
         char id[33];
         rc = clusters_id (NULL, id, err);
-        tree_set (&its.id, id);
+        mirror_record_set_text (&its.id, id);
     }
     if (rc == 0)
-        rc = tree_save (there, &its, err);
-    tree_clear (&its);
+        rc = mirror_record_save (there, &its, err);
+    mirror_record_clear (&its);
     return rc;
 }
 
 /* In order: nothing is lost, and the other side follows. */
-static int hand_over (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
+static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
 {
     char *name = clusters_own_name (), *home = NULL;
     dfs_t *there = clusters_open (tree->cluster);
@@ -230,7 +230,7 @@ static int hand_over (dfs_t *dfs, const tree_t *tree, dfs_error_t *err)
     return rc;
 }
 
-static void report_old_primary (const tree_t *tree)
+static void report_old_primary (const mirror_record_t *tree)
 {
     dfs_t *there = clusters_open (tree->cluster);
     dfs_error_t err = {0};
@@ -248,9 +248,9 @@ static void report_old_primary (const tree_t *tree)
 
 int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
 {
-    tree_t tree;
+    mirror_record_t tree;
     char when[64];
-    int rc = tree_load (dfs, path, &tree, err);
+    int rc = mirror_record_load (dfs, path, &tree, err);
 
     if (rc < 0)
         return rc;
@@ -278,7 +278,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
             path, out_time (tree.time_ns, when, sizeof when), tree.cluster);
     else if (rc == 0)
         report_old_primary (&tree);
-    tree_clear (&tree);
+    mirror_record_clear (&tree);
     return rc;
 }
 
@@ -292,17 +292,17 @@ static int plan_return (const link_tree_t *base, const link_tree_t *mine,
     link_plan_t my_plan = {0}, their_plan = {0};
     link_names_t names = {0};
     char *name = clusters_own_name ();
-    int rc = link_names (base, &names, err);
+    int rc = link_names_load (base, &names, err);
 
     if (rc == 0)
         rc = link_compare_in (mine, base, &then, &my_plan, err);
     if (rc == 0)
-        rc = link_settle (mine, base, &my_plan, err);
+        rc = link_compare_content (mine, base, &my_plan, err);
     if (rc == 0)
         rc = link_compare (theirs, base, &their_plan, err);
     if (rc == 0) {
         link_merge_narrow (&my_plan, &their_plan);
-        rc = link_settle (theirs, base, &their_plan, err);
+        rc = link_compare_content (theirs, base, &their_plan, err);
     }
     if (rc == 0) {
         link_merge (&names, &my_plan, &their_plan, name, out);
@@ -318,19 +318,19 @@ static int plan_return (const link_tree_t *base, const link_tree_t *mine,
 
 /* PLANNED is the cluster THERE, too, and read as it is now: people go on working in it.
  */
-static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const tree_t *its,
+static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const mirror_record_t *its,
                        const char *path, dfs_error_t *err)
 {
     dfs_t *then = tool_open_now ();
     const link_tree_t base = {then, path}, mine = {dfs, path};
     const link_tree_t theirs = {there, its->path}, known = {planned, its->path};
-    const link_options_t options = {.remove = true,
+    const link_apply_options_t options = {.remove = true,
                                     .parents = true,
                                     .then = planned,
                                     .base = &base,
                                     .progress = copy_remote_progress};
     link_plan_t plan = {0};
-    link_done_t done = {0};
+    link_progress_t done = {0};
     dfs_moment_t now = {0};
     size_t beside = 0;
 
@@ -360,11 +360,11 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
                  bool late, dfs_error_t *err)
 {
     dfs_t *there = clusters_open (name), *planned = NULL;
-    tree_t its = {0};
+    mirror_record_t its = {0};
     char id[33], *home = NULL;
     dfs_error_t why = {0};
     int rc = clusters_id (NULL, id, err);
-    bool ours = rc == 0 && tree_load (there, source, &its, &why) == 0 && its.home &&
+    bool ours = rc == 0 && mirror_record_load (there, source, &its, &why) == 0 && its.home &&
                 its.id && strcmp (its.id, id) == 0 && strcmp (its.source, path) == 0;
 
     if (ours) {
@@ -389,7 +389,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
             progress_finish_signal ();
         free (home);
     }
-    tree_clear (&its);
+    mirror_record_clear (&its);
     dfs_close (&planned);
     dfs_close (&there);
     return rc < 0 ? rc : ours;

@@ -13,10 +13,10 @@
 
 typedef struct found {
     char *path, *cluster, *there; /* owned; CLUSTER NULL: it is here */
-    const tree_t *copy;           /* that it is in, or NULL */
+    const mirror_record_t *copy;           /* that it is in, or NULL */
 } found_t;
 
-static int look (dfs_t *dfs, const trees_t *trees, found_t *found, dfs_error_t *err)
+static int look (dfs_t *dfs, const mirror_records_t *trees, found_t *found, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
     int rc = dfs_where (dfs, found->path, &found->cluster, &found->there, err);
@@ -31,7 +31,7 @@ static int look (dfs_t *dfs, const trees_t *trees, found_t *found, dfs_error_t *
 
 static void show (table_t *table, const found_t *found)
 {
-    const tree_t *copy = found->copy;
+    const mirror_record_t *copy = found->copy;
     char when[64], *path = tool_shown (found->path);
     char *there = tool_shown (found->there ? found->there : copy ? copy->source : "");
 
@@ -73,7 +73,7 @@ static json_t *as_json (const found_t *found)
 int verb_where (int argc, char **argv)
 {
     json_t *array = json_array ();
-    trees_t trees = {0};
+    mirror_records_t trees = {0};
     int status = 0;
 
     while (tool_next (argc, argv, NULL) != -1)
@@ -81,7 +81,7 @@ int verb_where (int argc, char **argv)
     tool_operands (argc, 1, INT32_MAX);
     dfs_t *dfs = tool_open ();
     table_t *table = tool_common.json ? NULL : table_new ("ll", stdout);
-    trees_load (dfs, &trees, NULL); /* who may not read them is told less */
+    mirror_records_load (dfs, &trees, NULL); /* who may not read them is told less */
     for (int i = optind; i < argc; i++) {
         found_t found = {.path = path_remote (argv[i])};
         dfs_error_t err = {0};
@@ -100,7 +100,7 @@ int verb_where (int argc, char **argv)
     else
         out_json (json_incref (array));
     json_decref (array);
-    trees_clear (&trees);
+    mirror_records_clear (&trees);
     dfs_close (&dfs);
     return status;
 }
