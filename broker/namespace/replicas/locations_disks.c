@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "broker/namespace/replicas/locations_disks.h"
-#include "common/rng.h"
 
 void disks_put32 (uint8_t *p, uint32_t v)
 {
@@ -21,108 +20,77 @@ uint32_t disks_get32 (const uint8_t *p)
 
 /* --- where they are --- */
 
-static size_t mix (uint64_t number)
+/* The array of disks moves when it grows, so the maps hold a position plus one. */
+static void *entry_of (const locations_t *self, const disk_t *disk)
 {
-    rng_t rng;
-
-    rng_seed (&rng, number);
-    return (size_t)rng_next (&rng);
+    return (void *)(uintptr_t)(disk - self->disks + 1);
 }
 
-static size_t hash_store (uint32_t worker, const uint8_t store[16])
+static disk_t *disk_of (const locations_t *self, const void *entry)
+{
+    return entry ? &self->disks[(uintptr_t)entry - 1] : NULL;
+}
+
+typedef struct store_key {
+    const locations_t *locations;
+    uint32_t worker;
+    const uint8_t *store;
+} store_key_t;
+
+static bool is_store (const void *entry, const void *key)
+{
+    const store_key_t *wanted = key;
+    const disk_t *d = disk_of (wanted->locations, entry);
+
+    return d->worker == wanted->worker && memcmp (d->store, wanted->store, 16) == 0;
+}
+
+static uint64_t hash_store (uint32_t worker, const uint8_t store[16])
 {
     uint64_t parts[2];
 
     memcpy (parts, store, sizeof parts);
-    return (size_t)mix (parts[0] ^ parts[1] ^ (uint64_t)worker << 32);
-}
-
-static size_t hash_number (uint32_t number)
-{
-    return (size_t)mix (number);
-}
-
-static void put_slot (disk_slots_t *slots, size_t hash, size_t position)
-{
-    size_t i = hash & (slots->size - 1);
-
-    while (slots->at[i])
-        i = (i + 1) & (slots->size - 1);
-    slots->at[i] = (uint32_t)position + 1;
-    slots->used++;
-}
-
-static void make_slots (disk_slots_t *slots, size_t n)
-{
-    size_t size = 64;
-
-    while (size < 4 * n)
-        size *= 2;
-    free (slots->at);
-    slots->at = calloc (size, sizeof *slots->at);
-    assert (slots->at);
-    slots->size = size;
-    slots->used = 0;
+    return map_hash (parts[0] ^ parts[1] ^ (uint64_t)worker << 32);
 }
 
 static void index_all (locations_t *self)
 {
-    make_slots (&self->by_store, self->n_disks);
-    make_slots (&self->by_number, self->n_disks);
+    map_destroy (&self->by_store, NULL);
+    map_destroy (&self->by_number, NULL);
+    self->by_store = map_new_keyed (is_store);
+    self->by_number = map_new (0);
     for (size_t i = 0; i < self->n_disks; i++) {
         const disk_t *d = &self->disks[i];
-        put_slot (&self->by_store, hash_store (d->worker, d->store), i);
-        put_slot (&self->by_number, hash_number (d->number), i);
+        map_add (self->by_store, hash_store (d->worker, d->store), entry_of (self, d));
+        map_put (self->by_number, d->number, entry_of (self, d));
     }
-}
-
-static bool full (const disk_slots_t *slots)
-{
-    return 2 * (slots->used + 1) > slots->size;
 }
 
 void disks_renumber (locations_t *self, disk_t *disk, uint32_t number)
 {
+    map_remove (self->by_number, disk->number);
     disk->number = number;
-    if (full (&self->by_number))
-        index_all (self);
-    else
-        put_slot (&self->by_number, hash_number (number), (size_t)(disk - self->disks));
+    map_put (self->by_number, number, entry_of (self, disk));
 }
 
 void disks_free (locations_t *self)
 {
     free (self->disks);
     free (self->dead);
-    free (self->by_store.at);
-    free (self->by_number.at);
+    map_destroy (&self->by_store, NULL);
+    map_destroy (&self->by_number, NULL);
 }
 
 disk_t *disks_find (locations_t *self, uint32_t worker, const uint8_t store[16])
 {
-    const disk_slots_t *slots = &self->by_store;
+    const store_key_t key = {self, worker, store};
 
-    for (size_t i = hash_store (worker, store);; i++) {
-        uint32_t at = slots->at[i & (slots->size - 1)];
-        if (!at)
-            return NULL;
-        disk_t *d = &self->disks[at - 1];
-        if (d->worker == worker && memcmp (d->store, store, 16) == 0)
-            return d;
-    }
+    return disk_of (self, map_find (self->by_store, hash_store (worker, store), &key));
 }
 
 const disk_t *disks_live (const locations_t *self, uint32_t number)
 {
-    const disk_slots_t *slots = &self->by_number;
-
-    for (size_t i = hash_number (number);; i++) {
-        uint32_t at = slots->at[i & (slots->size - 1)];
-        if (!at)
-            return NULL;
-        if (self->disks[at - 1].number == number)
-            return &self->disks[at - 1];
-    }
+    return disk_of (self, map_get (self->by_number, number));
 }
 
 /* --- what becomes of them --- */
@@ -153,6 +121,7 @@ int disks_renew (locations_t *self, disk_t **disk, uint32_t worker,
             rc = disks_bury (self, d->pending, worker, err);
         if (rc < 0)
             return rc;
+        map_remove (self->by_number, d->number);
     } else {
         self->disks = realloc (self->disks, (self->n_disks + 1) * sizeof *d);
         assert (self->disks);
@@ -161,10 +130,8 @@ int disks_renew (locations_t *self, disk_t **disk, uint32_t worker,
     bool known = *disk != NULL;
     *d = (disk_t){.worker = worker, .incarnation = incarnation, .dirty = true};
     memcpy (d->store, store, 16);
-    if (!known && !full (&self->by_store))
-        put_slot (&self->by_store, hash_store (worker, store), self->n_disks - 1);
-    else if (!known)
-        index_all (self);
+    if (!known)
+        map_add (self->by_store, hash_store (worker, store), entry_of (self, d));
     disks_renumber (self, d, disks_number (self));
     *disk = d;
     return 0;

@@ -6,6 +6,7 @@
 
 #include "broker/namespace/replicas/locations.h"
 #include "common/kv.h"
+#include "common/map.h"
 
 #define COPY_KEY (COPYKEY_LEN + 4)
 
@@ -37,21 +38,13 @@ typedef struct dead {
     uint32_t worker;
 } dead_t;
 
-/* Where stores are in the array, open addressing: position + 1, 0 free. An entry that
- * does not fit any more is passed over, and gone when the table is made anew. */
-typedef struct disk_slots {
-    uint32_t *at;
-    size_t size; /* power of two */
-    size_t used;
-} disk_slots_t;
-
 struct locations {
     kv_t *kv;
     MDB_txn *txn; /* open write transaction */
     disk_t *disks;
     size_t n_disks;
-    disk_slots_t by_store;
-    disk_slots_t by_number;
+    map_t *by_store;
+    map_t *by_number;
     dead_t *dead;
     size_t n_dead;
     uint32_t next; /* number of the next store */
