@@ -50,8 +50,8 @@ test_expect_success 'the source contains every stored text unchanged' '
 '
 
 test_expect_success 'a changed text is reported, even if a comment or a second occurrence still has it' '
-    mkdir -p tree/broker/namespace && grep "^broker/namespace/ops/names.c " "$list" >names &&
-    cp "$srcdir/broker/namespace/ops/names.c" tree/broker/namespace/ && check_texts tree names &&
+    mkdir -p tree/broker/namespace/ops && grep "^broker/namespace/ops/names.c " "$list" >names &&
+    cp "$srcdir/broker/namespace/ops/names.c" tree/broker/namespace/ops/ && check_texts tree names &&
     perl -0777 -pi -e "s{\"the root cannot be removed\"}{\"cannot remove the root\" /* \$& */}" tree/broker/namespace/ops/names.c &&
     test_expect_code 1 check_texts tree names >out && cat out && test "$(grep -c "no longer contains" out)" -eq 1 &&
     grep "^broker/namespace/ops/names.c no longer contains \"the root cannot be removed\"$" out && grep reword_rows.c out

@@ -1,90 +1,119 @@
 # SPDX-License-Identifier: MPL-2.0
 noinst_LIBRARIES += broker/libnamespace.a
 broker_libnamespace_a_SOURCES = \
-	broker/namespace/records/acl.c broker/namespace/records/acl.h \
-	broker/namespace/apply.c broker/namespace/apply.h \
-	broker/namespace/ops/attr.c \
-	broker/namespace/query/attributes.c broker/namespace/query/attributes.h \
-	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \
+	broker/namespace/replicas/locations.c broker/namespace/replicas/locations.h \
+	broker/namespace/replicas/locations_check.c \
+	broker/namespace/replicas/locations_disks.c broker/namespace/replicas/locations_disks.h \
+	broker/namespace/replicas/locations_open.c \
 	broker/namespace/db/catalog.c broker/namespace/db/catalog.h \
-	broker/namespace/ops/clone.c broker/namespace/db/copy.c \
+	broker/namespace/db/copy.c \
+	broker/namespace/db/format_level.c broker/namespace/db/format_level.h \
+	broker/namespace/db/format_level_rows.c \
+	broker/namespace/db/principal.c broker/namespace/db/principal.h \
+	broker/namespace/db/readers.c broker/namespace/db/readers.h \
+	broker/namespace/db/reword.c broker/namespace/db/reword.h \
+	broker/namespace/db/reword_rows.c \
+	broker/namespace/db/state.c broker/namespace/db/state.h \
+	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
+	broker/namespace/db/tables.c broker/namespace/db/tables.h \
 	broker/namespace/content/chunk.c broker/namespace/content/chunk.h \
+	broker/namespace/content/extent.c broker/namespace/content/extent.h \
+	broker/namespace/content/holes.c broker/namespace/content/holes.h \
+	broker/namespace/content/page.c broker/namespace/content/page.h \
+	broker/namespace/content/page_read.c \
+	broker/namespace/content/page_splice.c broker/namespace/content/page_splice.h \
+	broker/namespace/content/reclaim.c broker/namespace/content/reclaim.h \
+	broker/namespace/content/reclaim_lists.c \
+	broker/namespace/content/tree.c broker/namespace/content/tree.h \
+	broker/namespace/history/history_view.c broker/namespace/history/history_view.h \
+	broker/namespace/history/past.c broker/namespace/history/past.h \
+	broker/namespace/history/planted.h \
+	broker/namespace/history/snapshot_table.c broker/namespace/history/snapshot_table.h \
+	broker/namespace/history/time_index.c broker/namespace/history/time_index.h \
+	broker/namespace/records/acl.c broker/namespace/records/acl.h \
 	broker/namespace/records/dentry.c broker/namespace/records/dentry.h \
+	broker/namespace/records/dir_path.c broker/namespace/records/dir_path.h \
+	broker/namespace/records/dir_settings.c broker/namespace/records/dir_settings.h \
 	broker/namespace/records/dirstat.c broker/namespace/records/dirstat.h \
 	broker/namespace/records/dirstat_backfill.c \
-	broker/namespace/fsck/dump.c broker/namespace/fsck/dump.h \
-	broker/namespace/content/extent.c broker/namespace/content/extent.h \
+	broker/namespace/records/hardlinks.c broker/namespace/records/hardlinks.h \
+	broker/namespace/records/history_names.c broker/namespace/records/history_names.h \
+	broker/namespace/records/inode.c broker/namespace/records/inode.h \
+	broker/namespace/records/job.c broker/namespace/records/job.h \
+	broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
+	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
+	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
+	broker/namespace/records/usage.c broker/namespace/records/usage.h \
+	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
+	broker/namespace/access/logout.c \
+	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
+	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
+	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
+	broker/namespace/access/permissions_op.c \
+	broker/namespace/access/permissions_query.c \
+	broker/namespace/access/permissions_share.c \
+	broker/namespace/access/program_keys.c broker/namespace/access/program_keys.h \
+	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
+	broker/namespace/access/users.c broker/namespace/access/users.h \
+	broker/namespace/access/users_remote.c \
+	broker/namespace/access/walk.c broker/namespace/access/walk.h \
+	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
+	broker/namespace/quota/quota_redact.c \
+	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
+	broker/namespace/retention/prune.c broker/namespace/retention/prune.h \
+	broker/namespace/retention/prune_level1.c \
+	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
+	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
+	broker/namespace/retention/snapshot_retain.c \
+	broker/namespace/ops/attr.c \
+	broker/namespace/ops/clone.c \
 	broker/namespace/ops/file.c \
+	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h \
+	broker/namespace/ops/make.c \
+	broker/namespace/ops/names.c \
+	broker/namespace/ops/object.c \
+	broker/namespace/ops/ops.h \
+	broker/namespace/ops/rename.c \
+	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
+	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
+	broker/namespace/ops/write.c \
+	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \
+	broker/namespace/admin/catalog_ops.c broker/namespace/admin/catalog_ops.h \
+	broker/namespace/admin/policy.c broker/namespace/admin/policy.h \
+	broker/namespace/admin/seed.c \
+	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \
+	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
+	broker/namespace/restore/restore_apply.c \
+	broker/namespace/restore/restore_check.c \
+	broker/namespace/restore/restore_decide.c \
+	broker/namespace/restore/restore_find.c \
+	broker/namespace/restore/restore_level2.c \
+	broker/namespace/restore/restore_links.c broker/namespace/restore/restore_links.h \
+	broker/namespace/restore/restore_private.h \
+	broker/namespace/restore/restore_walk.c \
+	broker/namespace/query/attributes.c broker/namespace/query/attributes.h \
+	broker/namespace/query/changed_names.c \
+	broker/namespace/query/list.c \
+	broker/namespace/query/list_content.c \
+	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
+	broker/namespace/query/list_history.c \
+	broker/namespace/query/list_order.c \
+	broker/namespace/query/list_private.h \
+	broker/namespace/query/lookup.c \
+	broker/namespace/query/path_history.c \
+	broker/namespace/fsck/dump.c broker/namespace/fsck/dump.h \
 	broker/namespace/fsck/fsck.c broker/namespace/fsck/fsck.h \
 	broker/namespace/fsck/fsck_checks.h \
 	broker/namespace/fsck/fsck_compare.c \
 	broker/namespace/fsck/fsck_dirstat.c \
 	broker/namespace/fsck/fsck_reach.c \
 	broker/namespace/fsck/fsck_tally.c \
-	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
-	broker/namespace/content/holes.c broker/namespace/content/holes.h \
-	broker/namespace/records/inode.c broker/namespace/records/inode.h \
-	broker/namespace/records/job.c broker/namespace/records/job.h \
-	broker/namespace/restore/restore_links.c broker/namespace/restore/restore_links.h \
-	broker/namespace/records/hardlinks.c broker/namespace/records/hardlinks.h \
-	broker/namespace/db/format_level.c broker/namespace/db/format_level.h broker/namespace/db/format_level_rows.c \
-	broker/namespace/query/list.c broker/namespace/query/list_private.h \
-	broker/namespace/query/list_content.c broker/namespace/query/list_order.c \
-	broker/namespace/query/list_history.c \
-	broker/namespace/ops/make.c \
-	broker/namespace/replicas/locations.c broker/namespace/replicas/locations.h \
-	broker/namespace/replicas/locations_disks.c broker/namespace/replicas/locations_disks.h \
-	broker/namespace/replicas/locations_check.c \
-	broker/namespace/replicas/locations_open.c \
-	broker/namespace/query/lookup.c \
-	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h broker/namespace/access/logout.c \
-	broker/namespace/ops/names.c broker/namespace/ops/object.c broker/namespace/ops/ops.h \
-	broker/namespace/namespace.c broker/namespace/namespace.h \
-	broker/namespace/content/page.c broker/namespace/content/page.h broker/namespace/content/page_read.c \
-	broker/namespace/history/time_index.c broker/namespace/history/time_index.h \
-	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
-	broker/namespace/query/path_history.c broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
-	broker/namespace/history/past.c broker/namespace/history/past.h broker/namespace/records/history_names.c \
-	broker/namespace/history/history_view.c \
-	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
-	broker/namespace/access/users.c broker/namespace/access/users.h broker/namespace/access/users_remote.c \
-	broker/namespace/access/program_keys.c broker/namespace/access/program_keys.h \
-	broker/namespace/records/usage.c broker/namespace/records/usage.h \
-	broker/namespace/admin/policy.c broker/namespace/admin/policy.h \
-	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
-	broker/namespace/retention/prune.c broker/namespace/retention/prune.h broker/namespace/retention/prune_level1.c \
-	broker/namespace/db/readers.c broker/namespace/db/readers.h \
-	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
-	broker/namespace/content/reclaim.c broker/namespace/content/reclaim.h \
-	broker/namespace/content/reclaim_lists.c broker/namespace/reclaim_rows.h \
-	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
-	broker/namespace/history/planted.h broker/namespace/recovery.c broker/namespace/ops/rename.c \
-	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
-	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
-	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
-	broker/namespace/restore/restore_apply.c broker/namespace/restore/restore_check.c \
-	broker/namespace/restore/restore_find.c \
-	broker/namespace/access/restore_gate.c broker/namespace/access/restore_gate.h \
-	broker/namespace/restore/restore_decide.c broker/namespace/restore/restore_level2.c \
-	broker/namespace/restore/restore_private.h broker/namespace/restore/restore_walk.c \
-	broker/namespace/db/reword.c broker/namespace/db/reword.h broker/namespace/db/reword_rows.c \
-	broker/namespace/records/dir_settings.c broker/namespace/records/dir_settings.h \
-	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
-	broker/namespace/access/permissions_op.c broker/namespace/access/permissions_query.c broker/namespace/quota/quota_redact.c \
-	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
-	broker/namespace/admin/seed.c \
-	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
-	broker/namespace/retention/snapshot_retain.c broker/namespace/history/snapshot_table.h \
-	broker/namespace/content/page_splice.c broker/namespace/content/page_splice.h \
-	broker/namespace/db/state.h \
-	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
-	broker/namespace/db/tables.c broker/namespace/db/tables.h \
 	broker/namespace/fsck/tally.c broker/namespace/fsck/tally.h \
-	broker/namespace/content/tree.c broker/namespace/content/tree.h \
-	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
-	broker/namespace/access/walk.c \
-	broker/namespace/ops/write.c \
-	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h
+	broker/namespace/apply.c broker/namespace/apply.h \
+	broker/namespace/job_step.c broker/namespace/job_step.h \
+	broker/namespace/namespace.c broker/namespace/namespace.h \
+	broker/namespace/reclaim_rows.h \
+	broker/namespace/recovery.c
 namespace_libs = broker/libnamespace.a msgs/libmsgs.la
 
 ns_fixture = t/unit/ns_fixture.c t/unit/ns_fixture.h

@@ -10,7 +10,6 @@
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "common/clock.h"
 #include "msgs/level.h"
@@ -18,45 +17,6 @@
 #define MAP_SIZE       (1ULL << 40) /* sparse */
 #define SCRATCH_BUDGET (256 << 20)  /* several times what the largest entry takes */
 #define LEAF_BUDGET    (4 << 20)    /* of one page of extents */
-
-int state_begin (namespace_t *self, dfs_error_t *err)
-{
-    if (self->view.txn)
-        return 0;
-    memset (self->cursors, 0, sizeof self->cursors);
-    self->view.txn = kv_begin (self->view.kv, true, err);
-    if (self->view.txn)
-        return 0;
-    self->view.broken = true;
-    return err ? err->code : DFS_EINTERNAL;
-}
-
-int state_load_seed (namespace_t *ns, dfs_error_t *err)
-{
-    arena_reset (ns->seed_arena);
-    int rc = table_read (&ns->view, T_META, "seed", 4, &dfs__rec_seed__descriptor,
-                         ns->seed_arena, &ns->seed, err);
-    if (rc > 0 && ns->seed->cluster_id.len != 16)
-        return broken (&ns->view, err, DFS_EDAMAGED, "the seed record is malformed", 0);
-    ns->seeded = rc > 0;
-    atomic_store (&ns->level, rc > 0 ? ns->seed->feature_level : LEVEL_FIRST);
-    return rc < 0 ? rc : 0;
-}
-
-int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *err)
-{
-    int rc = table_read (view, T_META, "state", 5, &dfs__rec_state__descriptor, arena,
-                         out, err);
-    if (rc <= 0)
-        return rc;
-    rc = level_known ((*out)->format, (*out)->needs, "the metadata on this disk", err);
-    if (rc < 0)
-        return rc;
-    if ((*out)->hash.len != 16 ||
-        (*out)->n_counters > format_level_n_counters ((*out)->format))
-        return broken (view, err, DFS_EDAMAGED, "the state record is malformed", 0);
-    return 1;
-}
 
 static int load (namespace_t *self, dfs_error_t *err)
 {
@@ -256,14 +216,6 @@ void namespace_identity (const namespace_t *self, uint8_t cluster_id[16],
         return;
     memcpy (cluster_id, self->seed->cluster_id.data, 16);
     *incarnation = self->seed->incarnation;
-}
-
-void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n)
-{
-    view->level = level;
-    view->counted = C_COUNTING < n && state_dirstat_complete (level, counters);
-    view->restore_root = C_RESTORE_ROOT < n ? counters[C_RESTORE_ROOT] : 0;
-    view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
 }
 
 void namespace_totals (const namespace_t *self, namespace_totals_t *out)

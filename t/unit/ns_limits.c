@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "broker/namespace/db/state.h"
-#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/records/dir_path.h"
 #include "t/unit/ns_fixture.h"
 #include "t/unit/ns_people.h"
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "broker/namespace/access/mirror.h"
 
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
 #include "msgs/path.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "broker/namespace/access/multipart.h"
-#include "broker/namespace/access/program_keys.h"
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"

@@ -54,11 +54,6 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint6
                  dfs_error_t *err);
 bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
 
-/* Takes from ATTR how much is in directories that USER may not read, though they lead to
- * something that they may; of a quota there, what is left stays. */
-int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                 dfs_error_t *err);
-
 enum { SHARES_MAX = 256 }; /* at one directory */
 /* Somebody has less rights from here on: files that are open are opened anew. */
 int permissions_note_revoked (op_t *op, dfs_error_t *err);
@@ -66,5 +61,9 @@ int permissions_note_revoked (op_t *op, dfs_error_t *err);
  * lose a right. */
 int permissions_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
 int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err);
+
+/* Adds the settings to ATTR if it is a directory's, as far as USER may see them. */
+int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+                          dfs_error_t *err);
 
 #endif

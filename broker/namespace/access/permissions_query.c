@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "common/map.h"
+#include "msgs/transport/envelope.h"
 
 bool namespace_reads_all (namespace_t *self, uint32_t user)
 {
@@ -86,4 +89,46 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, b
             out[i] = owner && *owner && users[i]->dir == ROOT_INODE &&
                      users[i]->most >= DFS__RIGHT__RIGHT_READ;
     }
+}
+
+static uint64_t hash_shares (const Dfs__RecAcl *acl)
+{
+    uint64_t hash = 0;
+
+    for (size_t i = 0; i < acl->n_shares; i++)
+        hash = map_hash (hash +
+                         ((uint64_t)acl->shares[i]->who << 8 | acl->shares[i]->right)) |
+               1;
+    return hash;
+}
+
+int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+                          dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    uint64_t dir = attr->inode;
+    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
+    Dfs__RecAcl *acl;
+    dirstat_t row;
+
+    if (attr->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return 0;
+    if (!permissions_everywhere (view, arena, user, right))
+        rc = permissions_at (view, arena, user, dir, &right, err);
+    if (rc == 0 && view->at)
+        rc = dir_settings_resolve (view, &dir, err);
+    if (rc == 0)
+        rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                         arena, &acl, err);
+    if (rc < 0)
+        return rc;
+    message_tell (attr, closed, rc > 0 && acl->closed);
+    message_tell (attr, denied, right < DFS__RIGHT__RIGHT_READ);
+    if (attr->denied)
+        return 0;
+    message_tell (attr, shares_hash, rc > 0 ? hash_shares (acl) : 0);
+    rc = dirstat_read (view, dir, &row, err);
+    message_tell (attr, quota_bytes, row.n[D_QUOTA_BYTES]);
+    message_tell (attr, quota_files, row.n[D_QUOTA_FILES]);
+    return rc < 0 ? rc : 0;
 }

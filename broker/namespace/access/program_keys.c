@@ -5,12 +5,14 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/users.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
-#include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/xattrs.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/token.h"
@@ -22,27 +24,6 @@ enum {
     USERS_MANY = USERS_MAX / 2, /* then keys that were removed are forgotten... */
     FORGOTTEN = 2,              /* ...so many for each that is removed */
 };
-
-const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
-
-    return found && found->owner ? found : NULL;
-}
-
-uint32_t principal_owner (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *program = principal_program_key (catalog, user);
-
-    return program ? program->owner : user;
-}
-
-bool principal_may_chown (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *program = principal_program_key (catalog, user);
-
-    return program ? program->mount : principal_is_admin (catalog, user);
-}
 
 static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
 {

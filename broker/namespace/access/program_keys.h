@@ -7,13 +7,6 @@
 #include "broker/namespace/db/state.h"
 
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err);
-/* NULL: USER is no program. */
-const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user);
-/* The owner of a program; others are their own. */
-uint32_t principal_owner (const catalog_t *catalog, uint32_t user);
-/* USER may say whose files are on their machine: an administrator, a broker, or the mount
- * of a whole machine. */
-bool principal_may_chown (const catalog_t *catalog, uint32_t user);
 /* The operation is that of WHO (0: of who asks), a program with a key of access or a
  * person who logged in. Who asks may speak for them: else DFS_EPERM. */
 int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err);

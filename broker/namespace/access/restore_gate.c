@@ -4,6 +4,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/check.h"
 
 int restore_gate_refuse (dfs_error_t *err)
 {
@@ -47,4 +48,9 @@ int restore_gate_above (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t 
 int restore_gate_history (const op_t *op, dfs_error_t *err)
 {
     return op->ns->counters[C_RESTORE_JOB] ? restore_gate_refuse (err) : 0;
+}
+
+bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *ask)
+{
+    return namespace_level (op->ns) >= 3 && ask->job & RESTORE_DECIDED;
 }

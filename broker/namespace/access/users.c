@@ -8,7 +8,8 @@
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/program_keys.h"
 #include "broker/namespace/db/catalog.h"
-#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/usage.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
@@ -19,52 +20,6 @@ enum {
     USAGE_BYTES = 80,        /* packed, at most, with what the others cost besides */
 };
 #define INVITATION_KEPT (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
-
-const Dfs__User *principal_find (const catalog_t *catalog, const char *name)
-{
-    for (size_t i = 0; i < catalog->n_users; i++)
-        if (!catalog->users[i]->removed && strcmp (catalog->users[i]->name, name) == 0)
-            return catalog->users[i];
-    return NULL;
-}
-
-bool principal_is_admin (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
-
-    return !user || (found && found->admin && !found->disabled && !found->removed);
-}
-
-bool principal_is_gateway (const catalog_t *catalog, uint32_t user)
-{
-    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
-
-    return found && found->gateway;
-}
-
-bool principal_is_everyone (const char *name)
-{
-    return strcmp (name, KEYS_EVERYONE) == 0;
-}
-
-const char *principal_name (const catalog_t *catalog, uint32_t who)
-{
-    const Dfs__User *user = who ? catalog_user (catalog, who) : NULL;
-
-    return user ? user->name : who ? "?" : KEYS_EVERYONE;
-}
-
-bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user)
-{
-    const Dfs__User *group = who && who != user ? catalog_user (catalog, who) : NULL;
-
-    if (who == 0 || who == user)
-        return true;
-    for (size_t i = 0; group && i < group->n_members; i++)
-        if (group->members[i] == user)
-            return !group->removed;
-    return false;
-}
 
 static bool same_key (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {

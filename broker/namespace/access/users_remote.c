@@ -5,6 +5,7 @@
 
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "msgs/auth/keys.h"
 
 static bool is_key (const Dfs__UserKey *key, const ProtobufCBinaryData *bytes)

@@ -3,9 +3,10 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/path.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/tables.h"
 #include "common/units.h"

@@ -2,6 +2,7 @@
 /* The first entry of a cluster: identity, policies, members, users and the root. */
 #include <string.h>
 
+#include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/tables.h"

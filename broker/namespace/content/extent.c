@@ -3,7 +3,6 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
-#include "broker/namespace/records/dentry.h"
 
 Dfs__ExtentKind extent_kind (const Dfs__RecExtent *rec)
 {

@@ -5,7 +5,6 @@
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dentry.h"
 
 int page_read (view_t *view, arena_t *arena, uint64_t id, Dfs__RecPage **out,
                dfs_error_t *err)

@@ -3,7 +3,6 @@
 
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page_splice.h"
-#include "broker/namespace/records/dentry.h"
 
 enum {
     /* Children of an index page made here. Each write makes a page for each level, and

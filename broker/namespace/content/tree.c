@@ -5,7 +5,6 @@
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/tree.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dentry.h"
 
 #define PACKED_LEN (1 + 8 + 8 + 8 + 32)
 

@@ -2,13 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/admin/policy.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dentry.h"
-#include "broker/namespace/retention/retention.h"
 #include "msgs/auth/grant.h"
-#include "msgs/transport/envelope.h"
 
 #define TEXT_MAX 255 /* of names */
 /* Policies and users are read into so much at once, and, with the members of the cluster,
@@ -216,77 +212,6 @@ int catalog_check_policy (const Dfs__Policy *p, dfs_error_t *err)
     return 0;
 }
 
-static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)
-{
-    return a->replicas == b->replicas && a->min_replicas == b->min_replicas &&
-           a->chunk_size == b->chunk_size && a->history_ns == b->history_ns &&
-           a->variant_of == b->variant_of;
-}
-
-/* A new policy gets the next number. 1: it is there already. */
-static int number_policy (op_t *op, Dfs__Policy *policy, dfs_error_t *err)
-{
-    const catalog_t *catalog = &op->ns->catalog;
-    uint32_t last;
-    int rc = policy_highest (op->view, op->scratch, &last, err);
-    if (rc < 0)
-        return rc;
-    for (size_t i = 0; i < catalog->n_policies; i++) {
-        const Dfs__Policy *there = catalog->policies[i];
-        last = there->id > last ? there->id : last;
-        if (!policy->name || !there->name || strcmp (there->name, policy->name) != 0)
-            continue;
-        return same_policy (there, policy) && !there->removing
-                   ? 1
-                   : fail (err, DFS_EEXIST, "a policy with this name is there");
-    }
-    policy->id = last + 1;
-    return 0;
-}
-
-/* A policy is a variant from its creation on, or never. */
-static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
-                          dfs_error_t *err)
-{
-    const Dfs__Policy *old = catalog_policy (catalog, fresh->id);
-
-    if (old)
-        message_tell (fresh, variant_of, old->variant_of);
-    if (old || !fresh->variant_of)
-        return 0;
-    message_tell (fresh, variant_of, catalog_base (catalog, fresh->variant_of));
-    return catalog_assign (catalog, fresh->variant_of, err);
-}
-
-int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
-{
-    Dfs__Policy fresh = *asked;
-    const Dfs__Policy *policy = &fresh;
-    fresh.has_removing = 0; /* who changes one wants it kept */
-    fresh.removing = 0;
-    int rc = asked->id ? 0 : number_policy (op, &fresh, err);
-    if (rc != 0)
-        return rc < 0 ? rc : 0;
-    rc = catalog_check_policy (policy, err);
-    uint32_t highest = 0;
-    if (rc == 0)
-        rc = policy_highest (op->view, op->scratch, &highest, err);
-    if (rc < 0)
-        return rc;
-    if (policy->id <= highest && !catalog_policy (&op->ns->catalog, policy->id))
-        return fail (err, DFS_ENOENT, "policy %u was removed", policy->id);
-    if (!catalog_policy (&op->ns->catalog, policy->id) &&
-        op->ns->catalog.n_policies >= POLICIES_MAX)
-        return fail (err, DFS_ETOOBIG, "too many policies");
-    rc = check_variant (&op->ns->catalog, &fresh, err);
-    if (rc == 0)
-        rc = retention_inherit (op, &fresh, err);
-    if (rc < 0)
-        return rc;
-    rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);
-    return rc < 0 ? rc : catalog_reload (op, err);
-}
-
 int catalog_check_member (const Dfs__Member *member, dfs_error_t *err)
 {
     if (member->id == 0 || !short_text (member->name) || member->port > 65535 ||
@@ -305,48 +230,15 @@ int catalog_check_user (const Dfs__User *user, dfs_error_t *err)
     return 0;
 }
 
-int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err)
+int namespace_members (namespace_t *self, arena_t *arena, Dfs__Member ***out, size_t *n,
+                       dfs_error_t *err)
 {
-    int rc = catalog_check_member (member, err);
-    if (rc < 0)
-        return rc;
-    Dfs__Member **all;
-    size_t n;
-    rc = namespace_members (op->ns, op->scratch, &all, &n, err);
-    if (rc < 0)
-        return rc;
-    bool known = false;
-    for (size_t i = 0; i < n; i++) {
-        if (all[i]->id == member->id) {
-            known = true;
-            if (all[i]->role != member->role ||
-                strcmp (all[i]->name, member->name) != 0)
-                return fail (err, DFS_EEXIST, "member %u is %s", member->id,
-                             all[i]->name);
-            if (all[i]->removed && !member->removed)
-                return fail (err, DFS_EEXIST, "member %u was removed", member->id);
-        } else if (!member->removed && !all[i]->removed &&
-                   strcmp (all[i]->name, member->name) == 0)
-            return fail (err, DFS_EEXIST, "%s is member %u", member->name, all[i]->id);
-    }
-    if (!known && n >= MEMBERS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many members");
-    return catalog_write (op, T_MEMBER, member->id, &member->base, err);
-}
-
-int op_user_set (op_t *op, const Dfs__User *user, dfs_error_t *err)
-{
-    int rc = catalog_check_user (user, err);
-    if (rc < 0)
-        return rc;
-    const catalog_t *catalog = &op->ns->catalog;
-    for (size_t i = 0; i < catalog->n_users; i++)
-        if (catalog->users[i]->id != user->id && !catalog->users[i]->removed &&
-            strcmp (catalog->users[i]->name, user->name) == 0)
-            return fail (err, DFS_EEXIST, "%s is user %u", user->name,
-                         catalog->users[i]->id);
-    if (!catalog_user (catalog, user->id) && catalog->n_users >= USERS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many users");
-    rc = catalog_write (op, T_USER, user->id, &user->base, err);
-    return rc < 0 ? rc : catalog_reload (op, err);
+    void **all = NULL;
+    *n = 0;
+    int rc = state_begin (self, err);
+    if (rc == 0)
+        rc = catalog_all (&self->view, T_MEMBER, &dfs__member__descriptor, arena,
+                          MEMBERS_MAX, &all, n, err);
+    memcpy (out, &all, sizeof all);
+    return rc;
 }

@@ -17,15 +17,11 @@ const Dfs__Policy *catalog_policy (const catalog_t *self, uint32_t id);
 int catalog_assign (const catalog_t *self, uint32_t id, dfs_error_t *err);
 const Dfs__User *catalog_user (const catalog_t *self, uint32_t id);
 
-/* Values in range; whether they fit the others is for the ops below. */
+/* Values in range; whether they fit the others is for the ops that set them. */
 int catalog_check_policy (const Dfs__Policy *policy, dfs_error_t *err);
 int catalog_check_member (const Dfs__Member *member, dfs_error_t *err);
 int catalog_check_user (const Dfs__User *user, dfs_error_t *err);
 
-int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err);
-int op_policy_set (op_t *op, const Dfs__Policy *policy, dfs_error_t *err);
-int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err);
-int op_user_set (op_t *op, const Dfs__User *user, dfs_error_t *err);
 int catalog_write (op_t *op, enum table table, uint32_t id, const ProtobufCMessage *rec,
                    dfs_error_t *err);
 /* After a change of policies or users. */

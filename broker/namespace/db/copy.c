@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/tables.h"
 #include "common/io.h"
 #include "msgs/level.h"

@@ -20,6 +20,5 @@ size_t format_level_n_counters (uint32_t level);
 /* LEVEL is in force for what OP writes from now on. One that this program does not know
  * breaks the namespace: others go on without this broker. */
 int format_level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err);
-int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err);
 
 #endif

@@ -2,6 +2,7 @@
 /* From which level on a table or a counter exists: [T_NAME] = 2, [C_NAME] = 2. Those of
  * release 1 are not named. New counters stand behind all others, and begin at 0. The
  * rows of operations and fields are in msgs/level_rows.c. */
+
 #include "broker/namespace/db/format_level.h"
 
 const uint32_t format_level_tables[T_COUNT] = {

@@ -6,7 +6,6 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dirstat.h"
 #include "common/clock.h"
 
 enum { KEPT = 32 };

@@ -6,8 +6,6 @@
 
 #include "broker/namespace/db/state.h"
 
-/* Meta "state" through any view. 1, 0 or negative. */
-int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *err);
 /* Ends snapshots that nobody has used for a while: they keep LMDB from reusing pages.
  * Called by the owner of NS. */
 void readers_tidy (namespace_t *ns, uint64_t now);

@@ -262,6 +262,8 @@ typedef struct op {
 
 /* Reads the identity that the seed entry left. */
 int state_load_seed (namespace_t *ns, dfs_error_t *err);
+/* Reads the state record through any view. Returns 1, 0 or a negative code. */
+int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *err);
 /* Begins the write transaction where there is none: it belongs to the thread that does.
  */
 int state_begin (namespace_t *ns, dfs_error_t *err);
@@ -270,6 +272,9 @@ void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t
 
 /* Marks the view as broken and returns CODE. */
 int broken (view_t *view, dfs_error_t *err, int code, const char *what, uint64_t id);
+
+/* Fails with CODE and the stored text of that code. */
+int refuse (dfs_error_t *err, int code);
 
 #define set_field(msg, field, val)                                                     \
     do {                                                                               \

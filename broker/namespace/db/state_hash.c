@@ -5,7 +5,6 @@
 #include <xxhash.h>
 
 #include "broker/namespace/db/format_level.h"
-#include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
 

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "broker/namespace/db/format_level.h"
-#include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/fsck/fsck.h"

@@ -6,12 +6,11 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/planted.h"
+#include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
-#include "broker/namespace/records/dentry.h"
-#include "broker/namespace/records/inode.h"
-#include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
 
 int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
@@ -88,26 +87,6 @@ bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)
 {
     return view->at >= whole_from (view, policy) ||
            snapshot_covers (view, arena, view->at, policy);
-}
-
-int history_names_check_complete (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
-{
-    Dfs__RecInode *rec;
-    if (view->at == 0)
-        return 0;
-    int rc = inode_must (view, arena, dir, &rec, err);
-    if (rc < 0)
-        return rc;
-    uint32_t policy = rec->policy;
-    if (!history_is_complete (view, arena, policy))
-        return history_refuse_pruned (view, policy, err);
-    view_t now = *view;
-    now.at = 0;
-    rc = inode_read (&now, arena, dir, &rec, err);
-    if (rc <= 0 || rec->pruned <= view->at ||
-        snapshot_was_exempt (&now, arena, view->at, policy, rec->pruned))
-        return rc < 0 ? rc : 0;
-    return history_refuse_pruned (view, policy, err);
 }
 
 /* --- which moment is meant --- */

@@ -4,16 +4,14 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/records/dir_settings.h"
 
 #define DEFAULT_POLICY 1
 
 /* Names have no NUL, so a NUL between name and index keeps the order of names. */
-static size_t past_prefix (enum table table, const void *key, size_t key_len,
-                           uint8_t out[KEY_MAX])
+size_t past_prefix (enum table table, const void *key, size_t key_len,
+                    uint8_t out[KEY_MAX])
 {
     assert (key_len <= 8 + 255);
     memcpy (out, key, key_len);
@@ -170,31 +168,4 @@ bool past_row (const void *key, size_t len, past_row_t *out)
 void past_alter (op_t *op)
 {
     op->ns->altered = op->index;
-}
-
-int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
-{
-    uint64_t index = get64 (row->key), root = 0;
-    enum table table = (enum table)row->key[8];
-    uint8_t key[KEY_MAX];
-    size_t n = past_prefix (table, row->key + 9, row->len - 9, key);
-    put64 (key + n, ~index);
-    n += 8;
-    if (table == T_PAST_INODE) {
-        Dfs__RecInode *rec;
-        int rc = table_read (op->view, table, key, n, &dfs__rec_inode__descriptor,
-                             op->ns->leaf, &rec, err);
-        if (rc == 0)
-            return broken (op->view, err, DFS_EDAMAGED,
-                           "an inode is missing from the history", index);
-        if (rc < 0)
-            return rc;
-        root = rec->root;
-    }
-    int rc = table_del (op, table, key, n, err);
-    past_alter (op);
-    op->ns->counters[C_PAST]--;
-    if (rc == 0 && table == T_PAST_INODE)
-        rc = dir_settings_prune (op, get64 (row->key + 9), err);
-    return rc < 0 ? rc : page_release (op, root, err);
 }

@@ -27,6 +27,10 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
                uint64_t until, const void **value, size_t *len, uint64_t *end,
                dfs_error_t *err);
 
+/* Writes the key prefix that all past records of KEY share, and returns its length. */
+size_t past_prefix (enum table table, const void *key, size_t key_len,
+                    uint8_t out[KEY_MAX]);
+
 /* Names a past record: LEN bytes of index u64, table u8, key without ~index. */
 typedef struct past_row {
     uint8_t key[KEY_MAX];
@@ -36,8 +40,6 @@ typedef struct past_row {
 bool past_row (const void *key, size_t len, past_row_t *out);
 /* OP changes what is told of the past: what was committed before it tells otherwise. */
 void past_alter (op_t *op);
-/* Takes the record away, with what it owns. */
-int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err);
 /* Puts ROW where POLICY keeps it. REC is written as it is. */
 int past_keep (op_t *op, const past_row_t *row, uint32_t policy,
                const Dfs__RecPast *rec, dfs_error_t *err);
@@ -48,39 +50,5 @@ int past_leave (op_t *op, enum table table, const void *key, size_t len,
 uint64_t past_history (const catalog_t *catalog, uint32_t policy);
 /* How long its past stays where there is room. */
 uint64_t past_history_max (const catalog_t *catalog, uint32_t policy);
-
-/* --- reading at a moment --- */
-
-/* OUT is NOW as it was after index AT, of APPLIED. What it finds missing or damaged
- * does not break NOW. */
-int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
-               dfs_error_t *err);
-/* From INDEX on nothing is missing of what POLICY keeps. */
-int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err);
-/* Nothing is missing at the view's moment of what is under POLICY. */
-bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy);
-/* DFS_EPRUNED for something under POLICY (0: any) that is not kept any more. */
-int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err);
-/* A name that DIR does not have at the view's moment: 0, or DFS_EPRUNED when it may
- * have been there. */
-int history_names_check_complete (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
-
-/* --- names of a directory, now and before --- */
-
-typedef struct history_names_init {
-    uint8_t key[KEY_MAX]; /* of dentry: the name found last, or to begin behind */
-    size_t len;
-} history_names_t;
-enum { HISTORY_NAMES_LIMIT = 2 };
-
-/* Before the first name of DIR behind AFTER. */
-void history_names_init (history_names_t *names, uint64_t dir, const void *after, size_t len);
-/* To the next name that is there or was. 1, 0 at the end, negative. */
-int history_names_step (view_t *view, history_names_t *names, dfs_error_t *err);
-/* To the next one that was there at the view's moment: *OUT, with VALUE packed and
- * borrowed. HISTORY_NAMES_LIMIT behind *MAX that were not. ARENA is reset at each name. */
-int history_names_next (view_t *view, arena_t *arena, history_names_t *names, size_t *max,
-                     const void **value, size_t *len, Dfs__RecDentry **out,
-                     dfs_error_t *err);
 
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpSetattr, and attributes that come with other operations. */
-#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/recent_changes.h"

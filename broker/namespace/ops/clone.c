@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpClone: a file with the content of another, or of one that was. */
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"

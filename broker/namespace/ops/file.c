@@ -2,6 +2,7 @@
 /* OpCommit: makes, replaces or appends to a file. */
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/holes.h"
 #include "broker/namespace/content/page.h"

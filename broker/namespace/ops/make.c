@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/tree.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"

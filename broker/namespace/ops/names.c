@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"

@@ -4,6 +4,7 @@
  * beside each other, an object is there all the time. */
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpRename: two names change, whatever hangs below them. */
 #include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirstat.h"

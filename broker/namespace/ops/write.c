@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpWrite: ranges of a file become others, and its end moves, in one entry. */
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/holes.h"
 #include "broker/namespace/content/page_splice.h"

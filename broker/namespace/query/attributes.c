@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"

@@ -12,6 +12,7 @@
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/query/attributes.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/path.h"
 

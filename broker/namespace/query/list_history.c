@@ -4,6 +4,7 @@
 
 #include "broker/namespace/query/list_private.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/history_names.h"
 
 /* Names that were not there then: the page ends behind so many. By keys it cannot. */
 static int full (lister_t *l)

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
 #include "broker/namespace/query/list_private.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/history_names.h"
 
 static const level_t *here (const lister_t *l)
 {

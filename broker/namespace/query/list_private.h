@@ -5,7 +5,7 @@
 
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/state.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/history_names.h"
 #include "msgs/path.h"
 
 enum {

@@ -3,14 +3,15 @@
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
@@ -203,19 +204,6 @@ int namespace_policy (namespace_t *self, uint32_t id, arena_t *arena, Dfs__Polic
     return rc < 0 ? rc
                   : table_read (&self->view, T_POLICY, key, sizeof key,
                                 &dfs__policy__descriptor, arena, out, err);
-}
-
-int namespace_members (namespace_t *self, arena_t *arena, Dfs__Member ***out, size_t *n,
-                       dfs_error_t *err)
-{
-    void **all = NULL;
-    *n = 0;
-    int rc = state_begin (self, err);
-    if (rc == 0)
-        rc = catalog_all (&self->view, T_MEMBER, &dfs__member__descriptor, arena,
-                          MEMBERS_MAX, &all, n, err);
-    memcpy (out, &all, sizeof all);
-    return rc;
 }
 
 int namespace_policies (namespace_t *self, arena_t *arena, Dfs__Policy ***out,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What became of a path: versions of its file, also under the names that it had before,
  * and then of those that were there before it. */
-#include "broker/namespace/records/last_name.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,15 +10,14 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/last_name.h"
 #include "msgs/path.h"
 
 enum {
     ROWS_DEFAULT = 1000,
     ROWS_MAX = 10000,
-    NAMES_LOOKED = 20000, /* to find what a directory is called... */
-    NAMES_MOST = 8000000, /* ...once, when it is remembered */
-    DEPTH_SHOWN = 64,
 };
 
 /* The versions of inode ID that began from LOW on and before HIGH are in the answer. */
@@ -39,117 +36,7 @@ typedef struct gather {
     dfs_error_t *err;
     bool bounded; /* ASKER may not read everything */
     uint32_t asker;
-    dir_called_t *called; /* NULL: nothing is remembered */
 } history_gather_t;
-
-/* --- what directories are called --- */
-
-/* The name under which DIR is in PARENT, by MOST rows of TABLE. 1, 0, negative. */
-static int name_in (history_gather_t *g, enum table table, int most, uint64_t parent,
-                    uint64_t dir, char *out, size_t *len)
-{
-    size_t tail = table == T_PAST_DENTRY ? 9 : 0;
-    uint8_t key[KEY_MAX];
-    MDB_cursor *cursor = table_cursor (g->view, table, g->err);
-    if (!cursor)
-        return g->err->code;
-    MDB_val k = {.mv_size = key_id (key, parent), .mv_data = key}, v;
-    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE), found = 0;
-    for (int i = 0; rc == 0 && !found && i < most; i++) {
-        if (memcmp (k.mv_data, key, 8) != 0 || k.mv_size <= 8 + tail)
-            break;
-        arena_reset (g->scratch);
-        Dfs__RecDentry *dentry = dfs__rec_dentry__unpack (arena_allocator (g->scratch),
-                                                          v.mv_size, v.mv_data);
-        *len = k.mv_size - 8 - tail;
-        found = dentry && dentry->inode == dir && *len <= NAME_MAX_LEN;
-        if (found)
-            memcpy (out, (const uint8_t *)k.mv_data + 8, *len);
-        else
-            rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
-    }
-    mdb_cursor_close (cursor);
-    return found;
-}
-
-/* The same for a directory that is there. Keys are asked for all the time, and theirs
- * may lie among millions of names. */
-static int name_now (history_gather_t *g, uint64_t parent, uint64_t dir, char *out,
-                     size_t *len)
-{
-    dir_called_t *called = &g->called[dir % DIRS_CALLED];
-    Dfs__RecDentry *dentry;
-
-    if (called->dir == dir) {
-        int rc = dentry_read (g->view, g->scratch, parent, called->name, called->len,
-                              &dentry, g->err);
-        if (rc > 0 && dentry->inode == dir)
-            memcpy (out, called->name, *len = called->len);
-        if (rc < 0 || *len > 0)
-            return rc;
-    }
-    int rc = name_in (g, T_DENTRY, NAMES_MOST, parent, dir, out, len);
-    if (rc > 0) {
-        called->dir = dir;
-        memcpy (called->name, out, called->len = *len);
-    }
-    return rc;
-}
-
-/* NAME in DIR as a path of today; where a directory is gone, that it had. */
-static int path_of (history_gather_t *g, uint64_t dir, const ProtobufCBinaryData *name,
-                    ProtobufCBinaryData *out)
-{
-    char path[PATH_MAX_LEN + 1];
-    size_t at = sizeof path;
-    if (name->len + 1 > at)
-        return 0;
-    memcpy (path + (at -= name->len), name->data, name->len);
-    path[--at] = '/';
-    for (int depth = 0; dir != ROOT_INODE && depth < DEPTH_SHOWN; depth++) {
-        Dfs__RecInode *rec;
-        char part[NAME_MAX_LEN];
-        size_t len = 0;
-        uint64_t gone;
-        arena_reset (g->scratch);
-        int rc = inode_latest (g->view, g->scratch, dir, &rec, &gone, g->err);
-        uint64_t parent = rc > 0 ? rec->parent : 0;
-        if (rc > 0 && parent)
-            rc = g->called && !gone
-                     ? name_now (g, parent, dir, part, &len)
-                     : name_in (g, T_DENTRY, NAMES_LOOKED, parent, dir, part, &len);
-        if (rc == 0 && parent)
-            rc = name_in (g, T_PAST_DENTRY, NAMES_LOOKED, parent, dir, part, &len);
-        if (rc <= 0 || len + 1 > at) {
-            if (rc < 0)
-                return rc;
-            break; /* what is known of it begins there */
-        }
-        memcpy (path + (at -= len), part, len);
-        path[--at] = '/';
-        dir = parent;
-    }
-    out->len = sizeof path - at;
-    out->data = arena_dup (g->arena, path + at, out->len);
-    return out->data ? 0 : refuse (g->err, DFS_ENOMEM);
-}
-
-int dir_path_get (namespace_t *self, arena_t *arena, uint64_t dir,
-                  ProtobufCBinaryData *out, dfs_error_t *err)
-{
-    dfs_error_t why;
-    history_gather_t g = {.view = &self->view,
-                          .scratch = self->scratch,
-                          .arena = arena,
-                          .err = err ? err : &why,
-                          .called = self->called};
-    uint8_t none[1] = {0};
-    const ProtobufCBinaryData nothing = {0, none};
-    int rc = path_of (&g, dir, &nothing, out);
-    if (rc == 0 && out->len > 1) /* it ends in a slash */
-        out->len--;
-    return rc;
-}
 
 /* --- rows --- */
 
@@ -187,7 +74,7 @@ static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index
         return 0;
     }
     if (rc == 0)
-        rc = path_of (g, dir, name, &path);
+        rc = dir_path_join (g->view, g->scratch, g->arena, dir, name, &path, g->err);
     Dfs__HistoryRow *row = rc < 0 ? NULL : add (g, what, index, user);
     if (row)
         set_field (row, path, path);

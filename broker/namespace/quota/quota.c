@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
-#include "broker/namespace/access/program_keys.h"
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/inode.h"
-#include "broker/namespace/records/last_name.h"
 #include "broker/namespace/records/usage.h"
 #include "common/units.h"
 #include "msgs/path.h"
@@ -84,6 +84,32 @@ int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
         dir = row.n[D_PARENT];
     }
     return 0;
+}
+
+int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
+{
+    char quota[32], free[32], more[32];
+    usage_t usage;
+
+    if (!op->ns->counters[C_QUOTAS] || !user)
+        return 0;
+    int rc = usage_read (op->view, user, &usage, err);
+    if (rc < 0)
+        return rc;
+    if (quota_exceeds (usage.quota_bytes, usage.bytes, by->n[D_BYTES]))
+        return fail (err, DFS_EQUOTA,
+                     "%s may have %s, of which %s is left, and this needs %s",
+                     principal_name (&op->ns->catalog, user),
+                     units_format_size (quota, sizeof quota, usage.quota_bytes),
+                     units_format_size (free, sizeof free,
+                                        quota_left (usage.quota_bytes, usage.bytes)),
+                     units_format_size (more, sizeof more, by->n[D_BYTES]));
+    return quota_exceeds (usage.quota_files, usage.files,
+                          by->n[D_FILES] + by->n[D_OTHERS])
+               ? fail (err, DFS_EQUOTA, "%s may have %llu files, and has them",
+                       principal_name (&op->ns->catalog, user),
+                       (unsigned long long)usage.quota_files)
+               : 0;
 }
 
 int quota_subtract_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err)

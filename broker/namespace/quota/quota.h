@@ -15,6 +15,8 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
  * that FROM is below, too, where it was until now (0: nowhere). */
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err);
+/* Returns DFS_EQUOTA if a growth of BY would exceed the quota of USER. */
+int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err);
 /* As quota_check, but only for the quota of DIR itself. */
 int quota_check_dir_only (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
 /* As quota_check, for something new that is ITS, at AT in place of what is there, with
@@ -38,5 +40,10 @@ int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out
 /* What lies below DIR, as clients are told. */
 int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
                  dfs_error_t *err);
+
+/* Removes from ATTR the usage of directories that USER may not read. Of a quota on such
+ * a directory, ATTR keeps only the remaining amount. */
+int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
+                  dfs_error_t *err);
 
 #endif

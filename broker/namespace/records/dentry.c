@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
-#include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/records/dentry.h"
@@ -9,11 +8,6 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "msgs/unpack.h"
-
-int refuse (dfs_error_t *err, int code)
-{
-    return fail (err, code, "%s", reword_stored_code (code));
-}
 
 static int unpack (view_t *view, arena_t *arena, uint64_t parent, const void *value,
                    size_t len, Dfs__RecDentry **out, dfs_error_t *err)

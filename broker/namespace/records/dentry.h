@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names in directories, and the walk from a path to a name. */
+/* Names in directories. */
 #ifndef BROKER_NAMESPACE_RECORDS_DENTRY_H
 #define BROKER_NAMESPACE_RECORDS_DENTRY_H
 
@@ -17,20 +17,6 @@ typedef struct place {
     uint64_t in_way;    /* WALK_LIFT: a file that has the name of a directory */
     bool passing;       /* directories are made for an object (msgs/path.h) */
 } place_t;
-
-enum walk_flags {
-    WALK_FOLLOW = 1,  /* a symlink at the end as well */
-    WALK_PARENTS = 2, /* a missing directory on the way ends the walk without error */
-    WALK_LIFT = 4,    /* with WALK_PARENTS: so does a regular file */
-};
-
-/* Finds what WHERE names. A missing last name is no error: inode is 0. Symlinks on the
- * way are followed. DFS_ESTALE: the base is gone, or in a tree that was removed. */
-int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
-          place_t *out, dfs_error_t *err);
-/* As walk, and DFS_ENOENT when the name is not there. */
-int walk_existing (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
-                   place_t *out, dfs_error_t *err);
 
 /* The path of MSG, an operation or a question. */
 #define WHERE(msg) (&(where_t){(msg)->path_base, (msg)->path.data, (msg)->path.len})
@@ -61,8 +47,5 @@ int dentry_displace (op_t *op, uint64_t parent, const void *name, size_t len,
 /* Moves the record to the past and puts another inode in its place. */
 int dentry_replace (op_t *op, uint64_t parent, const void *name, size_t len,
                     uint64_t inode, Dfs__FileType type, dfs_error_t *err);
-
-/* A refusal with the code's own text. */
-int refuse (dfs_error_t *err, int code);
 
 #endif

@@ -16,10 +16,6 @@ int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err);
 /* Returns 1 if DIR, or its successor, is private. Else 0 or a negative code. */
 int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
 
-/* Adds the settings to ATTR if it is a directory's, as far as USER may see them. */
-int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                       dfs_error_t *err);
-
 /* DIR, whose dirstat row is ROW, is being deleted. */
 int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err);
 /* The deleted directory DIR exists again. */

@@ -54,9 +54,6 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err);
 
 /* --- counting what was there before level 2 --- */
 
-/* Whether COUNTERS of a state at LEVEL say that all of it is done. */
-bool state_dirstat_complete (uint32_t level, const uint64_t *counters);
-
 /* A job does it. */
 int dirstat_backfill_start (op_t *op, dfs_error_t *err);
 /* Goes on with it; 1 at the end. */

@@ -39,11 +39,6 @@ static int part_removed (op_t *op, dfs_error_t *err)
     }
 }
 
-bool state_dirstat_complete (uint32_t level, const uint64_t *counters)
-{
-    return level >= 2 && counters[C_COUNTING] == 0;
-}
-
 int dirstat_backfill_start (op_t *op, dfs_error_t *err)
 {
     Dfs__RecJob job = DFS__REC_JOB__INIT;

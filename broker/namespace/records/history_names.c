@@ -3,8 +3,11 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/history_names.h"
+#include "broker/namespace/records/inode.h"
 #include "msgs/path.h"
 
 enum { PAST_TAIL = 9 }; /* behind the name in a key of past_dentry: 0, ~index */
@@ -78,4 +81,25 @@ int history_names_next (view_t *view, arena_t *arena, history_names_t *names, si
             return HISTORY_NAMES_LIMIT;
         (*max)--;
     }
+}
+
+int history_names_check_complete (view_t *view, arena_t *arena, uint64_t dir,
+                                  dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    if (view->at == 0)
+        return 0;
+    int rc = inode_must (view, arena, dir, &rec, err);
+    if (rc < 0)
+        return rc;
+    uint32_t policy = rec->policy;
+    if (!history_is_complete (view, arena, policy))
+        return history_refuse_pruned (view, policy, err);
+    view_t now = *view;
+    now.at = 0;
+    rc = inode_read (&now, arena, dir, &rec, err);
+    if (rc <= 0 || rec->pruned <= view->at ||
+        snapshot_was_exempt (&now, arena, view->at, policy, rec->pruned))
+        return rc < 0 ? rc : 0;
+    return history_refuse_pruned (view, policy, err);
 }

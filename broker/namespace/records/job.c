@@ -1,26 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
-#include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
-#include "broker/namespace/restore/restore.h"
-#include "broker/namespace/restore/restore_links.h"
-#include "broker/namespace/retention/erase.h"
-#include "broker/namespace/retention/snapshot.h"
 #include "msgs/transport/envelope.h"
 
 enum {
     REMOVE_RECORDS = 6, /* that taking one name away writes, at most */
-    STEP_MIN = 16,
 };
 
-static int write_job (op_t *op, uint64_t id, const Dfs__RecJob *job, enum put_how how,
-                      dfs_error_t *err)
+int job_write (op_t *op, uint64_t id, const Dfs__RecJob *job, enum put_how how,
+               dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     return table_write (op, T_JOB, key, key_id (key, id), &job->base, how, err);
@@ -32,7 +25,7 @@ int job_add (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     op->ns->counters[C_JOBS]++;
     job->index = op->index;
     set_field (op->result, job, id);
-    return write_job (op, id, job, PUT_NEW, err);
+    return job_write (op, id, job, PUT_NEW, err);
 }
 
 /* Takes the first name of DIR away, or goes down into it: *DIR is then the directory
@@ -84,8 +77,8 @@ static int set_parent (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err
 /* Goes on below ROOT at *CURRENT until the limit; 1 when ROOT itself is gone. A
  * detached ROOT gets its PARENT back before it moves to the history, where it inherits
  * permissions. */
-static int remove_below (op_t *op, uint64_t root, uint64_t parent, uint64_t *current,
-                         dfs_error_t *err)
+int job_remove_below (op_t *op, uint64_t root, uint64_t parent, uint64_t *current,
+                      dfs_error_t *err)
 {
     op->untold = op->detached = true;
     while (op->records + REMOVE_RECORDS <= op->limit) {
@@ -120,7 +113,7 @@ int job_remove_tree (op_t *op, uint64_t root, dfs_error_t *err)
     if (rc < 0)
         return rc;
     op->limit = REMOVE_AT_ONCE;
-    rc = remove_below (op, root, 0, &current, err);
+    rc = job_remove_below (op, root, 0, &current, err);
     op->limit = limit;
     op->detached = false;
     if (rc != 0)
@@ -155,63 +148,4 @@ int job_widen (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     job->made = made;
     job->after.data = after;
     return 0;
-}
-
-int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
-{
-    if (step->max_records < STEP_MIN || step->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
-                     ENTRY_RECORDS);
-    uint8_t key[KEY_MAX];
-    size_t len = key_id (key, step->job);
-    Dfs__RecJob *job;
-    int rc = table_read (op->view, T_JOB, key, len, &dfs__rec_job__descriptor,
-                         op->scratch, &job, err);
-    if (rc == 0)
-        return fail (err, DFS_ENOENT, "no such job");
-    if (rc < 0)
-        return rc;
-    if (step->job != op->ns->counters[C_RESTORE_JOB] &&
-        restore_gate_history (op, err) < 0)
-        return DFS_EAGAIN;
-    op->limit = step->max_records - 1; /* and the job's own record */
-    switch (job->kind) {
-    case DFS__JOB_KIND__JOB_REMOVE_TREE:
-        rc = remove_below (op, job->root, job->parent, &job->current, err);
-        break;
-    case DFS__JOB_KIND__JOB_UPLOAD:
-        rc = upload_clear (op, job, err);
-        break;
-    case DFS__JOB_KIND__JOB_ERASE:
-        rc = erase_step (op, job, err);
-        break;
-    case DFS__JOB_KIND__JOB_COPIED:
-        rc = restore_links_step (op, job, err);
-        break;
-    case DFS__JOB_KIND__JOB_SNAPSHOT:
-        rc = snapshot_step (op, job, err);
-        break;
-    case DFS__JOB_KIND__JOB_COUNT:
-        rc = dirstat_backfill_step (op, job, err);
-        break;
-    case DFS__JOB_KIND__JOB_RESTORE:
-    case DFS__JOB_KIND__JOB_ROLLBACK:
-        if (!restore_needs_leader (job, op->time))
-            return fail (err, DFS_EAGAIN, "its client goes on with it");
-        rc = job->restore ? restore_step (op, job, err)
-                          : restore_level2_abandon (op, job, err);
-        break;
-    default:
-        return broken (op->view, err, DFS_EVERSION, "a job has an unknown type",
-                       step->job);
-    }
-    if (rc < 0)
-        return rc;
-    if (rc > 0) {
-        op->ns->counters[C_JOBS]--;
-        return table_del (op, T_JOB, key, len, err);
-    }
-    set_field (job, done, job->done + op->records);
-    set_field (op->result, job, step->job);
-    return write_job (op, step->job, job, PUT_ANY, err);
 }

@@ -25,8 +25,5 @@ int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t 
  * everything. DFS_ENOENT: nothing is known of it. */
 int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
                   bool deep, last_name_t *out, dfs_error_t *err);
-/* What directory DIR is called, or was called last, from ARENA. */
-int dir_path_get (namespace_t *self, arena_t *arena, uint64_t dir,
-                  ProtobufCBinaryData *out, dfs_error_t *err);
 
 #endif

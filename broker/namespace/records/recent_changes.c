@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/records/dirstat.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -122,23 +121,17 @@ static bool is_most (view_t *view, uint64_t dir, size_t n)
            below.n[D_FILES] + below.n[D_DIRECTORIES] + below.n[D_OTHERS] < 2 * n;
 }
 
-int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
-                       arena_t *arena, Dfs__StatResult *out, dfs_error_t *err)
+void recent_changes_list (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
+                          arena_t *arena, Dfs__StatResult *out)
 {
     const recent_changes_t *changed = self->changed;
-    const int read = DFS__RIGHT__RIGHT_READ;
-    int right = read;
     size_t bytes;
 
-    arena_reset (self->scratch);
-    int rc = permissions_everywhere (&self->view, self->scratch, self->asker, read)
-                 ? 0
-                 : permissions_at (&self->view, self->scratch, self->asker, dir, &right, err);
-    if (rc < 0 || right < read || after < changed->from)
-        return rc;
+    if (after < changed->from)
+        return;
     size_t n = count_after (changed, dir, after, *room, &bytes);
     if (bytes > *room || is_most (&self->view, dir, n))
-        return 0;
+        return;
     *room -= bytes;
     out->changed = arena_need (arena, (n + 1) * sizeof *out->changed);
     for (const row_t *row = first_of (changed, dir); out->n_changed < n;
@@ -150,5 +143,4 @@ int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *
         out->changed[out->n_changed++] = name;
     }
     out->has_all_changed = out->all_changed = true;
-    return 0;
 }

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "broker/namespace/records/usage.h"
 
-#include "broker/namespace/access/users.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/inode.h"
-#include "common/units.h"
 
 enum { FIELDS = 4 };
 
@@ -78,32 +76,6 @@ int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
         return add (op, to, new->size - old->size, 0, err);
     int rc = from ? add (op, from, 0 - old->size, -1ULL, err) : 0;
     return rc < 0 || !to ? rc : add (op, to, new->size, 1, err);
-}
-
-int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
-{
-    char quota[32], free[32], more[32];
-    usage_t usage;
-
-    if (!op->ns->counters[C_QUOTAS] || !user)
-        return 0;
-    int rc = usage_read (op->view, user, &usage, err);
-    if (rc < 0)
-        return rc;
-    if (quota_exceeds (usage.quota_bytes, usage.bytes, by->n[D_BYTES]))
-        return fail (err, DFS_EQUOTA,
-                     "%s may have %s, of which %s is left, and this needs %s",
-                     principal_name (&op->ns->catalog, user),
-                     units_format_size (quota, sizeof quota, usage.quota_bytes),
-                     units_format_size (free, sizeof free,
-                                        quota_left (usage.quota_bytes, usage.bytes)),
-                     units_format_size (more, sizeof more, by->n[D_BYTES]));
-    return quota_exceeds (usage.quota_files, usage.files,
-                          by->n[D_FILES] + by->n[D_OTHERS])
-               ? fail (err, DFS_EQUOTA, "%s may have %llu files, and has them",
-                       principal_name (&op->ns->catalog, user),
-                       (unsigned long long)usage.quota_files)
-               : 0;
 }
 
 int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)

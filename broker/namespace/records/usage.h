@@ -18,8 +18,6 @@ int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err);
 /* NEW stands in place of OLD; NULL: nothing does. */
 int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
                   dfs_error_t *err);
-/* DFS_EQUOTA when BY more is too much for USER. */
-int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err);
 /* The limits that ASK has for ask->who. */
 int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
 /* As clients are told; from ARENA. */

@@ -5,7 +5,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "broker/namespace/records/dentry.h"
 #include "msgs/path.h"
 
 static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)

@@ -11,8 +11,10 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dirstat.h"
@@ -43,11 +45,6 @@ static const pass_t *const passes[] = {[FIND] = &restore_find_pass,
                                        [CHECK] = &restore_check_pass,
                                        [REMOVE] = &restore_remove_pass,
                                        [ADD] = &restore_add_pass};
-
-bool restore_is_decided (const op_t *op, const Dfs__OpRestore *ask)
-{
-    return namespace_level (op->ns) >= 3 && ask->job & RESTORE_DECIDED;
-}
 
 bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
 {
@@ -412,7 +409,7 @@ static int resume (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
 {
     op_t *op = r->op;
     const uint64_t *counters = op->ns->counters;
-    const bool decided = restore_is_decided (op, ask);
+    const bool decided = restore_gate_is_decided (op, ask);
     uint8_t key[KEY_MAX];
     Dfs__RecJob *job;
 

@@ -7,8 +7,6 @@
 #include "broker/namespace/db/state.h"
 
 int op_restore (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err);
-/* Returns true if ASK continues a restore whose permissions need no further check. */
-bool restore_is_decided (const op_t *op, const Dfs__OpRestore *ask);
 /* Returns true if the leader is to step JOB, which is a restore of either kind. */
 bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now);
 /* The leader's step of a JOB_ROLLBACK. Returns 1 at the job's end, 0 or a negative

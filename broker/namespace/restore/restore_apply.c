@@ -8,6 +8,7 @@
  * history shows one atomic change. Neither pass replaces a record twice. */
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"

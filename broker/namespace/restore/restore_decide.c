@@ -5,9 +5,9 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_links.h"

@@ -7,14 +7,16 @@
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/last_name.h"
 #include "broker/namespace/restore/restore_links.h"

@@ -3,7 +3,7 @@
  * record, so that an entry takes a bounded time even if it changes nothing. */
 #include <string.h>
 
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "msgs/path.h"

@@ -3,13 +3,16 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
 #include "msgs/path.h"

@@ -10,8 +10,9 @@
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
-#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/retention/snapshot.h"
 
 enum {
@@ -26,6 +27,33 @@ typedef struct head {
     past_row_t row;
     Dfs__RecPast *rec;
 } head_t;
+
+int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
+{
+    uint64_t index = get64 (row->key), root = 0;
+    enum table table = (enum table)row->key[8];
+    uint8_t key[KEY_MAX];
+    size_t n = past_prefix (table, row->key + 9, row->len - 9, key);
+    put64 (key + n, ~index);
+    n += 8;
+    if (table == T_PAST_INODE) {
+        Dfs__RecInode *rec;
+        int rc = table_read (op->view, table, key, n, &dfs__rec_inode__descriptor,
+                             op->ns->leaf, &rec, err);
+        if (rc == 0)
+            return broken (op->view, err, DFS_EDAMAGED,
+                           "an inode is missing from the history", index);
+        if (rc < 0)
+            return rc;
+        root = rec->root;
+    }
+    int rc = table_del (op, table, key, n, err);
+    past_alter (op);
+    op->ns->counters[C_PAST]--;
+    if (rc == 0 && table == T_PAST_INODE)
+        rc = dir_settings_prune (op, get64 (row->key + 9), err);
+    return rc < 0 ? rc : page_release (op, root, err);
+}
 
 /* 1 with the head of the first queue from POLICY on, 0, negative. */
 static int find_head (view_t *view, arena_t *arena, uint32_t policy, head_t *out,

@@ -6,8 +6,8 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
-#include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
 
 enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES = 4 };

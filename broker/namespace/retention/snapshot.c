@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "broker/namespace/history/snapshot_table.h"
+#include "broker/namespace/retention/snapshot.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -8,7 +8,9 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/planted.h"
+#include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/job.h"
@@ -17,114 +19,11 @@
 #include "msgs/path.h"
 
 enum {
-    SNAPSHOTS_MAX = 10000, /* that somebody made */
-    READERS_MAX = 5000,    /* moments that are kept for who reads */
     SNAPSHOT_PAGE = 2000,  /* rows in one answer */
-    LOOK_ARENA = 64 * 1024,
 };
 
 #define READER_NS   (3600ULL * 1000000000) /* that one lasts: readers ask again */
 #define READER_MARK '~' /* its name begins with that, and no other's */
-
-/* --- rows --- */
-
-int snapshot_unpack (view_t *view, arena_t *arena, const MDB_val *k, const MDB_val *v,
-                   snapshot_row_t *out, dfs_error_t *err)
-{
-    size_t n = k->mv_size - 8;
-    if (k->mv_size <= 8 || n > NAME_MAX_LEN)
-        return broken (view, err, DFS_EDAMAGED, "a snapshot record is malformed", 0);
-    out->index = get64 (k->mv_data);
-    memcpy (out->name, (const char *)k->mv_data + 8, n);
-    out->name[n] = 0;
-    out->rec =
-        dfs__rec_snapshot__unpack (arena_allocator (arena), v->mv_size, v->mv_data);
-    return out->rec ? 1
-                    : broken (view, err, DFS_EDAMAGED, "a snapshot record is malformed",
-                              out->index);
-}
-
-size_t snapshot_key (uint8_t key[KEY_MAX], uint64_t index, const char *name)
-{
-    return key_dentry (key, index, name, strlen (name));
-}
-
-int snapshot_next (view_t *view, arena_t *arena, uint64_t index, const char *name,
-                   snapshot_row_t *out, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    MDB_val k, v;
-    size_t n = snapshot_key (key, index, name);
-    key[n++] = 0;
-    int rc = table_seek (view, T_SNAPSHOT, key, n, &k, &v, err);
-    return rc <= 0 ? rc : snapshot_unpack (view, arena, &k, &v, out, err);
-}
-
-bool snapshot_has_policy (const Dfs__RecSnapshot *rec, uint32_t policy)
-{
-    for (size_t i = 0; i < rec->n_policies; i++)
-        if (rec->policies[i] == policy)
-            return true;
-    return rec->n_policies == 0;
-}
-
-static int find_name (view_t *view, arena_t *arena, const char *name,
-                      snapshot_row_t *out, dfs_error_t *err)
-{
-    int rc;
-    out->index = 0;
-    out->name[0] = 0;
-    do {
-        arena_reset (arena);
-        rc = snapshot_next (view, arena, out->index, out->name, out, err);
-    } while (rc > 0 && strcmp (out->name, name) != 0);
-    return rc;
-}
-
-int snapshot_find (view_t *view, arena_t *arena, const char *name, uint64_t *index,
-                   dfs_error_t *err)
-{
-    snapshot_row_t row;
-    int rc = find_name (view, arena, name, &row, err);
-    *index = row.index;
-    return rc;
-}
-
-bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy)
-{
-    snapshot_row_t row = {.index = at};
-    while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has_policy (row.rec, catalog_base (view->catalog, policy)))
-            return true;
-    return false;
-}
-
-/* --- for who asks for a moment that is gone --- */
-
-void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256])
-{
-    uint64_t best = UINT64_MAX;
-    arena_t *arena = arena_new (LOOK_ARENA);
-    snapshot_row_t row = {.index = 0};
-
-    name[0] = 0;
-    for (int i = 0; i < SNAPSHOTS_MAX + READERS_MAX; i++) {
-        arena_reset (arena);
-        if (snapshot_next (view, arena, row.index, row.name, &row, NULL) <= 0)
-            break;
-        uint64_t far = row.index > at ? row.index - at : at - row.index;
-        if (far >= best && row.index >= at)
-            break; /* they come by index: the rest is farther */
-        if (far >= best)
-            continue; /* of the same moment */
-        if ((policy && !snapshot_has_policy (row.rec, catalog_base (view->catalog, policy))) ||
-            row.rec->reader)
-            continue;
-        best = far;
-        memcpy (name, row.name, sizeof row.name);
-    }
-    arena_destroy (&arena);
-}
 
 /* --- making and removing them --- */
 
@@ -230,7 +129,7 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
         return hold (op, at, err);
     int rc = check_name (ask->name, err);
     if (rc == 0)
-        rc = find_name (op->view, op->ns->leaf, ask->name, &row, err);
+        rc = snapshot_read (op->view, op->ns->leaf, ask->name, &row, err);
     if (rc > 0)
         return fail (err, DFS_EEXIST, "a snapshot with this name is there");
     if (rc == 0)
@@ -272,7 +171,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t 
     snapshot_row_t row;
     MDB_val k, v;
     char until[32];
-    int rc = find_name (op->view, op->ns->leaf, ask->name, &row, err);
+    int rc = snapshot_read (op->view, op->ns->leaf, ask->name, &row, err);
     uint64_t running = op->ns->counters[C_RUNNING];
     if (rc == 0)
         return fail (err, DFS_ENOENT, "no such snapshot");

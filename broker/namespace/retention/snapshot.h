@@ -25,17 +25,5 @@ int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err);
 /* A job that began with entry SINCE (0: it begins now) erases the past: what locked
  * snapshots see stays, and they are told. */
 int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err);
-/* The snapshot of index AT that has what is under POLICY was spared by all that was
- * erased up to entry UNTIL. */
-bool snapshot_was_exempt (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
-                      uint64_t until);
-/* There is a snapshot of index AT that has what is under POLICY. */
-bool snapshot_covers (view_t *view, arena_t *arena, uint64_t at, uint32_t policy);
-/* The snapshot nearest to index AT that has what is under POLICY (0: any): its NAME, ""
- * when there is none. */
-void snapshot_nearest (view_t *view, uint64_t at, uint32_t policy, char name[256]);
-/* 1 with the index of the snapshot NAME, 0, negative. */
-int snapshot_find (view_t *view, arena_t *arena, const char *name, uint64_t *index,
-                   dfs_error_t *err);
 
 #endif

@@ -5,8 +5,11 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/planted.h"
 #include "broker/namespace/history/snapshot_table.h"
+#include "broker/namespace/retention/prune.h"
+#include "broker/namespace/retention/snapshot.h"
 
 enum { KEEP_RECORDS = 4 }; /* that one past record writes, but for its pages */
 
@@ -183,15 +186,4 @@ int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err)
             return rc;
     }
     return 0;
-}
-
-bool snapshot_was_exempt (view_t *view, arena_t *arena, uint64_t at, uint32_t policy,
-                      uint64_t until)
-{
-    snapshot_row_t row = {.index = at};
-    while (snapshot_next (view, arena, at, row.name, &row, NULL) > 0 && row.index == at)
-        if (snapshot_has_policy (row.rec, catalog_base (view->catalog, policy)) &&
-            row.rec->spared >= until)
-            return true;
-    return false;
 }

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Checks that a policy, member or user is consistent with the existing records, and
+ * writes it to the catalog. */
+#include "broker/namespace/admin/catalog_ops.h"
+
+#include <string.h>
+
+#include "broker/namespace/admin/policy.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/retention/retention.h"
+#include "msgs/transport/envelope.h"
+
+static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)
+{
+    return a->replicas == b->replicas && a->min_replicas == b->min_replicas &&
+           a->chunk_size == b->chunk_size && a->history_ns == b->history_ns &&
+           a->variant_of == b->variant_of;
+}
+
+/* Gives the new POLICY the next unused ID. Returns 1 if an equal policy with the same
+ * name exists, else 0 or a negative code. */
+static int number_policy (op_t *op, Dfs__Policy *policy, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    uint32_t last;
+    int rc = policy_highest (op->view, op->scratch, &last, err);
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; i < catalog->n_policies; i++) {
+        const Dfs__Policy *there = catalog->policies[i];
+        last = there->id > last ? there->id : last;
+        if (!policy->name || !there->name || strcmp (there->name, policy->name) != 0)
+            continue;
+        return same_policy (there, policy) && !there->removing
+                   ? 1
+                   : fail (err, DFS_EEXIST, "a policy with this name is there");
+    }
+    policy->id = last + 1;
+    return 0;
+}
+
+/* Sets the base policy of FRESH. Only a new policy can become a variant, and a variant
+ * never changes its base. */
+static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
+                          dfs_error_t *err)
+{
+    const Dfs__Policy *old = catalog_policy (catalog, fresh->id);
+
+    if (old)
+        message_tell (fresh, variant_of, old->variant_of);
+    if (old || !fresh->variant_of)
+        return 0;
+    message_tell (fresh, variant_of, catalog_base (catalog, fresh->variant_of));
+    return catalog_assign (catalog, fresh->variant_of, err);
+}
+
+int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
+{
+    Dfs__Policy fresh = *asked;
+    const Dfs__Policy *policy = &fresh;
+    fresh.has_removing = 0; /* a change cancels a pending removal */
+    fresh.removing = 0;
+    int rc = asked->id ? 0 : number_policy (op, &fresh, err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    rc = catalog_check_policy (policy, err);
+    uint32_t highest = 0;
+    if (rc == 0)
+        rc = policy_highest (op->view, op->scratch, &highest, err);
+    if (rc < 0)
+        return rc;
+    if (policy->id <= highest && !catalog_policy (&op->ns->catalog, policy->id))
+        return fail (err, DFS_ENOENT, "policy %u was removed", policy->id);
+    if (!catalog_policy (&op->ns->catalog, policy->id) &&
+        op->ns->catalog.n_policies >= POLICIES_MAX)
+        return fail (err, DFS_ETOOBIG, "too many policies");
+    rc = check_variant (&op->ns->catalog, &fresh, err);
+    if (rc == 0)
+        rc = retention_inherit (op, &fresh, err);
+    if (rc < 0)
+        return rc;
+    rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);
+    return rc < 0 ? rc : catalog_reload (op, err);
+}
+
+int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err)
+{
+    int rc = catalog_check_member (member, err);
+    if (rc < 0)
+        return rc;
+    Dfs__Member **all;
+    size_t n;
+    rc = namespace_members (op->ns, op->scratch, &all, &n, err);
+    if (rc < 0)
+        return rc;
+    bool known = false;
+    for (size_t i = 0; i < n; i++) {
+        if (all[i]->id == member->id) {
+            known = true;
+            if (all[i]->role != member->role ||
+                strcmp (all[i]->name, member->name) != 0)
+                return fail (err, DFS_EEXIST, "member %u is %s", member->id,
+                             all[i]->name);
+            if (all[i]->removed && !member->removed)
+                return fail (err, DFS_EEXIST, "member %u was removed", member->id);
+        } else if (!member->removed && !all[i]->removed &&
+                   strcmp (all[i]->name, member->name) == 0)
+            return fail (err, DFS_EEXIST, "%s is member %u", member->name, all[i]->id);
+    }
+    if (!known && n >= MEMBERS_MAX)
+        return fail (err, DFS_ETOOBIG, "too many members");
+    return catalog_write (op, T_MEMBER, member->id, &member->base, err);
+}
+
+int op_user_set (op_t *op, const Dfs__User *user, dfs_error_t *err)
+{
+    int rc = catalog_check_user (user, err);
+    if (rc < 0)
+        return rc;
+    const catalog_t *catalog = &op->ns->catalog;
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (catalog->users[i]->id != user->id && !catalog->users[i]->removed &&
+            strcmp (catalog->users[i]->name, user->name) == 0)
+            return fail (err, DFS_EEXIST, "%s is user %u", user->name,
+                         catalog->users[i]->id);
+    if (!catalog_user (catalog, user->id) && catalog->n_users >= USERS_MAX)
+        return fail (err, DFS_ETOOBIG, "too many users");
+    rc = catalog_write (op, T_USER, user->id, &user->base, err);
+    return rc < 0 ? rc : catalog_reload (op, err);
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the lookups of principals. A lookup by name scans all users. */
+#include "broker/namespace/db/principal.h"
+
+#include <string.h>
+
+#include "broker/namespace/db/catalog.h"
+#include "msgs/auth/keys.h"
+
+const Dfs__User *principal_find (const catalog_t *catalog, const char *name)
+{
+    for (size_t i = 0; i < catalog->n_users; i++)
+        if (!catalog->users[i]->removed && strcmp (catalog->users[i]->name, name) == 0)
+            return catalog->users[i];
+    return NULL;
+}
+
+bool principal_is_admin (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return !user || (found && found->admin && !found->disabled && !found->removed);
+}
+
+bool principal_is_gateway (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return found && found->gateway;
+}
+
+bool principal_is_everyone (const char *name)
+{
+    return strcmp (name, KEYS_EVERYONE) == 0;
+}
+
+const char *principal_name (const catalog_t *catalog, uint32_t who)
+{
+    const Dfs__User *user = who ? catalog_user (catalog, who) : NULL;
+
+    return user ? user->name : who ? "?" : KEYS_EVERYONE;
+}
+
+bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user)
+{
+    const Dfs__User *group = who && who != user ? catalog_user (catalog, who) : NULL;
+
+    if (who == 0 || who == user)
+        return true;
+    for (size_t i = 0; group && i < group->n_members; i++)
+        if (group->members[i] == user)
+            return !group->removed;
+    return false;
+}
+
+const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;
+
+    return found && found->owner ? found : NULL;
+}
+
+uint32_t principal_owner (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *program = principal_program_key (catalog, user);
+
+    return program ? program->owner : user;
+}
+
+bool principal_may_chown (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *program = principal_program_key (catalog, user);
+
+    return program ? program->mount : principal_is_admin (catalog, user);
+}

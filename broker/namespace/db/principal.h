@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Looks up principals in the catalog: users, groups, gateways and program keys, which
+ * share one range of IDs. ID 0 is the broker itself as the author of a request, and
+ * everyone as the holder of a permission. These functions only read the catalog, on the
+ * thread that owns it. Returned pointers are valid until the catalog is reloaded. */
+#ifndef BROKER_NAMESPACE_DB_PRINCIPAL_H
+#define BROKER_NAMESPACE_DB_PRINCIPAL_H
+
+#include "broker/namespace/db/state.h"
+
+/* Returns the principal called NAME, or NULL if it does not exist or was removed. */
+const Dfs__User *principal_find (const catalog_t *catalog, const char *name);
+/* Returns the name of WHO: "everyone" for 0, and "?" for an unknown ID. */
+const char *principal_name (const catalog_t *catalog, uint32_t who);
+/* Returns true if NAME is the reserved name for all users. */
+bool principal_is_everyone (const char *name);
+/* Returns true if WHO is USER, a group that contains USER, or everyone (0). */
+bool principal_includes (const catalog_t *catalog, uint32_t who, uint32_t user);
+/* Returns true if USER is an active administrator, or the broker itself (0). */
+bool principal_is_admin (const catalog_t *catalog, uint32_t user);
+/* Returns true if USER is a gateway, which acts only on behalf of others. */
+bool principal_is_gateway (const catalog_t *catalog, uint32_t user);
+
+/* Returns the record of USER if it is a program key, else NULL. */
+const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user);
+/* Returns the owner of USER if it is a program key, else USER. */
+uint32_t principal_owner (const catalog_t *catalog, uint32_t user);
+/* Returns true if USER may change the uid and gid of files. Administrators, the broker
+ * and keys that were created with --mount may do so. */
+bool principal_may_chown (const catalog_t *catalog, uint32_t user);
+
+#endif

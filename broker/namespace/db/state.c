@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Begins the write transaction, and loads the seed and state records from the table
+ * `meta`. Each function runs on the thread that owns its namespace or view. */
+#include "broker/namespace/db/state.h"
+
+#include <string.h>
+
+#include "broker/namespace/db/format_level.h"
+#include "broker/namespace/db/reword.h"
+#include "broker/namespace/db/tables.h"
+#include "msgs/level.h"
+
+int state_begin (namespace_t *self, dfs_error_t *err)
+{
+    if (self->view.txn)
+        return 0;
+    memset (self->cursors, 0, sizeof self->cursors);
+    self->view.txn = kv_begin (self->view.kv, true, err);
+    if (self->view.txn)
+        return 0;
+    self->view.broken = true;
+    return err ? err->code : DFS_EINTERNAL;
+}
+
+int state_load_seed (namespace_t *ns, dfs_error_t *err)
+{
+    arena_reset (ns->seed_arena);
+    int rc = table_read (&ns->view, T_META, "seed", 4, &dfs__rec_seed__descriptor,
+                         ns->seed_arena, &ns->seed, err);
+    if (rc > 0 && ns->seed->cluster_id.len != 16)
+        return broken (&ns->view, err, DFS_EDAMAGED, "the seed record is malformed", 0);
+    ns->seeded = rc > 0;
+    atomic_store (&ns->level, rc > 0 ? ns->seed->feature_level : LEVEL_FIRST);
+    return rc < 0 ? rc : 0;
+}
+
+int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *err)
+{
+    int rc = table_read (view, T_META, "state", 5, &dfs__rec_state__descriptor, arena,
+                         out, err);
+    if (rc <= 0)
+        return rc;
+    rc = level_known ((*out)->format, (*out)->needs, "the metadata on this disk", err);
+    if (rc < 0)
+        return rc;
+    if ((*out)->hash.len != 16 ||
+        (*out)->n_counters > format_level_n_counters ((*out)->format))
+        return broken (view, err, DFS_EDAMAGED, "the state record is malformed", 0);
+    return 1;
+}
+
+/* Returns true if the directory statistics cover the whole namespace. */
+static bool dirstat_is_complete (uint32_t level, const uint64_t *counters)
+{
+    return level >= 2 && counters[C_COUNTING] == 0;
+}
+
+void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n)
+{
+    view->level = level;
+    view->counted = C_COUNTING < n && dirstat_is_complete (level, counters);
+    view->restore_root = C_RESTORE_ROOT < n ? counters[C_RESTORE_ROOT] : 0;
+    view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
+}
+
+int refuse (dfs_error_t *err, int code)
+{
+    return fail (err, code, "%s", reword_stored_code (code));
+}
