@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "msgs/auth/keys.h"
 #include "msgs/check.h"
@@ -24,9 +25,7 @@ char *invitation_text (const Dfs__Invitation *invitation)
 
     assert (packed && text);
     dfs__invitation__pack (invitation, packed);
-    uint32_t sum = digest_crc32c (0, packed, len);
-    for (int i = 0; i < SUM; i++)
-        packed[len + (size_t)i] = (uint8_t)(sum >> 8 * i);
+    put_le32 (packed + len, digest_crc32c (0, packed, len));
     strcpy (text, PREFIX);
     EVP_EncodeBlock ((unsigned char *)text + strlen (PREFIX), packed, (int)len + SUM);
     for (char *p = text + strlen (PREFIX); *p; p++)
@@ -73,11 +72,7 @@ static size_t decode (const char *text, uint8_t out[TEXT_MAX])
     if (len <= SUM + (int)fill)
         return 0;
     size_t size = (size_t)len - fill - SUM;
-    uint32_t sum = digest_crc32c (0, out, size);
-    for (int i = 0; i < SUM; i++)
-        if (out[size + (size_t)i] != (uint8_t)(sum >> 8 * i))
-            return 0;
-    return size;
+    return get_le32 (out + size) == digest_crc32c (0, out, size) ? size : 0;
 }
 
 static int check (const Dfs__Invitation *invitation, dfs_error_t *err)

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "worker/store/index/changes.h"
-#include "worker/store/le.h"
 
 #define CHANGE_PACKED 59
 #define PRUNE_STEP    20000
@@ -42,10 +42,10 @@ static void pack (const store_change_t *change, uint8_t out[CHANGE_PACKED])
 {
     out[0] = (uint8_t)change->kind;
     copykey_pack (&change->key, out + 1);
-    le_put64 (out + 39, change->birth);
-    le_put64 (out + 47, change->length);
+    put_le64 (out + 39, change->birth);
+    put_le64 (out + 47, change->length);
     uint32_t crc = digest_crc32c (0, out, 55);
-    le_put32 (out + 55, digest_crc32c (crc, &change->seq, sizeof change->seq));
+    put_le32 (out + 55, digest_crc32c (crc, &change->seq, sizeof change->seq));
 }
 
 static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
@@ -54,14 +54,12 @@ static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
     const uint8_t *p = v->mv_data;
     if (k->mv_size != 8 || v->mv_size != CHANGE_PACKED)
         return fail (err, DFS_EDAMAGED, "a change record in the index is damaged");
-    uint64_t be;
-    memcpy (&be, k->mv_data, 8);
-    *change = (store_change_t){.seq = be64toh (be), .kind = p[0]};
+    *change = (store_change_t){.seq = get_be64 (k->mv_data), .kind = p[0]};
     copykey_unpack (p + 1, &change->key);
-    change->birth = le_get64 (p + 39);
-    change->length = le_get64 (p + 47);
+    change->birth = get_le64 (p + 39);
+    change->length = get_le64 (p + 47);
     uint32_t crc = digest_crc32c (0, p, 55);
-    if (le_get32 (p + 55) != digest_crc32c (crc, &change->seq, sizeof change->seq))
+    if (get_le32 (p + 55) != digest_crc32c (crc, &change->seq, sizeof change->seq))
         return fail (err, DFS_EDAMAGED, "a change record in the index is damaged");
     return DFS_OK;
 }
@@ -69,8 +67,9 @@ static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
 int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, dfs_error_t *err)
 {
     for (size_t i = 0; i < log->n; i++) {
-        uint64_t key = htobe64 (log->v[i].seq);
+        uint64_t key;
         uint8_t value[CHANGE_PACKED];
+        put_be64 (&key, log->v[i].seq);
         pack (&log->v[i], value);
         int rc =
             kv_put (kv, txn, INDEX_CHANGES, &key, sizeof key, value, sizeof value, err);
@@ -89,10 +88,8 @@ int changes_prune (kv_t *kv, MDB_txn *txn, uint64_t first, dfs_error_t *err)
     MDB_val k, v;
     for (int i = 0; i < PRUNE_STEP; i++) {
         rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
-        uint64_t be = 0;
-        if (rc == 0 && k.mv_size == 8)
-            memcpy (&be, k.mv_data, 8);
-        if (rc != 0 || be64toh (be) >= first)
+        uint64_t seq = rc == 0 && k.mv_size == 8 ? get_be64 (k.mv_data) : 0;
+        if (rc != 0 || seq >= first)
             break;
         rc = mdb_cursor_del (cur, 0);
         if (rc != 0)
@@ -132,10 +129,8 @@ int changes_last_gap (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
     MDB_val k, v;
     rc = mdb_cursor_get (cur, &k, &v, MDB_LAST);
     while (rc == 0) {
-        uint64_t be = 0;
-        if (k.mv_size == 8)
-            memcpy (&be, k.mv_data, 8);
-        if (be64toh (be) + 1 != next)
+        uint64_t seq = k.mv_size == 8 ? get_be64 (k.mv_data) : 0;
+        if (seq + 1 != next)
             break;
         next--;
         rc = mdb_cursor_get (cur, &k, &v, MDB_PREV);
@@ -154,7 +149,8 @@ int changes_read (kv_t *kv, MDB_txn *txn, uint64_t first, store_change_t *out,
     int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
     if (rc != 0)
         return kv_fail (err, rc, "read the change records of the index");
-    uint64_t key = htobe64 (first);
+    uint64_t key;
+    put_be64 (&key, first);
     MDB_val k = {.mv_size = sizeof key, .mv_data = &key};
     MDB_val v;
     int n = 0;

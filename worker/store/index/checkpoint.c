@@ -4,23 +4,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "worker/store/index/index_private.h"
-#include "worker/store/le.h"
 
 #define CHANGES_KEPT 1000000 /* when no broker trims */
 
 static void state_pack (const index_t *self, const position_t *pos, uint64_t chunks,
                         uint8_t out[STATE_PACKED])
 {
-    le_put32 (out, INDEX_FORMAT);
+    put_le32 (out, INDEX_FORMAT);
     memcpy (out + 4, self->disk_id, 16);
-    le_put64 (out + 20, chunks);
-    le_put32 (out + 28, pos->volume);
-    le_put64 (out + 32, pos->offset);
-    le_put64 (out + 40, pos->batch);
-    le_put64 (out + 48, pos->next_seq);
-    le_put32 (out + 56, digest_crc32c (0, out, 56));
+    put_le64 (out + 20, chunks);
+    put_le32 (out + 28, pos->volume);
+    put_le64 (out + 32, pos->offset);
+    put_le64 (out + 40, pos->batch);
+    put_le64 (out + 48, pos->next_seq);
+    put_le32 (out + 56, digest_crc32c (0, out, 56));
 }
 
 bool index_frozen (const index_t *self)
@@ -53,8 +53,7 @@ void index_freeze (index_t *self, const position_t *position,
 static void row_pack (uint64_t when, const uint8_t packed[COPYKEY_LEN],
                       uint8_t out[ROW_LEN])
 {
-    uint64_t be = htobe64 (when);
-    memcpy (out, &be, 8);
+    put_be64 (out, when);
     memcpy (out + 8, packed, COPYKEY_LEN);
 }
 
@@ -115,8 +114,7 @@ static int write_stats (index_t *self, MDB_txn *txn, dfs_error_t *err)
     int rc = DFS_OK;
     for (size_t i = 0; rc >= 0 && i < n; i++) {
         uint8_t key[5] = {'v'};
-        uint32_t be = htobe32 (old[i].number);
-        memcpy (key + 1, &be, 4);
+        put_be32 (key + 1, old[i].number);
         rc = kv_del (self->kv, txn, INDEX_META, key, sizeof key, err);
     }
     free (old);
@@ -124,11 +122,10 @@ static int write_stats (index_t *self, MDB_txn *txn, dfs_error_t *err)
         const volume_stat_t *stat = &self->cold_stats[i];
         uint8_t key[5] = {'v'};
         uint8_t value[STAT_PACKED];
-        uint32_t be = htobe32 (stat->number);
-        memcpy (key + 1, &be, 4);
-        le_put64 (value, stat->end);
-        le_put64 (value + 8, stat->live_bytes);
-        le_put64 (value + 16, stat->live_count);
+        put_be32 (key + 1, stat->number);
+        put_le64 (value, stat->end);
+        put_le64 (value + 8, stat->live_bytes);
+        put_le64 (value + 16, stat->live_count);
         rc = kv_put (self->kv, txn, INDEX_META, key, sizeof key, value, sizeof value,
                      err);
     }

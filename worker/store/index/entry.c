@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "worker/store/index/entry.h"
-#include "worker/store/le.h"
 #include "worker/store/records/record.h"
 
 uint64_t entry_bytes (const entry_t *entry)
@@ -26,47 +26,47 @@ void entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN],
 {
     out[0] = entry->state;
     out[1] = entry->encoding;
-    le_put16 (out + 2, entry->flags);
-    le_put32 (out + 4, entry->volume);
-    le_put64 (out + 8, entry->offset);
-    le_put64 (out + 16, entry->seal_offset);
-    le_put32 (out + 24, entry->seal_volume);
-    le_put32 (out + 28, entry->head_len);
-    le_put32 (out + 32, entry->stored_len);
-    le_put32 (out + 36, entry->true_len);
-    le_put32 (out + 40, entry->crc);
-    le_put64 (out + 44, entry->birth);
-    le_put64 (out + 52, entry->seq);
-    le_put64 (out + 60, entry->last_seq);
-    le_put64 (out + 68, entry->dropped);
-    le_put64 (out + 76, entry->verified);
-    le_put32 (out + 84, 0);
-    le_put32 (out + 88, value_crc (key, out));
+    put_le16 (out + 2, entry->flags);
+    put_le32 (out + 4, entry->volume);
+    put_le64 (out + 8, entry->offset);
+    put_le64 (out + 16, entry->seal_offset);
+    put_le32 (out + 24, entry->seal_volume);
+    put_le32 (out + 28, entry->head_len);
+    put_le32 (out + 32, entry->stored_len);
+    put_le32 (out + 36, entry->true_len);
+    put_le32 (out + 40, entry->crc);
+    put_le64 (out + 44, entry->birth);
+    put_le64 (out + 52, entry->seq);
+    put_le64 (out + 60, entry->last_seq);
+    put_le64 (out + 68, entry->dropped);
+    put_le64 (out + 76, entry->verified);
+    put_le32 (out + 84, 0);
+    put_le32 (out + 88, value_crc (key, out));
 }
 
 int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
                   entry_t *entry)
 {
     const uint8_t *p = data;
-    if (len != ENTRY_PACKED || le_get32 (p + 88) != value_crc (key, p))
+    if (len != ENTRY_PACKED || get_le32 (p + 88) != value_crc (key, p))
         return DFS_EDAMAGED;
     *entry = (entry_t){
         .state = p[0],
         .encoding = p[1],
-        .flags = le_get16 (p + 2),
-        .volume = le_get32 (p + 4),
-        .offset = le_get64 (p + 8),
-        .seal_offset = le_get64 (p + 16),
-        .seal_volume = le_get32 (p + 24),
-        .head_len = le_get32 (p + 28),
-        .stored_len = le_get32 (p + 32),
-        .true_len = le_get32 (p + 36),
-        .crc = le_get32 (p + 40),
-        .birth = le_get64 (p + 44),
-        .seq = le_get64 (p + 52),
-        .last_seq = le_get64 (p + 60),
-        .dropped = le_get64 (p + 68),
-        .verified = le_get64 (p + 76),
+        .flags = get_le16 (p + 2),
+        .volume = get_le32 (p + 4),
+        .offset = get_le64 (p + 8),
+        .seal_offset = get_le64 (p + 16),
+        .seal_volume = get_le32 (p + 24),
+        .head_len = get_le32 (p + 28),
+        .stored_len = get_le32 (p + 32),
+        .true_len = get_le32 (p + 36),
+        .crc = get_le32 (p + 40),
+        .birth = get_le64 (p + 44),
+        .seq = get_le64 (p + 52),
+        .last_seq = get_le64 (p + 60),
+        .dropped = get_le64 (p + 68),
+        .verified = get_le64 (p + 76),
     };
     if (entry->state < ENTRY_LIVE || entry->state > ENTRY_GHOST ||
         entry->stored_len > CHUNK_MAX || entry->head_len > RECORD_HEAD_MAX)

@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/units.h"
 #include "worker/store/index/index_private.h"
-#include "worker/store/le.h"
 
 #define MAP_SIZE (256 * GIB) /* address space, not memory and not disk */
 
@@ -18,16 +18,16 @@
 
 static int state_unpack (index_t *self, const uint8_t *p, size_t len, dfs_error_t *err)
 {
-    if (len != STATE_PACKED || le_get32 (p + 56) != digest_crc32c (0, p, 56))
+    if (len != STATE_PACKED || get_le32 (p + 56) != digest_crc32c (0, p, 56))
         return fail (err, DFS_EDAMAGED, "the state record of the index is damaged");
-    if (le_get32 (p) != INDEX_FORMAT || memcmp (p + 4, self->disk_id, 16) != 0)
+    if (get_le32 (p) != INDEX_FORMAT || memcmp (p + 4, self->disk_id, 16) != 0)
         return fail (err, DFS_EDAMAGED,
                      "the index belongs to another disk or has an unknown format");
-    self->chunks = le_get64 (p + 20);
-    self->position = (position_t){.volume = le_get32 (p + 28),
-                                  .offset = le_get64 (p + 32),
-                                  .batch = le_get64 (p + 40),
-                                  .next_seq = le_get64 (p + 48)};
+    self->chunks = get_le64 (p + 20);
+    self->position = (position_t){.volume = get_le32 (p + 28),
+                                  .offset = get_le64 (p + 32),
+                                  .batch = get_le64 (p + 40),
+                                  .next_seq = get_le64 (p + 48)};
     return DFS_OK;
 }
 
@@ -172,12 +172,10 @@ static int read_volumes (index_t *self, volume_stat_t **list, size_t *n,
         const uint8_t *p = v.mv_data;
         if (k.mv_size != 5 || key[0] != 'v' || v.mv_size != STAT_PACKED)
             continue;
-        uint32_t be;
-        memcpy (&be, key + 1, 4);
-        out[(*n)++] = (volume_stat_t){.number = be32toh (be),
-                                      .end = le_get64 (p),
-                                      .live_bytes = le_get64 (p + 8),
-                                      .live_count = le_get64 (p + 16)};
+        out[(*n)++] = (volume_stat_t){.number = get_be32 (key + 1),
+                                      .end = get_le64 (p),
+                                      .live_bytes = get_le64 (p + 8),
+                                      .live_count = get_le64 (p + 16)};
     }
     mdb_cursor_close (cur);
     kv_abort (&txn);
@@ -373,11 +371,9 @@ static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
     int n = 0;
     rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
     for (; rc == 0 && n < (int)max; rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT)) {
-        uint64_t be;
         if (k.mv_size != ROW_LEN)
             continue;
-        memcpy (&be, k.mv_data, 8);
-        if (be64toh (be) >= before)
+        if (get_be64 (k.mv_data) >= before)
             break;
         copykey_unpack ((const uint8_t *)k.mv_data + 8, &keys[n]);
         const entry_t *newer = get_memory (self, &keys[n]);

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "worker/store/le.h"
+#include "common/bytes.h"
 #include "worker/store/records/record.h"
 
 #define VOLUME_MAGIC 0x4c4f5653464400ffULL /* ff 00 "DFSVOL" */
@@ -14,11 +14,11 @@
  * CRC32C u32 of the whole with this field zero; fields follow at 16. */
 static void seal_head (uint8_t *out, uint64_t magic, uint16_t len)
 {
-    le_put64 (out, magic);
-    le_put16 (out + 8, VOLUME_VERSION);
-    le_put16 (out + 10, len);
-    le_put32 (out + 12, 0);
-    le_put32 (out + 12, digest_crc32c (0, out, len));
+    put_le64 (out, magic);
+    put_le16 (out + 8, VOLUME_VERSION);
+    put_le16 (out + 10, len);
+    put_le32 (out + 12, 0);
+    put_le32 (out + 12, digest_crc32c (0, out, len));
 }
 
 /* The CRC skips its own field, so nothing is copied to check it. */
@@ -32,23 +32,23 @@ static uint32_t head_crc (const uint8_t *p, size_t len)
 
 static int check_head (const uint8_t *p, size_t len, uint64_t magic, size_t min)
 {
-    if (len < min || le_get64 (p) != magic)
+    if (len < min || get_le64 (p) != magic)
         return DFS_EDAMAGED;
-    size_t head_len = le_get16 (p + 10);
-    if (head_len < min || head_len > len || head_crc (p, head_len) != le_get32 (p + 12))
+    size_t head_len = get_le16 (p + 10);
+    if (head_len < min || head_len > len || head_crc (p, head_len) != get_le32 (p + 12))
         return DFS_EDAMAGED;
-    return le_get16 (p + 8) == VOLUME_VERSION ? DFS_OK : DFS_EVERSION;
+    return get_le16 (p + 8) == VOLUME_VERSION ? DFS_OK : DFS_EVERSION;
 }
 
 void volume_head_pack (const volume_head_t *head, uint8_t out[VOLUME_HEAD_PACKED])
 {
     memset (out, 0, VOLUME_HEAD_PACKED);
-    le_put32 (out + 16, head->number);
+    put_le32 (out + 16, head->number);
     memcpy (out + 24, head->disk_id, 16);
-    le_put64 (out + 40, head->incarnation);
-    le_put64 (out + 48, head->first_batch);
-    le_put64 (out + 56, head->first_seq);
-    le_put64 (out + 64, head->created);
+    put_le64 (out + 40, head->incarnation);
+    put_le64 (out + 48, head->first_batch);
+    put_le64 (out + 56, head->first_seq);
+    put_le64 (out + 64, head->created);
     seal_head (out, VOLUME_MAGIC, VOLUME_HEAD_PACKED);
 }
 
@@ -58,27 +58,27 @@ int volume_head_unpack (const void *data, size_t len, volume_head_t *head)
     int rc = check_head (p, len, VOLUME_MAGIC, VOLUME_HEAD_PACKED);
     if (rc < 0)
         return rc;
-    head->number = le_get32 (p + 16);
+    head->number = get_le32 (p + 16);
     memcpy (head->disk_id, p + 24, 16);
-    head->incarnation = le_get64 (p + 40);
-    head->first_batch = le_get64 (p + 48);
-    head->first_seq = le_get64 (p + 56);
-    head->created = le_get64 (p + 64);
+    head->incarnation = get_le64 (p + 40);
+    head->first_batch = get_le64 (p + 48);
+    head->first_seq = get_le64 (p + 56);
+    head->created = get_le64 (p + 64);
     return head->number ? DFS_OK : DFS_EDAMAGED;
 }
 
 void extent_head_pack (const extent_head_t *head, uint8_t out[EXTENT_HEAD_PACKED])
 {
     memset (out, 0, EXTENT_HEAD_PACKED);
-    le_put32 (out + 16, head->volume);
+    put_le32 (out + 16, head->volume);
     out[20] = head->state;
-    le_put64 (out + 24, head->offset);
-    le_put64 (out + 32, head->length);
+    put_le64 (out + 24, head->offset);
+    put_le64 (out + 32, head->length);
     memcpy (out + 40, head->disk_id, 16);
     copykey_pack (&head->key, out + 56);
-    le_put32 (out + 96, head->stored_len);
-    le_put32 (out + 100, head->true_len);
-    le_put64 (out + 104, head->birth);
+    put_le32 (out + 96, head->stored_len);
+    put_le32 (out + 100, head->true_len);
+    put_le64 (out + 104, head->birth);
     seal_head (out, EXTENT_MAGIC, EXTENT_HEAD_PACKED);
 }
 
@@ -88,15 +88,15 @@ int extent_head_unpack (const void *data, size_t len, extent_head_t *head)
     int rc = check_head (p, len, EXTENT_MAGIC, EXTENT_HEAD_PACKED);
     if (rc < 0)
         return rc;
-    head->volume = le_get32 (p + 16);
+    head->volume = get_le32 (p + 16);
     head->state = p[20];
-    head->offset = le_get64 (p + 24);
-    head->length = le_get64 (p + 32);
+    head->offset = get_le64 (p + 24);
+    head->length = get_le64 (p + 32);
     memcpy (head->disk_id, p + 40, 16);
     copykey_unpack (p + 56, &head->key);
-    head->stored_len = le_get32 (p + 96);
-    head->true_len = le_get32 (p + 100);
-    head->birth = le_get64 (p + 104);
+    head->stored_len = get_le32 (p + 96);
+    head->true_len = get_le32 (p + 100);
+    head->birth = get_le64 (p + 104);
     if (head->state != EXTENT_RESERVED && head->state != EXTENT_FREED)
         return DFS_EDAMAGED;
     if (head->stored_len > CHUNK_MAX ||
@@ -108,16 +108,16 @@ int extent_head_unpack (const void *data, size_t len, extent_head_t *head)
 void batch_head_pack (const batch_head_t *head, uint8_t out[BATCH_HEAD_PACKED])
 {
     memset (out, 0, BATCH_HEAD_PACKED);
-    le_put32 (out + 16, head->volume);
-    le_put32 (out + 20, head->count);
-    le_put64 (out + 24, head->offset);
-    le_put64 (out + 32, head->length);
+    put_le32 (out + 16, head->volume);
+    put_le32 (out + 20, head->count);
+    put_le64 (out + 24, head->offset);
+    put_le64 (out + 32, head->length);
     memcpy (out + 40, head->disk_id, 16);
-    le_put64 (out + 56, head->number);
-    le_put64 (out + 64, head->first_seq);
-    le_put64 (out + 72, head->next_seq);
-    le_put64 (out + 80, head->mark_end);
-    le_put32 (out + 88, head->mark_volume);
+    put_le64 (out + 56, head->number);
+    put_le64 (out + 64, head->first_seq);
+    put_le64 (out + 72, head->next_seq);
+    put_le64 (out + 80, head->mark_end);
+    put_le32 (out + 88, head->mark_volume);
     seal_head (out, BATCH_MAGIC, BATCH_HEAD_PACKED);
 }
 
@@ -127,16 +127,16 @@ int batch_head_unpack (const void *data, size_t len, batch_head_t *head)
     int rc = check_head (p, len, BATCH_MAGIC, BATCH_HEAD_PACKED);
     if (rc < 0)
         return rc;
-    head->volume = le_get32 (p + 16);
-    head->count = le_get32 (p + 20);
-    head->offset = le_get64 (p + 24);
-    head->length = le_get64 (p + 32);
+    head->volume = get_le32 (p + 16);
+    head->count = get_le32 (p + 20);
+    head->offset = get_le64 (p + 24);
+    head->length = get_le64 (p + 32);
     memcpy (head->disk_id, p + 40, 16);
-    head->number = le_get64 (p + 56);
-    head->first_seq = le_get64 (p + 64);
-    head->next_seq = le_get64 (p + 72);
-    head->mark_end = le_get64 (p + 80);
-    head->mark_volume = le_get32 (p + 88);
+    head->number = get_le64 (p + 56);
+    head->first_seq = get_le64 (p + 64);
+    head->next_seq = get_le64 (p + 72);
+    head->mark_end = get_le64 (p + 80);
+    head->mark_volume = get_le32 (p + 88);
     if (head->length < BATCH_HEAD_PACKED || head->length > BATCH_MAX)
         return DFS_EDAMAGED;
     if (head->count > (head->length - BATCH_HEAD_PACKED) / RECORD_HEAD_MIN)
@@ -156,7 +156,7 @@ uint32_t record_seed (const uint8_t disk_id[16])
 
 static void seal_record (uint8_t *p, uint32_t seed)
 {
-    le_put32 (p + 4, digest_crc32c (seed, p + 8, le_get16 (p + 10) - 8U));
+    put_le32 (p + 4, digest_crc32c (seed, p + 8, get_le16 (p + 10) - 8U));
 }
 
 size_t record_pack (const record_t *rec, const uint32_t *crcs, uint32_t seed,
@@ -165,60 +165,60 @@ size_t record_pack (const record_t *rec, const uint32_t *crcs, uint32_t seed,
     assert (rec->n_crcs <= CHUNK_BLOCKS_MAX);
     size_t len = record_head_len (rec->n_crcs);
     memset (out, 0, RECORD_HEAD_MIN);
-    le_put32 (out, RECORD_MAGIC);
+    put_le32 (out, RECORD_MAGIC);
     out[8] = VOLUME_VERSION;
     out[9] = rec->type;
-    le_put16 (out + 10, (uint16_t)len);
-    le_put16 (out + 12, rec->flags);
+    put_le16 (out + 10, (uint16_t)len);
+    put_le16 (out + 12, rec->flags);
     out[14] = rec->encoding;
     out[15] = rec->bits;
     copykey_pack (&rec->key, out + 16);
-    le_put16 (out + 54, (uint16_t)rec->n_crcs);
-    le_put32 (out + 56, rec->stored_len);
-    le_put32 (out + 60, rec->true_len);
-    le_put64 (out + 64, rec->birth);
-    le_put64 (out + 72, rec->seq);
-    le_put64 (out + 80, rec->place_offset);
-    le_put32 (out + 88, rec->place_volume);
-    le_put64 (out + 92, rec->time);
+    put_le16 (out + 54, (uint16_t)rec->n_crcs);
+    put_le32 (out + 56, rec->stored_len);
+    put_le32 (out + 60, rec->true_len);
+    put_le64 (out + 64, rec->birth);
+    put_le64 (out + 72, rec->seq);
+    put_le64 (out + 80, rec->place_offset);
+    put_le32 (out + 88, rec->place_volume);
+    put_le64 (out + 92, rec->time);
     for (size_t i = 0; i < rec->n_crcs; i++)
-        le_put32 (out + RECORD_HEAD_MIN + 4 * i, crcs[i]);
+        put_le32 (out + RECORD_HEAD_MIN + 4 * i, crcs[i]);
     seal_record (out, seed);
     return len;
 }
 
 void record_set_seq (uint8_t *packed, uint64_t seq, uint32_t seed)
 {
-    le_put64 (packed + 72, seq);
+    put_le64 (packed + 72, seq);
     seal_record (packed, seed);
 }
 
 int record_unpack (const void *data, size_t len, uint32_t seed, record_t *rec)
 {
     const uint8_t *p = data;
-    if (len < RECORD_HEAD_MIN || le_get32 (p) != RECORD_MAGIC)
+    if (len < RECORD_HEAD_MIN || get_le32 (p) != RECORD_MAGIC)
         return DFS_EDAMAGED;
-    size_t head_len = le_get16 (p + 10);
+    size_t head_len = get_le16 (p + 10);
     if (head_len < RECORD_HEAD_MIN || head_len > len)
         return DFS_EDAMAGED;
-    if (digest_crc32c (seed, p + 8, head_len - 8) != le_get32 (p + 4))
+    if (digest_crc32c (seed, p + 8, head_len - 8) != get_le32 (p + 4))
         return DFS_EDAMAGED;
     if (p[8] != VOLUME_VERSION)
         return DFS_EVERSION;
     rec->type = p[9];
     rec->head_len = (uint32_t)head_len;
-    rec->flags = le_get16 (p + 12);
+    rec->flags = get_le16 (p + 12);
     rec->encoding = p[14];
     rec->bits = p[15];
     copykey_unpack (p + 16, &rec->key);
-    rec->n_crcs = le_get16 (p + 54);
-    rec->stored_len = le_get32 (p + 56);
-    rec->true_len = le_get32 (p + 60);
-    rec->birth = le_get64 (p + 64);
-    rec->seq = le_get64 (p + 72);
-    rec->place_offset = le_get64 (p + 80);
-    rec->place_volume = le_get32 (p + 88);
-    rec->time = le_get64 (p + 92);
+    rec->n_crcs = get_le16 (p + 54);
+    rec->stored_len = get_le32 (p + 56);
+    rec->true_len = get_le32 (p + 60);
+    rec->birth = get_le64 (p + 64);
+    rec->seq = get_le64 (p + 72);
+    rec->place_offset = get_le64 (p + 80);
+    rec->place_volume = get_le32 (p + 88);
+    rec->time = get_le64 (p + 92);
     rec->crcs = p + head_len - 4 * (size_t)rec->n_crcs;
     if (rec->n_crcs > CHUNK_BLOCKS_MAX || record_head_len (rec->n_crcs) > head_len)
         return DFS_EDAMAGED;
@@ -240,7 +240,7 @@ size_t record_payload (const record_t *rec)
 uint32_t record_crc (const record_t *rec, size_t i)
 {
     assert (i < rec->n_crcs);
-    return le_get32 (rec->crcs + 4 * i);
+    return get_le32 (rec->crcs + 4 * i);
 }
 
 int record_check_payload (const record_t *rec, const void *data)
