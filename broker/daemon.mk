@@ -53,7 +53,7 @@ dist_man_MANS += doc/man/dfs-broker.8
 bin_PROGRAMS += broker/dfs-broker
 broker_dfs_broker_SOURCES = broker/main.c broker/broker.c broker/broker.h \
 	broker/restore.c broker/restore.h broker/peerlist.c broker/peerlist.h broker/context.c broker/context.h
-broker_dfs_broker_LDADD = common/libfigures.a $(broker_libs) $(MICROHTTPD_LIBS)
+broker_dfs_broker_LDADD = common/libmetrics_server.a $(broker_libs) $(MICROHTTPD_LIBS)
 
 broker_rig = t/unit/broker_rig.c t/unit/broker_rig.h t/unit/broker_tcp.c
 broker_rig_libs = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)

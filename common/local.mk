@@ -1,48 +1,50 @@
 noinst_LTLIBRARIES += common/libcommon.la
 common_libcommon_la_SOURCES = \
 	common/arena.c common/arena.h \
-	common/hash/hash_batch.c common/hash/hash_batch.h \
-	common/bytes.h \
 	common/buf.c common/buf.h \
+	common/bytes.h \
 	common/clock.c common/clock.h \
-	common/daemon/daemon.c common/daemon/daemon.h \
-	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/dfs_error.h \
-	common/hash/digest.c common/hash/digest.h \
 	common/error.c common/error.h \
-	common/daemon/fatal.c common/daemon/fatal.h \
 	common/filetime.c common/filetime.h \
-	common/metrics/histogram.c common/metrics/histogram.h \
 	common/io.c common/io.h \
 	common/kv.c common/kv.h \
 	common/list.h \
-	common/net/listen.c common/net/listen.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \
-	common/thread/mailbox.c common/thread/mailbox.h \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
-	common/metrics/metrics.c common/metrics/metrics.h \
-	common/net/tcp_conn.c common/net/tcp_conn.h \
-	common/net/peername.c common/net/peername.h \
-	common/net/resolve.c common/net/resolve.h \
 	common/rng.c common/rng.h \
-	common/config/text.c common/config/text.h \
-	common/thread/thread.c common/thread/thread.h \
-	common/thread/thread_pool.c common/thread/thread_pool.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
+	common/thread/mailbox.c common/thread/mailbox.h \
+	common/thread/thread.c common/thread/thread.h \
+	common/thread/thread_pool.c common/thread/thread_pool.h \
+	common/hash/digest.c common/hash/digest.h \
+	common/hash/hash_batch.c common/hash/hash_batch.h \
+	common/hash/sha256_lanes.c common/hash/sha256_lanes.h \
+	common/hash/sha256_private.h \
+	common/hash/sha256_sha_ni.c \
+	common/hash/sha256_vector.c \
+	common/net/listen.c common/net/listen.h \
+	common/net/peername.c common/net/peername.h \
+	common/net/resolve.c common/net/resolve.h \
+	common/net/tcp_conn.c common/net/tcp_conn.h \
 	common/config/schema.c common/config/schema.h \
-	common/hash/sha256_lanes.c common/hash/sha256_lanes.h common/hash/sha256_private.h \
-	common/hash/sha256_sha_ni.c common/hash/sha256_vector.c \
-	common/config/zpl.c common/config/zpl.h
+	common/config/text.c common/config/text.h \
+	common/config/zpl.c common/config/zpl.h \
+	common/metrics/histogram.c common/metrics/histogram.h \
+	common/metrics/metrics.c common/metrics/metrics.h \
+	common/daemon/daemon.c common/daemon/daemon.h \
+	common/daemon/daemon_options.c common/daemon/daemon_options.h \
+	common/daemon/fatal.c common/daemon/fatal.h
 common_libcommon_la_LIBADD = $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h
 
-# What daemons tell Prometheus; apart, because libdfs has no HTTP in it.
-noinst_LIBRARIES += common/libfigures.a
-common_libfigures_a_SOURCES = common/metrics/metrics_server.c common/metrics/metrics_server.h
-common_libfigures_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
+# The HTTP endpoint for Prometheus is a separate library, so that libdfs needs no HTTP server.
+noinst_LIBRARIES += common/libmetrics_server.a
+common_libmetrics_server_a_SOURCES = common/metrics/metrics_server.c common/metrics/metrics_server.h
+common_libmetrics_server_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
 
 
 UNIT_TESTS += t/unit/beside t/unit/common t/unit/daemon t/unit/kv t/unit/map t/unit/sha256

@@ -8,6 +8,8 @@
 
 #define COPYKEY_LEN 38 /* packed: domain, digest, part; big-endian, so it sorts */
 
+#define REPLICAS_MAX 8 /* copies of a chunk that a policy may ask for */
+
 typedef struct copykey {
     uint32_t domain;
     uint8_t digest[32];

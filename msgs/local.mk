@@ -13,34 +13,41 @@ CLEANFILES += $(msgs_generated)
 EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_la_SOURCES = \
-	msgs/backup/backup.c msgs/backup/backup.h msgs/backup/backup_block.h msgs/backup/backup_read.c \
-	msgs/frames/aead.c msgs/frames/aead.h \
-	msgs/config/cluster.c msgs/config/cluster.h \
-	msgs/config/cluster_check.c msgs/config/cluster_read.h \
-	msgs/config/cluster_find.c msgs/config/cluster_gateway.c msgs/config/cluster_refused.c \
 	msgs/check.c msgs/check.h \
 	msgs/copykey.c msgs/copykey.h \
-	msgs/transport/envelope.c msgs/transport/envelope.h \
 	msgs/counters.c msgs/counters.h \
-	msgs/frames/frame.c msgs/frames/frame.h \
-	msgs/transport/frame_link.c msgs/transport/frame_link.h \
-	msgs/frames/bundle.c msgs/frames/bundle.h \
+	msgs/level.c msgs/level.h \
+	msgs/level_rows.c \
 	msgs/listing_entry.c msgs/listing_entry.h \
+	msgs/mark.c msgs/mark.h \
+	msgs/node.c msgs/node.h \
+	msgs/path.c msgs/path.h \
 	msgs/unpack.c msgs/unpack.h \
-	msgs/frames/frame_send.c msgs/frames/frame_send.h \
+	msgs/config/cluster.c msgs/config/cluster.h \
+	msgs/config/cluster_check.c \
+	msgs/config/cluster_find.c \
+	msgs/config/cluster_gateway.c \
+	msgs/config/cluster_read.h \
+	msgs/config/cluster_refused.c \
 	msgs/auth/grant.c msgs/auth/grant.h \
 	msgs/auth/handle.c msgs/auth/handle.h \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
 	msgs/auth/keys.c msgs/auth/keys.h \
-	msgs/transport/message_limit.c msgs/transport/message_limit.h \
-	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
-	msgs/level.c msgs/level.h msgs/level_rows.c \
-	msgs/mark.c msgs/mark.h \
-	msgs/node.c msgs/node.h \
-	msgs/path.c msgs/path.h \
-	msgs/transport/sock.c msgs/transport/sock.h msgs/transport/sock_poll.c \
 	msgs/auth/token.c msgs/auth/token.h \
-	msgs/transport/zap.c msgs/transport/zap.h
+	msgs/frames/aead.c msgs/frames/aead.h \
+	msgs/frames/bundle.c msgs/frames/bundle.h \
+	msgs/frames/frame.c msgs/frames/frame.h \
+	msgs/frames/frame_send.c msgs/frames/frame_send.h \
+	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
+	msgs/transport/envelope.c msgs/transport/envelope.h \
+	msgs/transport/frame_link.c msgs/transport/frame_link.h \
+	msgs/transport/message_limit.c msgs/transport/message_limit.h \
+	msgs/transport/sock.c msgs/transport/sock.h \
+	msgs/transport/sock_poll.c \
+	msgs/transport/zap.c msgs/transport/zap.h \
+	msgs/backup/backup.c msgs/backup/backup.h \
+	msgs/backup/backup_block.h \
+	msgs/backup/backup_read.c
 msgs_libmsgs_la_LIBADD = msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
 
 msgs/%.pb-c.c: msgs/%.proto

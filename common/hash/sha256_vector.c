@@ -9,6 +9,9 @@
 /* It gets the instructions of its caller. */
 #define INLINE static inline __attribute__ ((always_inline, target ("avx2")))
 
+#define WITH_AVX2   __attribute__ ((target ("avx2")))
+#define WITH_AVX512 __attribute__ ((target ("avx512vl")))
+
 enum { BLOCK = 64, ROUNDS = 64, LANES = 8 };
 
 /* The same word of all messages. */
@@ -90,15 +93,14 @@ INLINE void all (uint32_t *const states[], const uint8_t *const data[], size_t b
             states[lane][i] = state[i][lane];
 }
 
-__attribute__ ((target ("avx512vl"))) void
-sha256_eight_avx512 (uint32_t *const states[], const uint8_t *const data[],
-                     size_t blocks)
+WITH_AVX512 void sha256_eight_avx512 (uint32_t *const states[],
+                                      const uint8_t *const data[], size_t blocks)
 {
     all (states, data, blocks);
 }
 
-__attribute__ ((target ("avx2"))) void
-sha256_eight_avx2 (uint32_t *const states[], const uint8_t *const data[], size_t blocks)
+WITH_AVX2 void sha256_eight_avx2 (uint32_t *const states[], const uint8_t *const data[],
+                                  size_t blocks)
 {
     all (states, data, blocks);
 }

@@ -4,11 +4,12 @@
 #ifndef MSGS_AUTH_GRANT_H
 #define MSGS_AUTH_GRANT_H
 
+#include <stddef.h>
+
 #include "common/error.h"
 #include "msgs/copykey.h"
 
-#define GRANT_TARGETS 8
-#define REPLICAS_MAX  GRANT_TARGETS /* copies of a chunk that a policy may ask for */
+#define GRANT_TARGETS REPLICAS_MAX
 #define GRANT_LEN_MAX 256
 
 typedef struct grant {

@@ -8,8 +8,8 @@
 #include "common/config/schema.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
-#include "msgs/auth/grant.h"
 #include "msgs/config/cluster_read.h"
+#include "msgs/copykey.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

@@ -1,38 +1,41 @@
 noinst_LIBRARIES += worker/store/libstore.a
 worker_store_libstore_a_SOURCES = \
-	worker/store/write/append.c worker/store/write/append.h \
+	worker/store/store.h \
 	worker/store/records/batch.c worker/store/records/batch.h \
-	worker/store/disk/cache.c worker/store/disk/cache.h \
+	worker/store/records/record.c worker/store/records/record.h \
+	worker/store/records/scan.c worker/store/records/scan.h \
 	worker/store/index/changes.c worker/store/index/changes.h \
 	worker/store/index/checkpoint.c \
-	worker/store/write/commit.c \
-	worker/store/maintenance/compact.c \
+	worker/store/index/entry.c worker/store/index/entry.h \
+	worker/store/index/guard.c worker/store/index/guard.h \
+	worker/store/index/index.c worker/store/index/index.h \
+	worker/store/index/index_private.h \
+	worker/store/disk/cache.c worker/store/disk/cache.h \
 	worker/store/disk/direct_read.c \
+	worker/store/disk/disk.c worker/store/disk/disk.h \
+	worker/store/disk/extent_free.c \
+	worker/store/disk/fold.c \
+	worker/store/disk/patience.c \
+	worker/store/disk/ring.c worker/store/disk/ring.h \
+	worker/store/disk/spare.c \
+	worker/store/disk/store_private.h \
+	worker/store/disk/volume.c \
+	worker/store/write/append.c worker/store/write/append.h \
+	worker/store/write/commit.c \
+	worker/store/write/reserve.c \
+	worker/store/write/stage.c \
+	worker/store/reader.c \
+	worker/store/recovery/last_batch.c worker/store/recovery/last_batch.h \
+	worker/store/recovery/recover.c \
+	worker/store/maintenance/compact.c \
+	worker/store/maintenance/keeper.c \
+	worker/store/maintenance/reclaim.c \
+	worker/store/maintenance/scrub.c \
+	worker/store/disk_open.c \
 	worker/store/dump.c \
 	worker/store/format.c \
 	worker/store/stopped.c \
-	worker/store/disk/disk.c worker/store/disk/disk.h \
-	worker/store/index/entry.c worker/store/index/entry.h \
-	worker/store/disk/fold.c \
-	worker/store/disk/extent_free.c \
-	worker/store/index/guard.c worker/store/index/guard.h \
-	worker/store/index/index.c worker/store/index/index.h worker/store/index/index_private.h \
-	worker/store/maintenance/keeper.c \
-	worker/store/le.h \
-	worker/store/disk/patience.c \
-	worker/store/reader.c \
-	worker/store/maintenance/reclaim.c \
-	worker/store/records/record.c worker/store/records/record.h \
-	worker/store/recovery/recover.c \
-	worker/store/write/reserve.c \
-	worker/store/disk/ring.c worker/store/disk/ring.h \
-	worker/store/records/scan.c worker/store/records/scan.h \
-	worker/store/maintenance/scrub.c \
-	worker/store/store.c worker/store/store.h worker/store/disk/store_private.h \
-	worker/store/disk/spare.c \
-	worker/store/write/stage.c \
-	worker/store/recovery/last_batch.c worker/store/recovery/last_batch.h \
-	worker/store/disk/volume.c
+	worker/store/store.c
 store_libs = worker/store/libstore.a msgs/libmsgs.la $(URING_LIBS)
 
 store_test_common = t/lib/storetest.c t/lib/storetest.h

@@ -15,19 +15,6 @@
 
 #define VERIFY_STEP (1024 * 1024)
 
-struct store_chunk {
-    disk_t *disk;
-    volume_t *volume; /* held */
-    int direct;       /* … for direct I/O; -1: none */
-    entry_t entry;
-    store_info_t info;
-    uint32_t *crcs;      /* of a large chunk */
-    uint32_t crc0;       /* of a packed one */
-    store_chunk_t *next; /* in volume->open */
-    store_chunk_t *late; /* in disk->unclosed */
-    bool orphan;         /* its place is free when nobody reads there any more */
-};
-
 void store_fill_info (const disk_t *disk, const copykey_t *key, const entry_t *entry,
                       store_info_t *info)
 {
@@ -39,20 +26,6 @@ void store_fill_info (const disk_t *disk, const copykey_t *key, const entry_t *e
                            .encoding = entry->encoding,
                            .disk = disk->number,
                            .seq = entry->seq};
-}
-
-bool disk_place_open (const volume_t *vol, uint64_t offset)
-{
-    for (const store_chunk_t *c = vol->open; c; c = c->next)
-        if (c->entry.offset == offset)
-            return true;
-    return false;
-}
-
-void chunks_orphan (const volume_t *vol, uint64_t offset)
-{
-    for (store_chunk_t *c = vol->open; c; c = c->next)
-        c->orphan = c->orphan || c->entry.offset == offset;
 }
 
 void disk_damaged (disk_t *disk, const copykey_t *key, const entry_t *entry)

@@ -68,29 +68,6 @@ void store_close (store_t **self_p)
     *self_p = NULL;
 }
 
-int store_locate (store_t *self, const copykey_t *key, disk_t **disk, entry_t *entry,
-                  dfs_error_t *err)
-{
-    int worst = 0;
-    for (size_t i = 0; i < self->n; i++) {
-        *disk = self->disks[i];
-        if (!(*disk)->usable)
-            continue;
-        dfs_error_t mine = {0};
-        bool held = disk_try (*disk);
-        int rc = held ? disk_find (*disk, key, entry, &mine)
-                      : fail (&mine, DFS_ETIMEOUT, "disk %s is not responding",
-                              (*disk)->dir);
-        if (held)
-            pthread_mutex_unlock (&(*disk)->lock);
-        if (rc == 1)
-            return 1;
-        if (rc < 0 && rc != DFS_EDAMAGED && worst == 0)
-            worst = fail (err, rc, "%s", mine.text);
-    }
-    return worst;
-}
-
 int store_find (store_t *self, const copykey_t *key, store_info_t *info,
                 dfs_error_t *err)
 {

@@ -166,11 +166,28 @@ typedef struct disk {
     uint64_t round_at;   /* the keeper's: when the next background round begins */
 } disk_t;
 
-/* --- disk.c --- */
+/* A chunk that is open for reading. */
+struct store_chunk {
+    disk_t *disk;
+    volume_t *volume; /* held */
+    int direct;       /* … for direct I/O; -1: none */
+    entry_t entry;
+    store_info_t info;
+    uint32_t *crcs;      /* of a large chunk */
+    uint32_t crc0;       /* of a packed one */
+    store_chunk_t *next; /* in volume->open */
+    store_chunk_t *late; /* in disk->unclosed */
+    bool orphan;         /* its place is free when nobody reads there any more */
+};
+
+/* --- disk_open.c --- */
 
 /* Returns owned; never NULL: a disk that cannot be used says why. */
 disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache);
 void disk_close (disk_t **self_p);
+
+/* --- disk.c --- */
+
 /* A write or fsync failed with CODE: nothing is written from now on, reads go on. An
  * fsync is never tried again: the kernel may have dropped what it could not write.
  * Locked. */
@@ -194,6 +211,9 @@ void disk_try_change (disk_t *self);
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
 /* Fails the disk when its index cannot be read any more. Locked. */
 void disk_check_index (disk_t *self);
+/* Reads the incarnation, or starts a new one if the state file is missing or damaged.
+ * NOT locked. */
+int disk_load_incarnation (disk_t *self, dfs_error_t *err);
 /* New incarnation, durable: the store cannot say what it lost. NOT locked. */
 int disk_renew (disk_t *self, dfs_error_t *err);
 
@@ -225,8 +245,14 @@ volume_stat_t *disk_stats (disk_t *self, size_t *n); /* locked; returns owned */
 /* One checkpoint; DFS_OK when all that was durable before is in LMDB. NOT locked. */
 int disk_checkpoint (disk_t *self, dfs_error_t *err);
 
-/* --- reclaim.c --- */
+/* --- extent_free.c --- */
 
+/* Marks an extent as free space and gives its bytes back. */
+void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head);
+/* Fills HEAD with the header of the extent that ENTRY names. */
+void disk_extent_head (const disk_t *self, const copykey_t *key, const entry_t *entry,
+                       extent_head_t *head);
+bool disk_place_open (const volume_t *vol, uint64_t offset);
 /* Gives back the extent of a copy that is no longer the one of its key, now or when its
  * last reader closes it. Locked. */
 void disk_let_go (disk_t *self, const copykey_t *key, const entry_t *entry);
@@ -254,8 +280,6 @@ int volume_roll (disk_t *self, dfs_error_t *err);
  * *PROMISED bytes of it are not allocated yet and counted in the disk's. */
 int volume_reserve (disk_t *self, const record_t *rec, volume_t **vol, uint64_t *offset,
                     uint64_t *promised, dfs_error_t *err);
-/* Marks an extent as free space and gives its bytes back. */
-void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head);
 /* Removes an empty volume for good. */
 int volume_remove (disk_t *self, volume_t *vol, dfs_error_t *err);
 int volume_path (const disk_t *self, uint32_t number, char *out, size_t cap);
@@ -332,9 +356,6 @@ ssize_t disk_read (disk_t *self, const read_fds_t *fds, void *buf, size_t len,
 
 /* The copy turned out bad: quarantine it, tell by a change. Locked. */
 void disk_damaged (disk_t *self, const copykey_t *key, const entry_t *entry);
-bool disk_place_open (const volume_t *vol, uint64_t offset);
-/* Those who read at OFFSET are to let it go. Locked. */
-void chunks_orphan (const volume_t *vol, uint64_t offset);
 
 store_chunk_t *disk_open_chunk (disk_t *self, const copykey_t *key, int *code,
                                 dfs_error_t *err);

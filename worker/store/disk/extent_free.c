@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Gives the space of one extent back to the file system. */
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "common/io.h"
 #include "worker/store/disk/disk.h"
+#include "worker/store/records/scan.h"
 
 /* The bytes that the file holds. */
 static uint64_t held_by (const volume_t *vol)
@@ -45,4 +48,62 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
         self->used -= len;
         self->quota_at = 0;
     }
+}
+
+bool disk_place_open (const volume_t *vol, uint64_t offset)
+{
+    for (const store_chunk_t *c = vol->open; c; c = c->next)
+        if (c->entry.offset == offset)
+            return true;
+    return false;
+}
+
+/* Makes the last reader of the extent at OFFSET free it. The caller holds the lock. */
+static void orphan_readers (const volume_t *vol, uint64_t offset)
+{
+    for (store_chunk_t *c = vol->open; c; c = c->next)
+        c->orphan = c->orphan || c->entry.offset == offset;
+}
+
+void disk_extent_head (const disk_t *disk, const copykey_t *key, const entry_t *entry,
+                       extent_head_t *head)
+{
+    *head = (extent_head_t){.volume = entry->volume,
+                            .offset = entry->offset,
+                            .length = extent_length (entry->stored_len),
+                            .key = *key,
+                            .stored_len = entry->stored_len,
+                            .true_len = entry->true_len,
+                            .birth = entry->birth};
+    memcpy (head->disk_id, disk->id, 16);
+}
+
+void disk_let_go (disk_t *disk, const copykey_t *key, const entry_t *entry)
+{
+    volume_t *vol = entry->seal_volume ? volume_find (disk, entry->volume) : NULL;
+    if (vol && disk_place_open (vol, entry->offset)) {
+        orphan_readers (vol, entry->offset);
+        return;
+    }
+    if (!vol || !volume_use (disk, vol->number, NULL))
+        return;
+    /* After a crash this may have been done before. */
+    scan_item_t item;
+    extent_head_t head;
+    if (scan_at (vol->fd, disk->id, vol->number, entry->offset, &item, NULL) == 0 &&
+        item.kind == SCAN_EXTENT && item.extent.state == EXTENT_RESERVED &&
+        copykey_cmp (&item.extent.key, key) == 0) {
+        disk_extent_head (disk, key, entry, &head);
+        volume_free_extent (disk, vol, &head);
+    }
+    volume_done (disk, vol);
+}
+
+void disk_let_go_replaced (disk_t *disk)
+{
+    for (size_t i = 0; i < disk->n_replaced; i++)
+        disk_let_go (disk, &disk->replaced[i].key, &disk->replaced[i].entry);
+    free (disk->replaced);
+    disk->replaced = NULL;
+    disk->n_replaced = 0;
 }

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Opens and closes one disk of the store. Opening checks the disk label, loads the
+ * volumes and the index, and runs crash recovery before it starts the disk's threads.
+ * Closing stops those threads before it writes the last checkpoint. Both run on the
+ * thread that calls store_open or store_close. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/io.h"
+#include "common/log.h"
+#include "common/units.h"
+#include "msgs/mark.h"
+#include "msgs/node.h"
+#include "worker/store/disk/disk.h"
+
+#define VOLUME_SIZE   GIB
+#define STAGING_SIZE  (1024 * 1024)
+#define STAGING_COUNT 8
+
+static int open_index (disk_t *self, dfs_error_t *err)
+{
+    char path[512];
+    char bad[512];
+    snprintf (path, sizeof path, "%s/index", self->dir);
+    snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
+    dfs_error_t cause = {0};
+    bool marked = access (bad, F_OK) == 0;
+    if (!marked)
+        self->index = index_open (path, self->id, &cause);
+    if (!self->index && error_full (cause.code) && spare_give (self))
+        self->index = index_open (path, self->id, &cause);
+    if (!self->index && !marked && cause.code != DFS_EDAMAGED &&
+        cause.code != DFS_EVERSION && cause.code != DFS_EINTERNAL)
+        return fail (err, cause.code, "%s", cause.text);
+    if (!self->index) {
+        log_error ("index_damaged", "disk=%s err=\"%s\" action=rebuild", self->dir,
+                   marked ? "marked as damaged" : cause.text);
+        int rc = index_wipe (path, err);
+        if (rc < 0)
+            return rc;
+        spare_give (self); /* the disk may have no space for a new index */
+        self->index = index_open (path, self->id, err);
+        if (!self->index)
+            return err->code;
+    }
+    return marked ? io_unlink (bad, err) : DFS_OK;
+}
+
+static void start_threads (disk_t *self)
+{
+    self->commit_runs = true;
+    int rc = pthread_create (&self->commit_thread, NULL, commit_main, self);
+    assert (rc == 0);
+    self->keeper_runs = true;
+    rc = pthread_create (&self->keeper_thread, NULL, keeper_main, self);
+    assert (rc == 0);
+}
+
+static int open_all (disk_t *self, dfs_error_t *err)
+{
+    mark_t mark;
+    char path[512];
+    int rc = mark_expect (self->dir, self->config->cluster_id, "worker",
+                          self->config->node, &mark, err);
+    if (rc < 0)
+        return rc;
+    memcpy (self->id, mark.disk_id, 16);
+    self->fill.seed = self->commit.seed = record_seed (self->id);
+    snprintf (path, sizeof path, "%s/dfs-lock", self->dir);
+    self->lock_fd = io_lock (path, err);
+    if (self->lock_fd < 0)
+        return self->lock_fd;
+    rc = disk_load_incarnation (self, err);
+    if (rc == 0)
+        rc = volume_load_all (self, err);
+    if (rc == 0)
+        rc = open_index (self, err);
+    if (rc == 0)
+        rc = disk_recover (self, err);
+    return rc;
+}
+
+disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache)
+{
+    disk_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->config = config;
+    self->number = number;
+    self->staging = buf_pool_new (STAGING_SIZE, STAGING_COUNT);
+    self->ring = config->no_ring ? NULL : ring_new (STAGING_COUNT);
+    self->cache = cache;
+    snprintf (self->dir, sizeof self->dir, "%s", config->dirs[number]);
+    self->volume_size = config->volume_size ? config->volume_size : VOLUME_SIZE;
+    self->capacity = config->capacity ? config->capacity[number] : 0;
+    self->reserve = config->reserve;
+    self->lock_fd = -1;
+    self->next_seq = 1;
+    self->next_batch = 1;
+    self->leaving = entry_table_new ();
+    self->renewing = entry_table_new ();
+    batch_init (&self->fill, 0);
+    batch_init (&self->commit, 0);
+    pthread_mutex_init (&self->lock, NULL);
+    pthread_mutex_init (&self->checkpoint, NULL);
+    pthread_mutex_init (&self->tending, NULL);
+    pthread_mutex_init (&self->scrubbing, NULL);
+    pthread_mutex_init (&self->saying, NULL);
+    pthread_cond_init (&self->work, NULL);
+    pthread_cond_init (&self->spill, NULL);
+    self->pieces_end = &self->pieces;
+    pthread_mutex_init (&self->asking, NULL);
+    pthread_cond_init (&self->asked, NULL);
+    pthread_cond_init (&self->answered, NULL);
+    self->asks_end = &self->asks;
+    pthread_cond_init (&self->room, NULL);
+    pthread_condattr_t attr;
+    pthread_condattr_init (&attr);
+    pthread_condattr_setclock (&attr, CLOCK_MONOTONIC);
+    pthread_cond_init (&self->tend, &attr);
+    pthread_condattr_destroy (&attr);
+    dfs_error_t err = {0};
+    int rc = open_all (self, &err);
+    if (rc < 0) {
+        self->condition = CONDITION_FAILING;
+        self->trouble_code = rc;
+        snprintf (self->trouble, sizeof self->trouble, "%.255s", err.text);
+        log_error ("disk_left_out", "disk=%s err=\"%s\"", self->dir, err.text);
+        return self;
+    }
+    self->usable = true;
+    start_threads (self);
+    rc = disk_report_missing (self, &err);
+    if (rc < 0)
+        log_error ("index_check_failed", "disk=%s err=\"%s\"", self->dir, err.text);
+    return self;
+}
+
+static void stop_threads (disk_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->keeper_stop = true;
+    pthread_cond_broadcast (&self->tend);
+    pthread_mutex_unlock (&self->lock);
+    pthread_join (self->keeper_thread, NULL);
+    self->keeper_runs = false;
+    reserve_stop (self);
+    writers_stop (self);
+    pthread_mutex_lock (&self->lock);
+    self->stop = true;
+    pthread_cond_broadcast (&self->work);
+    pthread_cond_broadcast (&self->room);
+    pthread_mutex_unlock (&self->lock);
+    pthread_join (self->commit_thread, NULL);
+}
+
+void disk_close (disk_t **self_p)
+{
+    disk_t *self = *self_p;
+    if (!self)
+        return;
+    if (self->commit_runs) {
+        stop_threads (self);
+        if (self->condition == CONDITION_OK)
+            disk_checkpoint (self, NULL);
+    }
+    if (self->index_bad) {
+        char bad[512];
+        snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
+        io_replace (bad, "", 0, 0600, NULL);
+    }
+    chunks_close_late (self);
+    if (self->usable && self->active && self->condition == CONDITION_OK)
+        volume_trim (self, self->active);
+    volume_close_all (self);
+    index_close (&self->index);
+    entry_table_destroy (&self->leaving);
+    entry_table_destroy (&self->renewing);
+    batch_free (&self->fill);
+    batch_free (&self->commit);
+    free (self->replaced);
+    io_close (self->lock_fd);
+    ring_destroy (&self->ring);
+    buf_pool_destroy (&self->staging);
+    pthread_mutex_destroy (&self->lock);
+    pthread_mutex_destroy (&self->checkpoint);
+    pthread_mutex_destroy (&self->tending);
+    pthread_mutex_destroy (&self->scrubbing);
+    pthread_mutex_destroy (&self->saying);
+    pthread_cond_destroy (&self->work);
+    pthread_cond_destroy (&self->spill);
+    pthread_cond_destroy (&self->room);
+    pthread_cond_destroy (&self->tend);
+    pthread_mutex_destroy (&self->asking);
+    pthread_cond_destroy (&self->asked);
+    pthread_cond_destroy (&self->answered);
+    free (self);
+    *self_p = NULL;
+}
