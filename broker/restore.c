@@ -73,7 +73,7 @@ static int begin_state (const backup_head_t *head, void *arg, dfs_error_t *err)
     return load->fd < 0 ? load->fd : DFS_OK;
 }
 
-static int take_state (const void *data, size_t len, void *arg, dfs_error_t *err)
+static int write_state (const void *data, size_t len, void *arg, dfs_error_t *err)
 {
     load_t *load = arg;
     uint64_t index = 0;
@@ -98,7 +98,7 @@ static int take_state (const void *data, size_t len, void *arg, dfs_error_t *err
     return load->ns ? DFS_OK : err->code;
 }
 
-static int take_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
+static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
 {
     load_t *load = arg;
     namespace_check_t check;
@@ -124,7 +124,7 @@ static int take_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
 static int load_backup (load_t *load, int fd, const char *file, const char *dir,
                         restore_result_t *out, dfs_error_t *err)
 {
-    const backup_use_t use = {begin_state, take_state, take_entry, load};
+    const backup_use_t use = {begin_state, write_state, apply_entry, load};
     uint32_t incarnation;
     backup_found_t found;
 
@@ -146,9 +146,9 @@ static int load_backup (load_t *load, int fd, const char *file, const char *dir,
     if (rc < 0)
         return wrap (err, "%s", file);
     *out = (restore_result_t){.index = found.index,
-                        .time_ns = namespace_time (load->ns),
-                        .entries = load->entries,
-                        .cut = found.cut};
+                              .time_ns = namespace_time (load->ns),
+                              .entries = load->entries,
+                              .cut = found.cut};
     namespace_identity (load->ns, out->cluster_id, &incarnation);
     namespace_totals (load->ns, &out->totals);
     return DFS_OK;
@@ -200,7 +200,7 @@ int restore_check (const char *file, restore_result_t *out, dfs_error_t *err)
 /* --- restore --- */
 
 /* One that was cut short leaves a log without names; anything else is in use. */
-static int make_room (const char *dir, const char *part, dfs_error_t *err)
+static int prepare_directory (const char *dir, const char *part, dfs_error_t *err)
 {
     char path[PATH_MAX + 32];
     uint64_t index = 0;
@@ -280,7 +280,7 @@ int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
 
     if (snprintf (part, sizeof part, "%s/restore.part", dir) >= (int)sizeof part)
         return fail (err, DFS_ENAMETOOLONG, "%s: path too long", dir);
-    int rc = make_room (dir, part, err);
+    int rc = prepare_directory (dir, part, err);
     if (rc < 0)
         return rc;
     log_info ("restore_begins", "file=%s dir=%s", file, dir);

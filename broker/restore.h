@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Backups of the namespace, read by a broker that does not run (msgs/backup/backup.h). */
+/* Backups of the namespace, read by a broker that does not run (msgs/backup/backup.h).
+ */
 #ifndef BROKER_RESTORE_H
 #define BROKER_RESTORE_H
 
@@ -7,7 +8,7 @@
 #include "msgs/backup/backup.h"
 #include "msgs/mark.h"
 
-typedef struct restored {
+typedef struct restore_result {
     uint8_t cluster_id[16];
     uint64_t index; /* up to which the backup has everything */
     uint64_t time_ns;

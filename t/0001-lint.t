@@ -83,19 +83,19 @@ upwards () { # FOLDER ORDER
 
 test_expect_success 'in the core calls go down, and at most three modules call each other' '
     upwards broker/core "planted
-data
+types
 event actions
 facts domains
 core.h
 state
-news entries
+internal proposals
 members changes
 hello liveness directory
-takers policies credit
-sessions placement judge
+eligible policies credit
+sessions placement health
 chunks drops walk
 verify
-care
+repair
 sweep balance
 reclaim
 route

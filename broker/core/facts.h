@@ -35,7 +35,7 @@ typedef struct core_facts {
                  core_mark_t *marks);
     /* DFS_OK; DFS_ESTALE: a gap, nothing changed; others: disk trouble. *MARK is that
      * of the store then (0: a listing is not complete). */
-    int (*apply) (void *arg, const event_changes_t *said, uint64_t *mark);
+    int (*apply) (void *arg, const event_changes_t *report, uint64_t *mark);
 } core_facts_t;
 
 #endif

@@ -12,11 +12,11 @@ enum internal_event_kind {
     INTERNAL_CHANGE, /* WORKER reported a CHANGE of KEY, and the tables know it */
     INTERNAL_CHUNK,  /* the copies of KEY count otherwise now */
     INTERNAL_STUCK,  /* no further copy of KEY can be made for now */
-    INTERNAL_WORKER, /* WORKER was in state BEFORE, or has begun to take chunks, or ceased
-                    to,  or is synced */
+    INTERNAL_WORKER, /* WORKER was in state BEFORE, or has begun to take chunks, or
+                    ceased to,  or is synced */
 };
 
-typedef struct news {
+typedef struct internal_event {
     enum internal_event_kind kind;
     copykey_t key;
     int change;            /* enum core_change_kind */
@@ -25,10 +25,10 @@ typedef struct news {
     int before;
 } internal_event_t;
 
-static inline void internal_event_add (core_t *core, internal_event_t note)
+static inline void internal_event_add (core_t *core, internal_event_t internal)
 {
     ARRAY_ROOM (core->notes, core->cap_notes, core->n_notes);
-    core->notes[core->n_notes++] = note;
+    core->notes[core->n_notes++] = internal;
 }
 
 #endif

@@ -6,96 +6,96 @@
 #include <string.h>
 
 /* What one module wants of one kind. */
-typedef struct wish {
+typedef struct proposal_queue {
     enum core_proposal what;
-    proposals_done_f *decided;
+    proposals_done_f *done;
     bool wanted;    /* another entry */
     uint64_t token; /* of the one under way; 0: none is */
     size_t sent;    /* rows that it has, the first ones */
     core_reclaim_t *rows;
     size_t n, cap;
     char why[150];
-} wish_t;
+} proposal_queue_t;
 
-typedef struct entries {
-    wish_t *wishes;
+typedef struct proposals {
+    proposal_queue_t *queues;
     size_t n, cap;
-} entries_t;
+} proposals_t;
 
-static void end_entries (core_t *core)
+static void end_proposals (core_t *core)
 {
-    entries_t *self = core->entries;
+    proposals_t *self = core->entries;
 
     for (size_t i = 0; i < self->n; i++)
-        free (self->wishes[i].rows);
-    free (self->wishes);
+        free (self->queues[i].rows);
+    free (self->queues);
 }
 
-const core_part_t entries_part = {.size = sizeof (entries_t), .end = end_entries};
+const core_part_t entries_part = {.size = sizeof (proposals_t), .end = end_proposals};
 
-static wish_t *get_wish (core_t *core, enum core_proposal what,
-                         proposals_done_f *decided)
+static proposal_queue_t *get_queue (core_t *core, enum core_proposal what,
+                                    proposals_done_f *done)
 {
-    entries_t *self = core->entries;
+    proposals_t *self = core->entries;
     size_t i = 0;
 
     while (i < self->n &&
-           (self->wishes[i].what != what || self->wishes[i].decided != decided))
+           (self->queues[i].what != what || self->queues[i].done != done))
         i++;
     if (i == self->n) {
-        ARRAY_ROOM (self->wishes, self->cap, self->n);
-        self->wishes[self->n++] = (wish_t){.what = what, .decided = decided};
+        ARRAY_ROOM (self->queues, self->cap, self->n);
+        self->queues[self->n++] = (proposal_queue_t){.what = what, .done = done};
     }
-    self->wishes[i].wanted = true;
-    return &self->wishes[i];
+    self->queues[i].wanted = true;
+    return &self->queues[i];
 }
 
 void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
-                  proposals_done_f *decided)
+                    proposals_done_f *done)
 {
-    wish_t *wish = get_wish (core, what, decided);
+    proposal_queue_t *queue = get_queue (core, what, done);
 
     if (!row)
         return;
-    ARRAY_ROOM (wish->rows, wish->cap, wish->n);
-    wish->rows[wish->n++] = *row;
+    ARRAY_ROOM (queue->rows, queue->cap, queue->n);
+    queue->rows[queue->n++] = *row;
 }
 
-void proposals_hold (core_t *core, const char *why, proposals_done_f *decided)
+void proposals_hold (core_t *core, const char *why, proposals_done_f *done)
 {
-    wish_t *wish = get_wish (core, PROPOSE_HOLD, decided);
+    proposal_queue_t *queue = get_queue (core, PROPOSE_HOLD, done);
 
-    snprintf (wish->why, sizeof wish->why, "%s", why);
+    snprintf (queue->why, sizeof queue->why, "%s", why);
 }
 
-size_t proposals_pending (const core_t *core, proposals_done_f *decided)
+size_t proposals_pending (const core_t *core, proposals_done_f *done)
 {
-    const entries_t *self = core->entries;
+    const proposals_t *self = core->entries;
     size_t n = 0;
 
     for (size_t i = 0; i < self->n; i++)
-        if (self->wishes[i].decided == decided)
-            n += self->wishes[i].n + (self->wishes[i].wanted || self->wishes[i].token);
+        if (self->queues[i].done == done)
+            n += self->queues[i].n + (self->queues[i].wanted || self->queues[i].token);
     return n;
 }
 
 void proposals_flush (core_t *core)
 {
     for (size_t i = 0; i < core->entries->n; i++) {
-        wish_t *wish = &core->entries->wishes[i];
+        proposal_queue_t *queue = &core->entries->queues[i];
 
-        if (!wish->wanted || wish->token)
+        if (!queue->wanted || queue->token)
             continue;
-        wish->token = core_id (core);
-        wish->sent = wish->n < CORE_RECLAIM_ROWS ? wish->n : CORE_RECLAIM_ROWS;
-        wish->wanted = wish->sent < wish->n;
+        queue->token = core_id (core);
+        queue->sent = queue->n < CORE_RECLAIM_ROWS ? queue->n : CORE_RECLAIM_ROWS;
+        queue->wanted = queue->sent < queue->n;
         actions_add (core->out, ACTION_PROPOSE)->u.propose = (action_propose_t){
-            .token = wish->token,
-            .what = wish->what,
+            .token = queue->token,
+            .what = queue->what,
             .items =
-                actions_dup (core->out, wish->rows, wish->sent * sizeof *wish->rows),
-            .n = wish->sent,
-            .why = actions_dup (core->out, wish->why, sizeof wish->why)};
+                actions_dup (core->out, queue->rows, queue->sent * sizeof *queue->rows),
+            .n = queue->sent,
+            .why = actions_dup (core->out, queue->why, sizeof queue->why)};
     }
 }
 
@@ -104,15 +104,16 @@ void proposals_result (core_t *core, const event_t *event)
     const event_proposed_t *proposed = &event->u.proposed;
 
     for (size_t i = 0; i < core->entries->n; i++) {
-        wish_t *wish = &core->entries->wishes[i];
+        proposal_queue_t *queue = &core->entries->queues[i];
 
-        if (wish->token != proposed->token)
+        if (queue->token != proposed->token)
             continue;
-        wish->token = 0;
-        wish->n -= wish->sent;
-        if (wish->n > 0)
-            memmove (wish->rows, wish->rows + wish->sent, wish->n * sizeof *wish->rows);
-        wish->decided (core, proposed->code);
+        queue->token = 0;
+        queue->n -= queue->sent;
+        if (queue->n > 0)
+            memmove (queue->rows, queue->rows + queue->sent,
+                     queue->n * sizeof *queue->rows);
+        queue->done (core, proposed->code);
         return;
     }
 }

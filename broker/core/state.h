@@ -70,7 +70,7 @@ struct core {
     uint64_t term;
 
     /* What modules tell those above them (internal_event.h). */
-    struct news *notes;
+    struct internal_event *notes;
     size_t n_notes, cap_notes;
     bool any_lost;         /* any chunk may have lost copies */
     size_t uploading;      /* sessions that upload: copying leaves them room */
@@ -87,7 +87,7 @@ struct core {
     map_t *uploads;
     struct core_place *place;
     map_t *grants;
-    struct care *care;
+    struct repair *care;
     map_t *copying;
     struct sweep *sweep;
     struct steal *steal;
@@ -96,7 +96,7 @@ struct core {
     struct reclaim *reclaim;
     struct unknown *unknown;
     struct balance *balance;
-    struct entries *entries;
+    struct proposals *entries;
 };
 
 /* ID is one of the N IDS. */

@@ -21,7 +21,7 @@
 #define CORE_TROUBLE_MAX   208
 #define CORE_STORES        16 /* disks of one worker */
 #define CORE_METRICS       32 /* of one heartbeat */
-#define CORE_REPLICAS        32 /* copies of one chunk that are looked at */
+#define CORE_REPLICAS      32 /* copies of one chunk that are looked at */
 #define CORE_PLACE_ITEMS   256
 #define CORE_FETCH_PIECES  256
 #define CORE_COMMIT_KEYS   512

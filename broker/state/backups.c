@@ -16,7 +16,7 @@
 #include "msgs/backup/backup.h"
 
 #define KEEP_NS (60 * SEC) /* a copy that nobody asks for */
-#define LOOK_MS 5000
+#define POLL_MS 5000
 
 typedef struct copy {
     int fd; /* -1: there is none */
@@ -33,7 +33,7 @@ typedef struct backups {
 
 /* --- the state --- */
 
-static void forget (backups_t *self)
+static void discard_copy (backups_t *self)
 {
     if (self->copy.fd >= 0) {
         io_close (self->copy.fd);
@@ -46,7 +46,7 @@ static int make_copy (backups_t *self, dfs_error_t *err)
 {
     state_copy_t copy = {.fd = -1, .number = rng_secret_u64 () | 1};
 
-    forget (self);
+    discard_copy (self);
     int rc = storage_copy (self->storage, self->path, &copy.index, err);
     if (rc == DFS_OK) {
         copy.fd = io_open (self->path, O_RDONLY, 0, err);
@@ -57,22 +57,22 @@ static int make_copy (backups_t *self, dfs_error_t *err)
                   (unsigned long long)copy.index, (unsigned long long)copy.size);
     self->copy = copy;
     if (rc < 0)
-        forget (self);
+        discard_copy (self);
     return rc;
 }
 
-static int give_state (backups_t *self, const Dfs__Backup *ask, arena_t *arena,
-                       Dfs__BackupReply *reply, dfs_error_t *err)
+static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *arena,
+                        Dfs__BackupReply *reply, dfs_error_t *err)
 {
     const state_copy_t *copy = &self->copy;
-    bool same = copy->fd >= 0 && ask->has_copy && ask->copy == copy->number;
+    bool same = copy->fd >= 0 && request->has_copy && request->copy == copy->number;
     /* Who begins while others are at it gets what they get: another copy would end
      * theirs. What came later is in the entries. */
     int rc = copy->fd >= 0 ? DFS_OK : make_copy (self, err);
 
     if (rc < 0)
         return rc;
-    reply->offset = same ? ask->offset : 0;
+    reply->offset = same ? request->offset : 0;
     if (reply->offset > copy->size)
         return fail (err, DFS_EPROTO,
                      "invalid Backup request: the offset is out of range");
@@ -112,8 +112,8 @@ static void pack_entry (const journal_entry_t *entry, void *arg)
 }
 
 /* One that is longer than an answer comes alone, in pieces. */
-static int cut (const packing_t *all, uint64_t offset, arena_t *arena,
-                Dfs__BackupReply *reply, dfs_error_t *err)
+static int set_piece (const packing_t *all, uint64_t offset, arena_t *arena,
+                      Dfs__BackupReply *reply, dfs_error_t *err)
 {
     if (offset > all->len)
         return fail (err, DFS_EPROTO,
@@ -130,26 +130,26 @@ static int cut (const packing_t *all, uint64_t offset, arena_t *arena,
     return DFS_OK;
 }
 
-static int give_entries (backups_t *self, const Dfs__Backup *ask, arena_t *arena,
-                         Dfs__BackupReply *reply, dfs_error_t *err)
+static int serve_entries (backups_t *self, const Dfs__Backup *request, arena_t *arena,
+                          Dfs__BackupReply *reply, dfs_error_t *err)
 {
     const storage_config_t *config = &self->storage->config;
     packing_t all = {0};
 
-    if (ask->after >= reply->last)
+    if (request->after >= reply->last)
         return DFS_OK;
-    int rc = config->read_log (ask->after + 1, reply->last, BACKUP_PIECE / 2,
+    int rc = config->read_log (request->after + 1, reply->last, BACKUP_PIECE / 2,
                                pack_entry, &all, config->arg, err);
     if (rc == DFS_ENOENT) {
-        if (self->copy.index <= ask->after) /* nor does it lead on from there */
-            forget (self);
+        if (self->copy.index <= request->after) /* nor does it lead on from there */
+            discard_copy (self);
         rc = fail (err, DFS_EPRUNED,
                    "the metadata log no longer goes back to entry %llu: make a new "
                    "full backup",
-                   (unsigned long long)ask->after);
+                   (unsigned long long)request->after);
     }
     if (rc == DFS_OK)
-        rc = cut (&all, ask->offset, arena, reply, err);
+        rc = set_piece (&all, request->offset, arena, reply, err);
     free (all.data);
     return rc;
 }
@@ -159,15 +159,15 @@ static int give_entries (backups_t *self, const Dfs__Backup *ask, arena_t *arena
 static void answer (backups_t *self, job_t *job)
 {
     storage_config_t *config = &self->storage->config;
-    const Dfs__Backup *ask = job->env->backup;
+    const Dfs__Backup *request = job->env->backup;
     Dfs__BackupReply *reply = message_new (job->out, backup_reply);
     dfs_error_t err = {0};
 
     reply->cluster_id.data = config->cluster_id;
     reply->cluster_id.len = sizeof config->cluster_id;
     reply->last = reply->index = job->index;
-    int rc = ask->after ? give_entries (self, ask, job->out, reply, &err)
-                        : give_state (self, ask, job->out, reply, &err);
+    int rc = request->after ? serve_entries (self, request, job->out, reply, &err)
+                            : serve_state (self, request, job->out, reply, &err);
     if (rc < 0)
         job_refuse (job, rc, err.text);
     else
@@ -180,9 +180,9 @@ static void *run (void *arg)
     backups_t *self = arg;
 
     for (;;) {
-        mail_t *mail = mailbox_wait (self->in, LOOK_MS);
+        mail_t *mail = mailbox_wait (self->in, POLL_MS);
         if (self->copy.fd >= 0 && clock_mono () > self->copy.used + KEEP_NS)
-            forget (self);
+            discard_copy (self);
         if (!mail)
             continue;
         if (mail->kind == MAIL_STOP) {
@@ -220,7 +220,7 @@ void backups_destroy (backups_t **self_p)
         return;
     mailbox_push (self->in, mail_new (MAIL_STOP, sizeof (mail_t)));
     pthread_join (self->thread, NULL);
-    forget (self);
+    discard_copy (self);
     mailbox_destroy (&self->in, mail_free);
     free (self);
     *self_p = NULL;

@@ -9,12 +9,12 @@
 
 /* What was decided last; 0 at the start. */
 typedef struct past_room {
-    uint64_t down_to; /* bytes that history may hold, as files have them */
-    uint64_t look_at; /* log time at which the disks are looked at again */
+    uint64_t down_to;  /* bytes that history may hold, as files have them */
+    uint64_t check_at; /* log time at which the disks are looked at again */
 } history_space_t;
 
 /* Looks how much the past may hold at log time NOW: UINT64_MAX while there is room. */
-void history_space_update (history_space_t *self, namespace_t *ns, locations_t *locations,
-                     const core_t *core, uint64_t now);
+void history_space_update (history_space_t *self, namespace_t *ns,
+                           locations_t *locations, const core_t *core, uint64_t now);
 
 #endif

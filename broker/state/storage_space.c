@@ -35,7 +35,7 @@ enum storage_room storage_room (const storage_t *self)
     return (enum storage_room)atomic_load_explicit (&self->room, memory_order_relaxed);
 }
 
-static void say (storage_t *self, enum storage_room room)
+static void set_space_state (storage_t *self, enum storage_room room)
 {
     if (room == storage_room (self))
         return;
@@ -79,7 +79,8 @@ static void adapt_reserve (storage_t *self)
         self->ahead = AHEAD_START;
         self->ahead_limit = ahead_limit (self->config.dir);
     }
-    uint64_t wanted = self->burst ? self->ahead_limit : namespace_size (self->tables.ns);
+    uint64_t wanted =
+        self->burst ? self->ahead_limit : namespace_size (self->tables.ns);
     while (self->ahead < wanted && double_reserve (self))
         continue;
 }
@@ -89,9 +90,9 @@ void storage_look_for_room (storage_t *self)
     adapt_reserve (self);
     uint64_t left = namespace_ahead (self->tables.ns, self->ahead);
     atomic_store (&self->left, left);
-    say (self, left >= self->ahead / 2   ? STORAGE_ROOM
-               : left >= self->ahead / 8 ? STORAGE_TIGHT
-                                         : STORAGE_FULL);
+    set_space_state (self, left >= self->ahead / 2   ? STORAGE_ROOM
+                           : left >= self->ahead / 8 ? STORAGE_TIGHT
+                                                     : STORAGE_FULL);
     self->room_at = clock_mono ();
 }
 
@@ -122,7 +123,7 @@ static int apply_again (storage_t *self, const mail_entries_t *mail, dfs_error_t
     return rc < 0 ? rc : namespace_commit (self->tables.ns, err);
 }
 
-static void pause_a_little (void)
+static void sleep_before_retry (void)
 {
     nanosleep (&(struct timespec){.tv_nsec = RETRY_EVERY}, NULL);
 }
@@ -134,7 +135,7 @@ static int catch_up (storage_t *self, dfs_error_t *err)
 
     while (rc >= 0 && !atomic_load (&self->stopping) &&
            namespace_ahead (self->tables.ns, self->ahead) < self->ahead / 2)
-        pause_a_little ();
+        sleep_before_retry ();
     if (rc >= 0 && atomic_load (&self->stopping))
         return fail (err, DFS_ENOSPC,
                      "the broker was stopped while its metadata disk was still full");
@@ -148,10 +149,10 @@ bool storage_wait_for_room (storage_t *self, dfs_error_t *err)
     if (!error_full (err->code))
         return false;
     log_error ("namespace_waits", "dir=%s err=\"%s\"", self->config.dir, err->text);
-    say (self, STORAGE_FULL);
+    set_space_state (self, STORAGE_FULL);
     int rc = err->code;
     while (error_full (rc) && !atomic_load (&self->stopping)) {
-        pause_a_little ();
+        sleep_before_retry ();
         rc = catch_up (self, err);
     }
     if (rc < 0)
@@ -171,7 +172,7 @@ void storage_renew_locations (storage_t *self)
     log_error ("locations_lost", "dir=%s", self->config.dir);
     int rc = locations_renew (&self->tables.locations, self->config.dir, &err);
     while (error_passes (rc) && !atomic_load (&self->stopping)) {
-        pause_a_little ();
+        sleep_before_retry ();
         rc = locations_renew (&self->tables.locations, self->config.dir, &err);
     }
     if (rc < 0)

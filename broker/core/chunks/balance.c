@@ -8,16 +8,16 @@ void balance_begin (core_t *core)
 {
     balance_t *self = core->balance;
 
-    self->said = false;
+    self->start_logged = false;
     self->end = END_NONE;
-    self->next = core->now + LOOK_ASKED;
+    self->next = core->now + CHECK_FAST;
     core_alarm (core, TIMER_BALANCE, self->next);
 }
 
 void balance_request (core_t *core, const event_t *event)
 {
     (void)event;
-    core->balance->asked = true;
+    core->balance->manual = true;
     core->balance->pause = 0;
     core->balance->next = core->now;
     core_ring (core, TIMER_BALANCE);
@@ -26,24 +26,24 @@ void balance_request (core_t *core, const event_t *event)
 /* --- figures --- */
 
 /* Said once: a later walk that finds nothing to move is no news. */
-static void ended (core_t *core, enum balance_end how)
+static void record_end (core_t *core, enum balance_end how)
 {
     balance_t *self = core->balance;
 
-    if (self->end == how && !self->said)
+    if (self->end == how && !self->start_logged)
         return;
     core_log (core, LOG_INFO, "rebalance_ends",
               "mean=%llu farthest=%llu moved=%llu as_even_as_possible=%d",
               (unsigned long long)core->figures.fill_mean,
               (unsigned long long)core->figures.fill_farthest,
               (unsigned long long)core->figures.rebalance_moved, how == END_STUCK);
-    self->said = false;
+    self->start_logged = false;
     self->end = how;
     self->ended_at = core->now;
 }
 
 /* Are workers too far apart? */
-static void look_at_shares (core_t *core)
+static void check_imbalance (core_t *core)
 {
     balance_t *self = core->balance;
     bool moving = core->figures.rebalance_moves > 0;
@@ -51,27 +51,28 @@ static void look_at_shares (core_t *core)
     self->wait = false;
     self->active =
         self->n_workers > 1 &&
-        (core->figures.fill_farthest > (self->asked || self->active ? NEAR : FAR) ||
+        (core->figures.fill_farthest >
+             (self->manual || self->active ? STOP_DEVIATION : START_DEVIATION) ||
          PLANTED (BUG_BALANCE_EVER));
     core->figures.rebalance_looks++;
     if (!self->active && !moving) {
-        self->asked = false;
-        if (self->said || self->end == END_STUCK)
-            ended (core, END_EVEN);
+        self->manual = false;
+        if (self->start_logged || self->end == END_STUCK)
+            record_end (core, END_EVEN);
     }
-    self->next = core->now + (self->active || moving ? LOOK_ASKED : LOOK_SLOW);
+    self->next = core->now + (self->active || moving ? CHECK_FAST : CHECK_SLOW);
 }
 
 /* --- moves --- */
 
-static bool room (const core_t *core)
+static bool may_start_move (const core_t *core)
 {
     const balance_t *self = core->balance;
     const core_status_t *now = &core->figures;
 
-    return now->rebalance_moves < (self->asked ? MOVES_ASKED : MOVES_SLOW) &&
-           now->rebalance_bytes < (self->asked ? BYTES_ASKED : BYTES_SLOW) &&
-           (self->asked || core->now >= self->paced);
+    return now->rebalance_moves < (self->manual ? MOVES_MANUAL : MOVES_AUTO) &&
+           now->rebalance_bytes < (self->manual ? BYTES_MANUAL : BYTES_AUTO) &&
+           (self->manual || core->now >= self->paced);
 }
 
 static bool clients_busy (const core_t *core)
@@ -92,23 +93,24 @@ static bool clients_busy (const core_t *core)
 static void pace (core_t *core, uint64_t length)
 {
     balance_t *self = core->balance;
-    uint64_t rate = RATE_SLOW * self->n_workers;
+    uint64_t rate = RATE_AUTO * self->n_workers;
 
     if (clients_busy (core))
-        rate /= RATE_BUSY;
+        rate /= BUSY_DIVISOR;
     if (self->paced < core->now)
         self->paced = core->now;
     if (rate > 0)
         self->paced += length * SEC / rate;
 }
 
-static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *found)
+static bool visit_chunk (core_t *core, const reclaim_row_t *row,
+                         const core_chunk_t *found)
 {
     balance_t *self = core->balance;
     uint32_t target;
 
     (void)row;
-    if (self->walk.worker != self->source || !room (core))
+    if (self->walk.worker != self->source || !may_start_move (core))
         return false; /* another one is the fullest now, or enough is under way */
     if (found->refs == 0 || found->n_copies != found->replicas ||
         health_replicas (core, found, FOR_TRIM, NULL) != found->n_copies ||
@@ -117,16 +119,16 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     target = balance_target (core, found);
     if (target == 0)
         return true;
-    if (!self->said) {
-        self->said = true;
+    if (!self->start_logged) {
+        self->start_logged = true;
         self->end = END_NONE;
         core_log (core, LOG_INFO, "rebalance_begins", "mean=%llu farthest=%llu",
                   (unsigned long long)core->figures.fill_mean,
                   (unsigned long long)core->figures.fill_farthest);
     }
-    if (!self->asked)
+    if (!self->manual)
         pace (core, found->length);
-    self->fruitful = true;
+    self->found_move = true;
     repair_move (core, chunks_get (core, &found->key), found, self->source, target);
     balance_pick_source (core);
     return true;
@@ -140,27 +142,27 @@ static void end_walk (core_t *core)
     balance_t *self = core->balance;
 
     self->walk.begun = false;
-    self->wait = !self->fruitful;
+    self->wait = !self->found_move;
     if (self->wait && core->figures.rebalance_moves == 0) {
-        if (self->pause < PAUSE_MOST)
-            self->pause = self->pause > 0 ? 2 * self->pause : LOOK_SLOW;
-        ended (core, END_STUCK);
-        self->active = self->asked = false;
+        if (self->pause < PAUSE_MAX)
+            self->pause = self->pause > 0 ? 2 * self->pause : CHECK_SLOW;
+        record_end (core, END_STUCK);
+        self->active = self->manual = false;
         self->next = core->now + self->pause;
     }
-    if (self->fruitful)
+    if (self->found_move)
         self->pause = 0;
-    self->fruitful = false;
+    self->found_move = false;
 }
 
-static void look_at_page (core_t *core)
+static void scan_page (core_t *core)
 {
     balance_t *self = core->balance;
-    size_t looked;
+    size_t visited;
 
     if (self->walk.worker != self->source)
         self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = self->source};
-    if (walk_page (core, &self->walk, WALK_PAGE, &looked, look) != DFS_OK)
+    if (walk_page (core, &self->walk, WALK_PAGE, &visited, visit_chunk) != DFS_OK)
         end_walk (core);
 }
 
@@ -171,20 +173,20 @@ void balance_flush (core_t *core)
     if (!core->leader || !core_rang (core, TIMER_BALANCE))
         return;
     if (!repair_settled (core)) {
-        core_alarm (core, TIMER_BALANCE, core->now + LOOK_ASKED);
+        core_alarm (core, TIMER_BALANCE, core->now + CHECK_FAST);
         return;
     }
     balance_measure (core);
     balance_pick_source (core);
     if (core->now >= self->next)
-        look_at_shares (core);
-    if (self->active && !self->wait && self->source != 0 && room (core)) {
-        look_at_page (core);
-        if (self->active && !self->wait && room (core))
+        check_imbalance (core);
+    if (self->active && !self->wait && self->source != 0 && may_start_move (core)) {
+        scan_page (core);
+        if (self->active && !self->wait && may_start_move (core))
             core_alarm (core, TIMER_BALANCE, core->now + 1);
     }
     core_alarm (core, TIMER_BALANCE, self->next);
-    if (self->active && !self->asked && self->paced > core->now)
+    if (self->active && !self->manual && self->paced > core->now)
         core_alarm (core, TIMER_BALANCE, self->paced);
 }
 
@@ -192,7 +194,7 @@ void balance_status (const core_t *core, core_status_t *out)
 {
     const balance_t *self = core->balance;
 
-    out->rebalancing = self->asked || self->active;
+    out->rebalancing = self->manual || self->active;
     out->rebalance_even = self->end == END_EVEN;
     out->rebalance_stuck = self->end == END_STUCK;
     out->rebalance_ended_ns = self->end == END_NONE ? 0 : core->now - self->ended_at;

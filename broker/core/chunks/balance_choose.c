@@ -67,7 +67,7 @@ void balance_pick_source (core_t *core)
         }
     }
     if (source != self->source)
-        self->fruitful = false;
+        self->found_move = false;
     self->source = source;
 }
 

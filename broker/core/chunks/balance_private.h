@@ -8,17 +8,17 @@
 #include "broker/core/chunks/walk.h"
 
 /* Fill in thousandths of a worker's capacity. */
-#define FAR         50 /* from the mean: then it begins by itself */
-#define NEAR        40 /* everybody is so near: done */
-#define MOVES_ASKED 64
-#define MOVES_SLOW  8
-#define BYTES_ASKED (256 * MIB)
-#define BYTES_SLOW  (32 * MIB)
-#define RATE_SLOW   (2 * MIB) /* bytes/s for each worker, by itself */
-#define RATE_BUSY   8         /* of that, a so-manieth while clients are busy */
-#define LOOK_ASKED  SEC
-#define LOOK_SLOW   (60 * SEC)
-#define PAUSE_MOST  (3600 * SEC)
+#define START_DEVIATION 50 /* from the mean: then it begins by itself */
+#define STOP_DEVIATION  40 /* everybody is so near: done */
+#define MOVES_MANUAL    64
+#define MOVES_AUTO      8
+#define BYTES_MANUAL    (256 * MIB)
+#define BYTES_AUTO      (32 * MIB)
+#define RATE_AUTO       (2 * MIB) /* bytes/s for each worker, by itself */
+#define BUSY_DIVISOR    8         /* of that, a so-manieth while clients are busy */
+#define CHECK_FAST      SEC
+#define CHECK_SLOW      (60 * SEC)
+#define PAUSE_MAX       (3600 * SEC)
 
 /* How it ended last. */
 enum balance_end {
@@ -28,16 +28,16 @@ enum balance_end {
 };
 
 typedef struct balance {
-    bool asked, active; /* an operator did; workers are too far apart */
+    bool manual, active; /* an operator did; workers are too far apart */
     uint64_t next;
     size_t n_workers;     /* that are evened out */
     enum balance_end end; /* while nothing is moved */
     uint64_t ended_at;
-    bool said;      /* that it began */
-    uint64_t paced; /* by itself, no copy is moved before */
+    bool start_logged; /* that it began */
+    uint64_t paced;    /* by itself, no copy is moved before */
     uint32_t source;
     chunk_walk_t walk; /* through the source's copies */
-    bool fruitful;     /* this walk through it found something */
+    bool found_move;   /* this walk through it found something */
     bool wait;         /* for fresh figures */
     uint64_t pause;    /* after a walk that found nothing */
 } balance_t;

@@ -8,10 +8,10 @@
 
 typedef struct chunk {
     copykey_t key;
-    list_t pins;          /* of uploads */
-    claim_t claim;        /* theirs */
+    list_t pins;            /* of uploads */
+    claim_t claim;          /* theirs */
     struct repair_job *job; /* care's, NULL none */
-    uint32_t held;        /* functions on the stack that still need it */
+    uint32_t held;          /* functions on the stack that still need it */
     bool looked_up;
     uint64_t condemned; /* copies born before that do not count */
 } chunk_t;

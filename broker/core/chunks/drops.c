@@ -6,12 +6,13 @@
 #include "broker/core/chunks/walk.h"
 #include "broker/core/proposals.h"
 
-#define ANSWER_WAIT (10 * SEC) /* for an order, and for the change that confirms it */
-#define ANSWER_SLOW SEC        /* then the others do not wait for that worker */
-#define RETRY_LATER (2 * SEC)
-#define HELD_LATER  (10 * SEC)
-#define DONE_MOST   256    /* confirmed by a walk itself at once */
-#define ADDED_MOST  131072 /* while a walk is under way */
+#define ORDER_TIMEOUT (10 * SEC) /* for an order, and for the change that confirms it  \
+                                  */
+#define ORDER_SLOW  SEC          /* then the others do not wait for that worker */
+#define RETRY_DELAY (2 * SEC)
+#define HELD_DELAY  (10 * SEC)
+#define DONE_MAX    256    /* confirmed by a walk itself at once */
+#define ADDED_MAX   131072 /* while a walk is under way */
 #define NEVER       UINT64_MAX
 
 /* What one worker is told at once. */
@@ -27,12 +28,13 @@ typedef struct drops {
     map_t *orders; /* by worker */
     chunk_walk_t walk;
     bool walking;
-    bool waits;     /* the walk does, for a worker's answer */
-    bool stopped;   /* reclaim is held: only surplus copies go */
-    bool strangers; /* the walk passed over copies of workers that may be members */
-    size_t held;    /* and so many that are the last ones */
-    uint64_t again; /* when another walk is wanted */
-    uint64_t added; /* copies, since the walk began */
+    bool waits;           /* the walk does, for a worker's answer */
+    bool stopped;         /* reclaim is held: only surplus copies go */
+    bool unknown_workers; /* the walk passed over copies of workers that may be members
+                           */
+    size_t held;          /* and so many that are the last ones */
+    uint64_t again;       /* when another walk is wanted */
+    uint64_t added;       /* copies, since the walk began */
 } drops_t;
 
 static void begin_drops (core_t *core)
@@ -71,17 +73,17 @@ void drops_added (core_t *core)
 
 bool drops_full (const core_t *core)
 {
-    return core->drops->added >= ADDED_MOST;
+    return core->drops->added >= ADDED_MAX;
 }
 
 /* --- what workers confirm --- */
 
 /* What no entry takes off the list is met again. */
-static void decided (core_t *core, int code)
+static void on_proposed (core_t *core, int code)
 {
     core_ring (core, TIMER_DROPS);
     if (code != DFS_OK)
-        walk_again (core, core->now + RETRY_LATER);
+        walk_again (core, core->now + RETRY_DELAY);
 }
 
 static void add_done (core_t *core, const reclaim_row_t *row)
@@ -89,12 +91,12 @@ static void add_done (core_t *core, const reclaim_row_t *row)
     proposals_add (
         core, PROPOSE_DROPPED,
         &(core_reclaim_t){.key = row->key, .worker = row->worker, .limit = row->limit},
-        decided);
+        on_proposed);
 }
 
 size_t drops_count (const core_t *core)
 {
-    size_t cursor = 0, n = proposals_pending (core, decided);
+    size_t cursor = 0, n = proposals_pending (core, on_proposed);
     const drop_order_t *order;
 
     while ((order = map_next (core->drops->orders, &cursor)))
@@ -113,7 +115,7 @@ static void end_order (core_t *core, drop_order_t *order)
 static void fail_order (core_t *core, drop_order_t *order)
 {
     end_order (core, order);
-    walk_again (core, core->now + RETRY_LATER);
+    walk_again (core, core->now + RETRY_DELAY);
 }
 
 /* The worker has said that it is gone: an entry will say so, too. */
@@ -168,7 +170,7 @@ void drops_worker_changed (core_t *core, worker_t *worker)
         fail_order (core, order);
     if (worker->state == WORKER_REMOVED ||
         (worker_live (worker) && worker->synced &&
-         (worker->drops_skipped || core->drops->strangers))) {
+         (worker->drops_skipped || core->drops->unknown_workers))) {
         worker->drops_skipped = false;
         drops_wake (core);
     }
@@ -187,7 +189,7 @@ static void send_order (core_t *core, drop_order_t *order)
                                              (PLANTED (BUG_LIMIT_TOO_HIGH) ? 1000 : 0)};
     order->id = core_id (core);
     order->sent = core->now;
-    core_alarm (core, TIMER_DROPS, core->now + ANSWER_WAIT);
+    core_alarm (core, TIMER_DROPS, core->now + ORDER_TIMEOUT);
     action->u.drop_order = (action_drop_order_t){
         .order = order->id, .worker = order->worker, .items = items, .n = order->n};
 }
@@ -209,9 +211,9 @@ static bool order_drop (core_t *core, const reclaim_row_t *row)
     drop_order_t *order = map_get (self->orders, row->worker);
 
     if (order && order->id > 0) {
-        self->waits = core->now < order->sent + ANSWER_SLOW;
+        self->waits = core->now < order->sent + ORDER_SLOW;
         if (!self->waits)
-            walk_again (core, core->now + RETRY_LATER);
+            walk_again (core, core->now + RETRY_DELAY);
         return !self->waits;
     }
     if (!order) {
@@ -232,11 +234,13 @@ static bool is_last (core_t *core, const reclaim_row_t *row)
     core_chunk_t found;
 
     return facts_chunk (core, &row->key, &found) != DFS_OK ||
-           (found.refs > 0 && health_replicas (core, &found, FOR_HAVE, NULL) <=
-                                  health_has_replica (core, &found, FOR_HAVE, row->worker));
+           (found.refs > 0 &&
+            health_replicas (core, &found, FOR_HAVE, NULL) <=
+                health_has_replica (core, &found, FOR_HAVE, row->worker));
 }
 
-static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *found)
+static bool visit_drop (core_t *core, const reclaim_row_t *row,
+                        const core_chunk_t *found)
 {
     drops_t *self = core->drops;
     worker_t *worker = members_find (core, row->worker);
@@ -244,14 +248,14 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
     (void)found;
     /* A worker that is no member any more has nothing that counts. */
     if (!worker && members_all_synced (core)) {
-        if (proposals_pending (core, decided) < DONE_MOST)
+        if (proposals_pending (core, on_proposed) < DONE_MAX)
             add_done (core, row);
         else
             walk_again (core, core->now + 1);
         return true;
     }
     if (!worker)
-        self->strangers = true;
+        self->unknown_workers = true;
     else if (!worker_live (worker) || !worker->synced)
         worker->drops_skipped = true;
     else if (row->trim && is_last (core, row))
@@ -271,26 +275,26 @@ static void end_walk (core_t *core)
     if (self->held == 0)
         return;
     core_log (core, LOG_WARN, "trim_held", "chunks=%zu", self->held);
-    walk_again (core, core->now + HELD_LATER);
+    walk_again (core, core->now + HELD_DELAY);
 }
 
-static void look_at_page (core_t *core)
+static void scan_page (core_t *core)
 {
     drops_t *self = core->drops;
-    size_t looked;
+    size_t visited;
     int code;
 
     self->waits = false;
     self->stopped = facts_held (core, NULL);
-    code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
+    code = walk_page (core, &self->walk, WALK_PAGE, &visited, visit_drop);
     if (code == WALK_END)
         end_walk (core);
     if (code == WALK_END || self->waits)
         send_orders (core);
     if (self->walking)
         core_alarm (core, TIMER_DROPS,
-                    core->now + (code < 0      ? RETRY_LATER
-                                 : self->waits ? ANSWER_SLOW
+                    core->now + (code < 0      ? RETRY_DELAY
+                                 : self->waits ? ORDER_SLOW
                                                : 1));
 }
 
@@ -305,10 +309,10 @@ static void begin_walk (core_t *core)
             core_alarm (core, TIMER_DROPS, self->again);
         return;
     }
-    if (map_count (self->orders) > 0 || proposals_pending (core, decided) > 0)
+    if (map_count (self->orders) > 0 || proposals_pending (core, on_proposed) > 0)
         return;
     self->walking = true;
-    self->walk.begun = self->strangers = false;
+    self->walk.begun = self->unknown_workers = false;
     self->held = self->added = 0;
     self->again = NEVER;
 }
@@ -319,7 +323,7 @@ static void end_late_orders (core_t *core)
     drop_order_t *order;
 
     while ((order = map_next (core->drops->orders, &cursor))) {
-        uint64_t late = order->id > 0 ? order->sent + ANSWER_WAIT : NEVER;
+        uint64_t late = order->id > 0 ? order->sent + ORDER_TIMEOUT : NEVER;
 
         if (core->now >= late) {
             fail_order (core, order);
@@ -338,5 +342,5 @@ void drops_flush (core_t *core)
     if (!core->drops->walking)
         begin_walk (core);
     if (core->drops->walking)
-        look_at_page (core);
+        scan_page (core);
 }

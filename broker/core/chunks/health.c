@@ -5,19 +5,19 @@
  * is to keep it. On others: */
 static const struct {
     bool dead;
-    bool silent;   /* not heard of lately: it may be back at any moment */
+    bool unreachable; /* not heard of lately: it may be back at any moment */
     bool unproven; /* nor was it live since it was dead, or since this broker began */
     bool unsynced; /* not all that it has is known yet */
     bool leaving;  /* it is drained, or its disks fail */
 } counted[] = {
     [FOR_READ] = {.unsynced = true, .leaving = true},
     [FOR_HAVE] = {.leaving = true},
-    [FOR_COMMIT] = {.silent = true, .unsynced = true, .leaving = true},
-    [FOR_REPAIR] = {.silent = true,
+    [FOR_COMMIT] = {.unreachable = true, .unsynced = true, .leaving = true},
+    [FOR_REPAIR] = {.unreachable = true,
                     .unproven = true,
                     .unsynced = true,
                     .leaving = true},
-    [FOR_KEEP] = {.silent = true, .unproven = true, .unsynced = true},
+    [FOR_KEEP] = {.unreachable = true, .unproven = true, .unsynced = true},
     [FOR_TRIM] = {0},
     [FOR_ANY] = {true, true, true, true, true},
 };
@@ -28,14 +28,14 @@ static bool counts (const worker_t *worker, enum purpose purpose)
 
     if (worker->state == WORKER_DEAD)
         return counted[purpose].dead;
-    return (up || (counted[purpose].silent &&
+    return (up || (counted[purpose].unreachable &&
                    (worker->was_live || counted[purpose].unproven))) &&
            (worker->synced || counted[purpose].unsynced || PLANTED (BUG_STALE)) &&
            (!worker_evacuating (worker) || counted[purpose].leaving);
 }
 
 uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
-                       enum purpose purpose, worker_t *out[CORE_REPLICAS])
+                          enum purpose purpose, worker_t *out[CORE_REPLICAS])
 {
     uint32_t n = 0;
 
@@ -54,8 +54,8 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
     return n;
 }
 
-bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
-               uint32_t worker)
+bool health_has_replica (const core_t *core, const core_chunk_t *found,
+                         enum purpose purpose, uint32_t worker)
 {
     worker_t *workers[CORE_REPLICAS];
     uint32_t n = health_replicas (core, found, purpose, workers);
@@ -94,68 +94,69 @@ uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t le
 
 /* Copies should stand in as many domains of each level as there are. One more copy may
  * mend a level where they do not, if some domain of it takes chunks. */
-static void look_at_domains (core_t *core, worker_t *const *workers, uint32_t n,
-                             chunk_health_t *verdict)
+static void check_domains (core_t *core, worker_t *const *workers, uint32_t n,
+                           chunk_health_t *health)
 {
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++) {
         uint32_t have = health_count_domains (workers, n, level);
 
-        if (have >= verdict->want || have >= members_domains (core, level))
+        if (have >= health->want || have >= members_domains (core, level))
             continue;
-        verdict->crowded |= 1U << level;
+        health->crowded |= 1U << level;
         if (members_eligible_domains (core, level) > have)
-            verdict->apart = level + 1;
+            health->apart = level + 1;
     }
 }
 
 /* --- the verdict --- */
 
-static uint32_t most (uint32_t a, uint32_t b)
+static uint32_t larger (uint32_t a, uint32_t b)
 {
     return a > b ? a : b;
 }
 
-chunk_health_t health_classify (core_t *core, const core_chunk_t *found, const claim_t *claim)
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
+                                const claim_t *claim)
 {
     worker_t *stay[CORE_REPLICAS];
     uint32_t present = health_replicas (core, found, FOR_REPAIR, NULL);
     uint32_t n_stay = health_replicas (core, found, FOR_KEEP, stay);
-    chunk_health_t verdict = {.want = found->refs > 0 ? found->replicas : 0,
-                         .live = health_replicas (core, found, FOR_HAVE, NULL)};
+    chunk_health_t health = {.want = found->refs > 0 ? found->replicas : 0,
+                             .live = health_replicas (core, found, FOR_HAVE, NULL)};
 
-    verdict.repair = present < verdict.want;
+    health.repair = present < health.want;
     /* While some are made what is not certain is made up for as well. */
-    if (n_stay < verdict.want)
-        verdict.missing = verdict.want - health_replicas (core, found, FOR_TRIM, NULL);
-    if (verdict.live < claim->waited) {
-        verdict.urgent = true;
-        verdict.missing = most (verdict.missing, claim->waited - verdict.live);
+    if (n_stay < health.want)
+        health.missing = health.want - health_replicas (core, found, FOR_TRIM, NULL);
+    if (health.live < claim->waited) {
+        health.urgent = true;
+        health.missing = larger (health.missing, claim->waited - health.live);
     }
     if (present < claim->promised) {
-        verdict.urgent = true;
-        verdict.missing = most (verdict.missing, claim->promised - verdict.live);
+        health.urgent = true;
+        health.missing = larger (health.missing, claim->promised - health.live);
     }
-    if (verdict.missing > 0) {
-        verdict.next = verdict.live > 0 ? NEXT_REPLICATE
-                       : present > 0    ? NEXT_WAIT
-                                        : NEXT_LOST;
-        return verdict;
+    if (health.missing > 0) {
+        health.next = health.live > 0 ? NEXT_REPLICATE
+                      : present > 0   ? NEXT_WAIT
+                                      : NEXT_LOST;
+        return health;
     }
     if (found->refs == 0)
-        return verdict;
-    look_at_domains (core, stay, n_stay, &verdict);
-    if (n_stay + PLANTED (BUG_TRIM_ONE_TOO_MANY) > verdict.want) {
-        verdict.next = NEXT_TRIM; /* first: what is left stands better then */
-        verdict.apart = 0;
-    } else if (verdict.apart > 0) {
-        verdict.next = NEXT_REPLICATE;
-        verdict.missing = 1;
+        return health;
+    check_domains (core, stay, n_stay, &health);
+    if (n_stay + PLANTED (BUG_TRIM_ONE_TOO_MANY) > health.want) {
+        health.next = NEXT_TRIM; /* first: what is left stands better then */
+        health.apart = 0;
+    } else if (health.apart > 0) {
+        health.next = NEXT_REPLICATE;
+        health.missing = 1;
     }
-    return verdict;
+    return health;
 }
 
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
-                           uint64_t index)
+                                  uint64_t index)
 {
     enum next next = found->n_dropped > 0 ? NEXT_WAIT : NEXT_FORGET;
 

@@ -21,10 +21,10 @@ enum purpose {
 /* The copies of FOUND that count for PURPOSE; returns their number. OUT (may be NULL)
  * gets their workers. */
 uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
-                       enum purpose purpose, worker_t *out[CORE_REPLICAS]);
+                          enum purpose purpose, worker_t *out[CORE_REPLICAS]);
 /* The copy on WORKER counts for PURPOSE. */
-bool health_has_replica (const core_t *core, const core_chunk_t *found, enum purpose purpose,
-               uint32_t worker);
+bool health_has_replica (const core_t *core, const core_chunk_t *found,
+                         enum purpose purpose, uint32_t worker);
 /* Domains of LEVEL that the N workers stand in. */
 uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t level);
 /* FOUND is known to have another length. */
@@ -39,16 +39,16 @@ typedef struct claim {
 enum next {
     NEXT_NOTHING,
     NEXT_REPLICATE, /* MISSING copies are to be made */
-    NEXT_TRIM, /* there are more copies than are wanted */
-    NEXT_WAIT, /* all copies are on workers that may be back at any moment */
-    NEXT_LOST, /* no copy is left that may come back */
+    NEXT_TRIM,      /* there are more copies than are wanted */
+    NEXT_WAIT,      /* all copies are on workers that may be back at any moment */
+    NEXT_LOST,      /* no copy is left that may come back */
     /* Nothing refers to it any more: */
     NEXT_PURGE,   /* its copies go */
     NEXT_CONDEMN, /* there are copies that were made since: they are condemned, too */
     NEXT_FORGET,  /* no copy is left, and its record goes */
 };
 
-typedef struct verdict {
+typedef struct health {
     enum next next;
     uint32_t want;    /* copies that files ask for */
     uint32_t missing; /* copies */
@@ -61,10 +61,11 @@ typedef struct verdict {
                          are others */
 } chunk_health_t;
 
-chunk_health_t health_classify (core_t *core, const core_chunk_t *found, const claim_t *claim);
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
+                                const claim_t *claim);
 /* The same of a chunk that was condemned at INDEX, and whose grace is over; NEXT_WAIT:
  * all its copies are dropped, and that is not confirmed. */
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
-                           uint64_t index);
+                                  uint64_t index);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define ROUND_MAX     (60 * SEC)
 #define ROUND_MIN     SEC
-#define WAIT_LATER    SEC
+#define RETRY_DELAY   SEC
 #define ABANDONED_MAX 65536
 
 typedef struct abandoned {
@@ -21,12 +21,12 @@ typedef struct abandoned {
 struct reclaim {
     uint64_t since; /* this broker leads */
     uint64_t next;  /* round: through free chunks, then through condemned ones */
-    bool resting;   /* between two rounds */
+    bool idle;      /* between two rounds */
     chunk_walk_t walk;
     /* The oldest condemned chunks may all wait for workers that are away: they are
      * passed over until a worker comes, goes or tells what it has. */
-    bool all_barren;        /* this round met nothing else */
-    chunk_walk_t passed;    /* behind those */
+    bool all_blocked;       /* this round met nothing else */
+    chunk_walk_t skip_to;   /* behind those */
     abandoned_t *abandoned; /* a ring */
     size_t first, n_abandoned;
 };
@@ -34,7 +34,7 @@ struct reclaim {
 static void begin_reclaim (core_t *core)
 {
     core->reclaim->abandoned = memory_zalloc (ABANDONED_MAX * sizeof (abandoned_t));
-    core->reclaim->resting = true;
+    core->reclaim->idle = true;
 }
 
 static void end_reclaim (core_t *core)
@@ -55,7 +55,7 @@ void reclaim_worker_changed (core_t *core)
 {
     if (PLANTED (BUG_PASSED_OVER))
         return;
-    core->reclaim->passed.begun = core->reclaim->all_barren = false;
+    core->reclaim->skip_to.begun = core->reclaim->all_blocked = false;
 }
 
 static uint64_t round_every (const core_t *core)
@@ -66,27 +66,27 @@ static uint64_t round_every (const core_t *core)
 }
 
 /* Something failed: another round begins later. */
-static void give_up (core_t *core)
+static void abort_round (core_t *core)
 {
     reclaim_t *self = core->reclaim;
 
-    self->resting = true;
+    self->idle = true;
     self->next = core->now + round_every (core);
     core_alarm (core, TIMER_RECLAIM, self->next);
 }
 
 /* --- entries --- */
 
-static void decided (core_t *core, int code)
+static void on_proposed (core_t *core, int code)
 {
     core_ring (core, TIMER_RECLAIM);
     if (code != DFS_OK)
-        give_up (core);
+        abort_round (core);
 }
 
 static void add_row (core_t *core, enum core_proposal what, core_reclaim_t row)
 {
-    proposals_add (core, what, &row, decided);
+    proposals_add (core, what, &row, on_proposed);
 }
 
 /* --- a round --- */
@@ -101,9 +101,9 @@ static bool in_use (const core_t *core, const copykey_t *key)
 
 /* The copies of FOUND that were condemned at INDEX go, where their workers are there;
  * the others when those are back. False when there are only such. */
-static bool empty (core_t *core, const core_chunk_t *found, uint64_t index)
+static bool drop_replicas (core_t *core, const core_chunk_t *found, uint64_t index)
 {
-    bool fruitful = false;
+    bool progress = false;
 
     index = PLANTED (BUG_SHORT_LIMIT) ? (uint32_t)index : index;
     for (uint32_t i = 0; i < found->n_copies + found->n_dropped; i++) {
@@ -112,26 +112,27 @@ static bool empty (core_t *core, const core_chunk_t *found, uint64_t index)
 
         if (!worker || !worker_live (worker) || copy->damaged || copy->birth >= index)
             continue;
-        fruitful = true;
+        progress = true;
         if (i < found->n_copies)
             add_row (core, PROPOSE_DROP,
                      (core_reclaim_t){
                          .key = found->key, .worker = copy->worker, .limit = index});
     }
-    return fruitful;
+    return progress;
 }
 
 /* Condemns a free chunk; what becomes of one that is condemned, when its grace is over.
  */
-static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *found)
+static bool visit_chunk (core_t *core, const reclaim_row_t *row,
+                         const core_chunk_t *found)
 {
     reclaim_t *self = core->reclaim;
     core_reclaim_t item = {.key = row->key, .length = found ? found->length : 0};
-    bool fruitful = true;
+    bool progress = true;
 
     if (found && row->time_ns + core->config.reclaim_grace_ns > core->log_time &&
         !PLANTED (BUG_NO_GRACE)) {
-        self->resting = true; /* so it is with all that follow */
+        self->idle = true; /* so it is with all that follow */
         return false;
     }
     switch (in_use (core, &row->key) ? NEXT_NOTHING
@@ -146,39 +147,39 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *fo
         add_row (core, PROPOSE_FORGET, item);
         break;
     default:
-        fruitful = empty (core, found, row->index);
+        progress = drop_replicas (core, found, row->index);
     }
-    self->all_barren &= !fruitful;
+    self->all_blocked &= !progress;
     return true;
 }
 
 static void begin_list (reclaim_t *self, enum chunk_list list)
 {
     self->walk = (chunk_walk_t){.list = list};
-    if (list == LIST_CONDEMNED && self->passed.begun)
-        self->walk = self->passed;
-    self->all_barren = true;
-    self->resting = false;
+    if (list == LIST_CONDEMNED && self->skip_to.begun)
+        self->walk = self->skip_to;
+    self->all_blocked = true;
+    self->idle = false;
 }
 
 /* The next page of the round; false between two rounds. */
-static bool look_at_page (core_t *core)
+static bool scan_page (core_t *core)
 {
     reclaim_t *self = core->reclaim;
-    size_t looked;
+    size_t visited;
     int code;
 
-    if (self->resting)
+    if (self->idle)
         return false;
-    code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
+    code = walk_page (core, &self->walk, WALK_PAGE, &visited, visit_chunk);
     if (code < 0)
-        give_up (core);
+        abort_round (core);
     else if (self->walk.list == LIST_FREE && code == WALK_END)
         begin_list (self, LIST_CONDEMNED);
     else if (self->walk.list == LIST_CONDEMNED) {
-        if (looked > 0 && self->all_barren)
-            self->passed = self->walk;
-        self->resting |= code == WALK_END || drops_full (core);
+        if (visited > 0 && self->all_blocked)
+            self->skip_to = self->walk;
+        self->idle |= code == WALK_END || drops_full (core);
     }
     return true;
 }
@@ -197,13 +198,13 @@ void reclaim_abandoned (core_t *core, const copykey_t *key, bool in_flight)
 }
 
 /* False when nothing is due. */
-static bool look_at_abandoned (core_t *core)
+static bool check_abandoned (core_t *core)
 {
     reclaim_t *self = core->reclaim;
-    size_t looked = 0;
+    size_t visited = 0;
 
     /* One that is not due yet is looked at in its turn; a later one waits behind it. */
-    for (; self->n_abandoned > 0 && looked < WALK_PAGE; looked++) {
+    for (; self->n_abandoned > 0 && visited < WALK_PAGE; visited++) {
         const copykey_t key = self->abandoned[self->first].key;
         core_chunk_t found;
 
@@ -216,7 +217,7 @@ static bool look_at_abandoned (core_t *core)
             add_row (core, PROPOSE_CONDEMN,
                      (core_reclaim_t){.key = key, .length = found.length});
     }
-    return looked > 0;
+    return visited > 0;
 }
 
 void reclaim_begin (core_t *core)
@@ -247,29 +248,29 @@ static bool may_act (core_t *core)
     }
     if (members_all_synced (core) && (!core->clock_off || PLANTED (BUG_CLOCK)))
         return true;
-    core_alarm (core, TIMER_RECLAIM, core->now + WAIT_LATER);
+    core_alarm (core, TIMER_RECLAIM, core->now + RETRY_DELAY);
     return false;
 }
 
 void reclaim_flush (core_t *core)
 {
     reclaim_t *self = core->reclaim;
-    uint64_t forgiven;
+    uint64_t accepted;
 
     if (!core->leader || !core_rang (core, TIMER_RECLAIM))
         return;
-    if (proposals_pending (core, decided) > 0 || facts_held (core, &forgiven) ||
+    if (proposals_pending (core, on_proposed) > 0 || facts_held (core, &accepted) ||
         !may_act (core))
         return;
-    if (self->resting && core->now >= self->next) {
+    if (self->idle && core->now >= self->next) {
         self->next = core->now + round_every (core);
         begin_list (self, LIST_FREE);
     }
     core_alarm (core, TIMER_RECLAIM, self->next);
-    if (!look_at_abandoned (core) && !look_at_page (core)) {
-        core_alarm (core, TIMER_RECLAIM, reclaim_unknown_step (core, forgiven));
+    if (!check_abandoned (core) && !scan_page (core)) {
+        core_alarm (core, TIMER_RECLAIM, reclaim_unknown_step (core, accepted));
         return;
     }
-    if (proposals_pending (core, decided) == 0)
+    if (proposals_pending (core, on_proposed) == 0)
         core_alarm (core, TIMER_RECLAIM, core->now + 1);
 }

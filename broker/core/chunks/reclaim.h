@@ -32,6 +32,6 @@ extern const core_part_t unknown_part;
 void reclaim_unknown_begin (core_t *core);
 /* The next step, when it is time; returns when that is. Copies born up to FORGIVEN were
  * accepted by an operator. */
-uint64_t reclaim_unknown_step (core_t *core, uint64_t forgiven);
+uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted);
 
 #endif

@@ -6,11 +6,11 @@
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
 
-#define COLLECT    512       /* of one worker in one pass */
-#define PAUSE      (20 * MS) /* between two pages */
-#define FEW        32        /* so many an upload may leave */
-#define TOO_MANY   100       /* one in so many */
-#define PASS_LEAST (2 * SEC)
+#define COLLECT_MAX       512       /* of one worker in one pass */
+#define PAUSE             (20 * MS) /* between two pages */
+#define TOLERATED         32        /* so many an upload may leave */
+#define TOLERATED_ONE_IN  100       /* one in so many */
+#define PASS_INTERVAL_MIN (2 * SEC)
 
 typedef struct unknown {
     /* Log indexes of the past: what was born before OLD is older than an upload may
@@ -19,12 +19,12 @@ typedef struct unknown {
     uint64_t new_index;
     uint64_t new_at;
     uint64_t next; /* page or pass */
-    uint64_t forgiven;
+    uint64_t accepted;
     chunk_walk_t walk; /* of nobody: no pass is under way */
-    uint64_t looked;
-    uint64_t doubtful; /* those that no operator accepted */
+    uint64_t visited;
+    uint64_t unexplained; /* those that no operator accepted */
     uint64_t future;
-    core_reclaim_t items[COLLECT];
+    core_reclaim_t items[COLLECT_MAX];
     size_t n_items;
 } unknown_t;
 
@@ -36,7 +36,7 @@ void reclaim_unknown_begin (core_t *core)
 }
 
 /* What was not taken is found again by the next pass. */
-static void decided (core_t *core, int code)
+static void on_proposed (core_t *core, int code)
 {
     (void)core;
     (void)code;
@@ -63,10 +63,11 @@ static void begin_worker (core_t *core, uint32_t worker)
     uint64_t every = core->config.upload_timeout_ns;
 
     self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = worker};
-    self->looked = self->doubtful = self->future = 0;
+    self->visited = self->unexplained = self->future = 0;
     self->n_items = 0;
     if (worker == 0)
-        self->next = core->now + (every > PASS_LEAST ? every : PASS_LEAST);
+        self->next =
+            core->now + (every > PASS_INTERVAL_MIN ? every : PASS_INTERVAL_MIN);
 }
 
 static void hold (core_t *core, const char *name)
@@ -80,9 +81,9 @@ static void hold (core_t *core, const char *name)
                   (unsigned long long)self->future);
     else
         snprintf (text, sizeof text, "%llu of %llu copies on %.40s are unknown",
-                  (unsigned long long)self->doubtful, (unsigned long long)self->looked,
-                  name);
-    proposals_hold (core, text, decided);
+                  (unsigned long long)self->unexplained,
+                  (unsigned long long)self->visited, name);
+    proposals_hold (core, text, on_proposed);
     if (self->future > 0)
         core_log (core, LOG_WARN, "reclaim_held",
                   "why=\"%s has %llu replicas that are newer than the metadata\"", name,
@@ -90,8 +91,8 @@ static void hold (core_t *core, const char *name)
     else
         core_log (core, LOG_WARN, "reclaim_held",
                   "why=\"%llu of %llu replicas on %s are unknown to the metadata\"",
-                  (unsigned long long)self->doubtful, (unsigned long long)self->looked,
-                  name);
+                  (unsigned long long)self->unexplained,
+                  (unsigned long long)self->visited, name);
 }
 
 static void end_worker (core_t *core)
@@ -99,18 +100,20 @@ static void end_worker (core_t *core)
     unknown_t *self = core->unknown;
     const worker_t *worker = members_find (core, self->walk.worker);
 
-    if (worker && (self->future > 0 || (self->doubtful > FEW &&
-                                        self->doubtful * TOO_MANY > self->looked))) {
+    if (worker &&
+        (self->future > 0 || (self->unexplained > TOLERATED &&
+                              self->unexplained * TOLERATED_ONE_IN > self->visited))) {
         hold (core, worker->member.name);
         begin_worker (core, 0);
         return;
     }
     for (size_t i = 0; i < self->n_items; i++)
-        proposals_add (core, PROPOSE_CONDEMN, &self->items[i], decided);
+        proposals_add (core, PROPOSE_CONDEMN, &self->items[i], on_proposed);
     begin_worker (core, next_worker (core, self->walk.worker));
 }
 
-static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *chunk)
+static bool visit_chunk (core_t *core, const reclaim_row_t *row,
+                         const core_chunk_t *chunk)
 {
     unknown_t *self = core->unknown;
 
@@ -120,25 +123,25 @@ static bool look (core_t *core, const reclaim_row_t *row, const core_chunk_t *ch
 
         if (copy->worker != self->walk.worker || copy->damaged)
             continue;
-        self->looked++;
-        if (copy->birth > core->log_index && copy->birth > self->forgiven)
+        self->visited++;
+        if (copy->birth > core->log_index && copy->birth > self->accepted)
             self->future++;
         if (chunk->recorded || copy->birth >= self->old_index ||
             chunks_find (core, &chunk->key))
             continue;
-        self->doubtful += copy->birth > self->forgiven;
-        if (self->n_items < COLLECT)
+        self->unexplained += copy->birth > self->accepted;
+        if (self->n_items < COLLECT_MAX)
             self->items[self->n_items++] =
                 (core_reclaim_t){.key = chunk->key, .length = chunk->length};
     }
     return true;
 }
 
-static void look_at_page (core_t *core)
+static void scan_page (core_t *core)
 {
     unknown_t *self = core->unknown;
-    size_t looked;
-    int code = walk_page (core, &self->walk, WALK_PAGE, &looked, look);
+    size_t visited;
+    int code = walk_page (core, &self->walk, WALK_PAGE, &visited, visit_chunk);
 
     self->next = core->now + PAUSE;
     if (code < 0)
@@ -149,7 +152,7 @@ static void look_at_page (core_t *core)
 
 /* --- old enough --- */
 
-static void marked (core_t *core, int code)
+static void on_barrier (core_t *core, int code)
 {
     if (code == DFS_OK) {
         core->unknown->new_index = core->log_index;
@@ -159,24 +162,25 @@ static void marked (core_t *core, int code)
 
 /* An entry that only makes the index move: what is granted from now on is born later,
  * and what was granted before the last one is older than an upload may last. */
-static void mark (core_t *core)
+static void propose_barrier (core_t *core)
 {
     unknown_t *self = core->unknown;
 
     self->old_index = self->new_index;
     self->new_at = core->now;
-    proposals_add (core, PROPOSE_FORGET, NULL, marked);
+    proposals_add (core, PROPOSE_FORGET, NULL, on_barrier);
 }
 
-uint64_t reclaim_unknown_step (core_t *core, uint64_t forgiven)
+uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted)
 {
     unknown_t *self = core->unknown;
 
-    self->forgiven = forgiven;
-    if (proposals_pending (core, decided) + proposals_pending (core, marked) > 0)
+    self->accepted = accepted;
+    if (proposals_pending (core, on_proposed) + proposals_pending (core, on_barrier) >
+        0)
         return UINT64_MAX;
     if (core->now >= self->new_at + core->config.upload_timeout_ns) {
-        mark (core);
+        propose_barrier (core);
         return UINT64_MAX;
     }
     if (core->now < self->next)
@@ -184,6 +188,6 @@ uint64_t reclaim_unknown_step (core_t *core, uint64_t forgiven)
     if (self->walk.worker == 0)
         begin_worker (core, next_worker (core, 0));
     if (self->walk.worker > 0)
-        look_at_page (core);
+        scan_page (core);
     return self->next;
 }

@@ -6,20 +6,20 @@
 #include "broker/core/chunks/repair_private.h"
 
 #define ORDER_CREDIT (4 * MIB)
-#define PUMP_MOST    256 /* jobs looked at in one step */
-#define PUMP_BUSY    16  /* in a row that cannot start end the round */
-#define PUMP_LATER   (20 * MS)
-#define STUCK_LATER  (10 * SEC)
-#define FAILED_LATER (200 * MS)
+#define DISPATCH_MAX 256 /* jobs looked at in one step */
+#define BUSY_MAX     16  /* in a row that cannot start end the round */
+#define BUSY_DELAY   (20 * MS)
+#define STUCK_DELAY  (10 * SEC)
+#define FAILED_DELAY (200 * MS)
 
-static void end_care (core_t *core)
+static void end_repair (core_t *core)
 {
     for (int i = 0; i < QUEUES; i++)
         LIST_EACH (repair_job_t, job, &core->care->queues[i], node)
             free (job);
 }
 
-const core_part_t care_part = {.size = sizeof (repair_t), .end = end_care};
+const core_part_t care_part = {.size = sizeof (repair_t), .end = end_repair};
 const core_part_t copying_part = {.drop = free};
 
 /* --- jobs --- */
@@ -57,18 +57,18 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
 }
 
 /* VERDICT is what JOB is about from now on; keeps the counts. */
-static void set_verdict (core_t *core, repair_job_t *job, chunk_health_t verdict)
+static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
 {
     repair_t *self = core->care;
-    bool move = !verdict.repair && verdict.missing > 0 && verdict.want > 0;
+    bool move = !health.repair && health.missing > 0 && health.want > 0;
 
-    core->figures.under_replicated += verdict.repair;
-    core->figures.under_replicated -= job->verdict.repair;
-    self->idle_repairs += job->idle && verdict.repair;
-    self->idle_repairs -= job->idle && job->verdict.repair;
+    core->figures.under_replicated += health.repair;
+    core->figures.under_replicated -= job->health.repair;
+    self->idle_repairs += job->idle && health.repair;
+    self->idle_repairs -= job->idle && job->health.repair;
     core->figures.moves += move;
     core->figures.moves -= job->move;
-    job->verdict = verdict;
+    job->health = health;
     job->move = move;
 }
 
@@ -91,18 +91,18 @@ static void end_target (core_t *core, repair_job_t *job)
 
 void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
-    chunk_health_t verdict = health_classify (core, found, &job->chunk->claim);
+    chunk_health_t health = health_classify (core, found, &job->chunk->claim);
 
     /* A move is no necessity: it is given up for anything else, or when it fails. */
-    if (verdict.next != NEXT_NOTHING || verdict.live == 0 || job->failures > 0 ||
+    if (health.next != NEXT_NOTHING || health.live == 0 || job->failures > 0 ||
         health_has_replica (core, found, FOR_ANY, job->target) ||
         !members_find (core, job->target))
         end_target (core, job);
     if (job->target > 0) {
-        verdict.next = NEXT_REPLICATE;
-        verdict.missing = 1;
+        health.next = NEXT_REPLICATE;
+        health.missing = 1;
     }
-    set_verdict (core, job, verdict);
+    set_health (core, job, health);
     repair_count_draining (core, job, found);
 }
 
@@ -113,7 +113,7 @@ void repair_free_job (core_t *core, repair_job_t *job)
 
     list_remove (&job->node);
     repair_account (core, job, false);
-    set_verdict (core, job, (chunk_health_t){0});
+    set_health (core, job, (chunk_health_t){0});
     repair_count_draining (core, job, NULL);
     set_lost (core, job, false);
     self->jobs--;
@@ -129,18 +129,19 @@ void repair_free_job (core_t *core, repair_job_t *job)
         core_ring (core, TIMER_BALANCE);
     }
     if (!list_empty (&chunk->pins))
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
     free (job);
     chunks_release (core, chunk);
 }
 
-static enum queue class_of (const chunk_health_t *verdict)
+static enum queue class_of (const chunk_health_t *health)
 {
-    if (verdict->urgent)
+    if (health->urgent)
         return QUEUE_URGENT;
-    if (!verdict->repair)
+    if (!health->repair)
         return QUEUE_MOVE;
-    return verdict->live <= 1 ? QUEUE_ONE : verdict->live == 2 ? QUEUE_TWO : QUEUE_MORE;
+    return health->live <= 1 ? QUEUE_ONE : health->live == 2 ? QUEUE_TWO : QUEUE_MORE;
 }
 
 static repair_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
@@ -162,14 +163,14 @@ void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found)
     repair_job_t *job = get_job (core, chunk, found->length);
 
     repair_classify (core, job, found);
-    if (job->verdict.next == NEXT_TRIM && job->n_orders == 0)
+    if (job->health.next == NEXT_TRIM && job->n_orders == 0)
         repair_queue_trim (core, job);
     else
         repair_enqueue (core, job, QUEUE_RECHECK);
 }
 
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
-                uint32_t source, uint32_t target)
+                  uint32_t source, uint32_t target)
 {
     repair_job_t *job = get_job (core, chunk, found->length);
 
@@ -184,10 +185,10 @@ void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
 
 void repair_delay (core_t *core, repair_job_t *job, enum queue queue)
 {
-    job->retry_at = core->now + (queue == QUEUE_FAILED   ? FAILED_LATER
+    job->retry_at = core->now + (queue == QUEUE_FAILED    ? FAILED_DELAY
                                  : queue == QUEUE_SURPLUS ? core->config.trim_delay_ns
                                  : queue == QUEUE_SURPLUS_NOW ? 0
-                                                             : STUCK_LATER);
+                                                              : STUCK_DELAY);
     if (PLANTED (BUG_STUCK) && queue < QUEUE_SURPLUS_NOW)
         job->retry_at += 1000000 * SEC;
     repair_enqueue (core, job, queue);
@@ -201,11 +202,12 @@ void repair_mark_stuck (core_t *core, repair_job_t *job)
 {
     repair_delay (core, job, QUEUE_STUCK);
     if (!list_empty (&job->chunk->pins))
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_STUCK, .key = job->chunk->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_STUCK, .key = job->chunk->key});
 }
 
 /* Jobs whose waiting is over go back to be sorted; false when there are more. */
-static bool revive (core_t *core)
+static bool requeue_due (core_t *core)
 {
     repair_t *self = core->care;
     size_t n = 0;
@@ -218,7 +220,7 @@ static bool revive (core_t *core)
                 core_alarm (core, TIMER_CARE, job->retry_at);
                 break;
             }
-            if (n++ >= PUMP_MOST)
+            if (n++ >= DISPATCH_MAX)
                 return false;
             repair_enqueue (core, job, QUEUE_RECHECK);
         }
@@ -230,31 +232,33 @@ static bool revive (core_t *core)
 enum started { STARTED, BUSY, SETTLED, ENDED };
 
 /* There is no target for JOB now. */
-static enum started find_none (core_t *core, repair_job_t *job, const placement_t *ask)
+static enum started handle_no_target (core_t *core, repair_job_t *job,
+                                      const placement_t *placement)
 {
-    if (ask->starved)
+    if (placement->starved)
         return BUSY;
     /* Nobody needs a copy that only stands better. */
-    if ((job->target > 0 || job->verdict.apart > 0) && job->n_orders == 0) {
+    if ((job->target > 0 || job->health.apart > 0) && job->n_orders == 0) {
         repair_free_job (core, job);
         return ENDED;
     }
     if (job->n_orders == 0) {
-        job->stuck = ask->full             ? STUCK_NO_SPACE
-                     : job->verdict.repair ? STUCK_NO_WORKER
-                                           : STUCK_MOVE;
+        job->stuck = placement->full      ? STUCK_NO_SPACE
+                     : job->health.repair ? STUCK_NO_WORKER
+                                          : STUCK_MOVE;
         repair_mark_stuck (core, job);
     }
     return SETTLED;
 }
 
-static enum started start_one (core_t *core, repair_job_t *job, const core_chunk_t *found)
+static enum started start_one (core_t *core, repair_job_t *job,
+                               const core_chunk_t *found)
 {
     worker_t *holders[CORE_REPLICAS];
     uint32_t taken[CORE_REPLICAS + GRANT_TARGETS];
-    bool yield = core->uploading > 0 && !job->verdict.urgent;
+    bool yield = core->uploading > 0 && !job->health.urgent;
     uint32_t limit = core->config.repair_per_worker;
-    placement_t ask = {
+    placement_t placement = {
         .length = found->length,
         .credit = found->length < ORDER_CREDIT ? found->length : ORDER_CREDIT,
         .class = CLASS_REPAIR,
@@ -262,8 +266,8 @@ static enum started start_one (core_t *core, repair_job_t *job, const core_chunk
         .only = job->target,
         .avoid = job->bad,
         .n_avoid = BAD_WORKERS,
-        .apart = job->verdict.apart,
-        .anywhere = job->failures >= BAD_WORKERS && job->verdict.apart == 0,
+        .apart = job->health.apart,
+        .anywhere = job->failures >= BAD_WORKERS && job->health.apart == 0,
         .n = 1,
     };
     worker_t *source, *target;
@@ -271,46 +275,48 @@ static enum started start_one (core_t *core, repair_job_t *job, const core_chunk
 
     if (yield)
         limit = (limit + 3) / 4;
-    ask.busy_to = limit;
-    ask.n_taken = health_replicas (core, found, FOR_ANY, holders);
-    for (size_t i = 0; i < ask.n_taken; i++)
+    placement.busy_to = limit;
+    placement.n_taken = health_replicas (core, found, FOR_ANY, holders);
+    for (size_t i = 0; i < placement.n_taken; i++)
         taken[i] = holders[i]->member.id;
     LIST_EACH (repair_order_t, order, &job->orders, in_job)
-        if (ask.n_taken < CORE_REPLICAS + GRANT_TARGETS)
-            taken[ask.n_taken++] = order->target;
+        if (placement.n_taken < CORE_REPLICAS + GRANT_TARGETS)
+            taken[placement.n_taken++] = order->target;
     /* Whether there is any, before the work of looking for a target. */
     if (!repair_pick_source (core, job, found, NULL, limit, &busy))
         return busy ? BUSY : SETTLED;
-    placement_choose (core, &ask);
-    if (ask.n_chosen == 0)
-        return find_none (core, job, &ask);
-    target = ask.chosen[0];
+    placement_choose (core, &placement);
+    if (placement.n_chosen == 0)
+        return handle_no_target (core, job, &placement);
+    target = placement.chosen[0];
     source = repair_pick_source (core, job, found, target, limit, &busy);
-    if (target->copying_bytes > 0 &&
-        target->copying_bytes + ask.credit > repair_window (core, job, source, target))
+    if (target->copying_bytes > 0 && target->copying_bytes + placement.credit >
+                                         repair_window (core, job, source, target))
         return BUSY;
     if (!repair_use_bandwidth (core, found->length))
         return BUSY;
-    repair_send_order (core, job, source, target, ask.credit);
+    repair_send_order (core, job, source, target, placement.credit);
     return STARTED;
 }
 
 /* No copy can be read now. */
-static void wait_for_copies (core_t *core, repair_job_t *job)
+static void wait_for_replicas (core_t *core, repair_job_t *job)
 {
     /* A lost chunk is checked again too, because its files may have been deleted. */
-    repair_delay (core, job, job->verdict.next == NEXT_WAIT ? QUEUE_UNCERTAIN : QUEUE_LOST);
+    repair_delay (core, job,
+                  job->health.next == NEXT_WAIT ? QUEUE_UNCERTAIN : QUEUE_LOST);
     /* Where only uploads wanted it, their clients send it again. */
-    if (!job->verdict.repair && job->verdict.next == NEXT_LOST)
+    if (!job->health.repair && job->health.next == NEXT_LOST)
         repair_free_job (core, job);
     else if (!list_empty (&job->chunk->pins))
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
 }
 
 /* Judges JOB; it leaves the queue it is in, except when it has to wait its turn. */
-static enum started look (core_t *core, repair_job_t *job)
+static enum started run_job (core_t *core, repair_job_t *job)
 {
-    const chunk_health_t *verdict = &job->verdict;
+    const chunk_health_t *health = &job->health;
     core_chunk_t found;
 
     if (chunks_lookup (core, &job->chunk->key, &found) != DFS_OK) {
@@ -318,29 +324,28 @@ static enum started look (core_t *core, repair_job_t *job)
         return SETTLED;
     }
     repair_classify (core, job, &found);
-    if (job->n_orders == 0 && verdict->next == NEXT_TRIM) {
+    if (job->n_orders == 0 && health->next == NEXT_TRIM) {
         repair_queue_trim (core, job);
         return SETTLED;
     }
-    if (job->n_orders == 0 && (verdict->missing == 0 ||
-                               (verdict->apart > 0 && job->failures >= FAILURES_MAX))) {
+    if (job->n_orders == 0 && (health->missing == 0 ||
+                               (health->apart > 0 && job->failures >= FAILURES_MAX))) {
         repair_free_job (core, job);
         return SETTLED;
     }
-    if (job->n_orders >= verdict->missing ||
-        (verdict->live == 0 && job->n_orders > 0)) {
+    if (job->n_orders >= health->missing || (health->live == 0 && job->n_orders > 0)) {
         repair_enqueue (core, job, QUEUE_RUNNING);
         return SETTLED;
     }
-    if (verdict->live == 0) {
-        wait_for_copies (core, job);
+    if (health->live == 0) {
+        wait_for_replicas (core, job);
         return SETTLED;
     }
-    if (job->queue != class_of (verdict)) {
-        repair_enqueue (core, job, class_of (verdict));
+    if (job->queue != class_of (health)) {
+        repair_enqueue (core, job, class_of (health));
         return SETTLED;
     }
-    while (job->n_orders < verdict->missing) {
+    while (job->n_orders < health->missing) {
         enum started started = start_one (core, job, &found);
 
         if (started == BUSY || started == ENDED)
@@ -357,14 +362,14 @@ static enum started look (core_t *core, repair_job_t *job)
 
 /* Those that came last are found again by a pass; chunks that somebody waits for stay.
  */
-static void forget_excess (core_t *core, enum queue which)
+static void limit_queue (core_t *core, enum queue which)
 {
     repair_t *self = core->care;
     list_t *queue = &self->queues[which], *node = queue->prev;
 
-    for (size_t looked = 0; self->counts[which] > core->config.max_repairs &&
-                            node != queue && looked < PUMP_MOST;
-         looked++) {
+    for (size_t visited = 0; self->counts[which] > core->config.max_repairs &&
+                             node != queue && visited < DISPATCH_MAX;
+         visited++) {
         repair_job_t *job = LIST_OF (node, repair_job_t, node);
 
         node = node->prev;
@@ -387,15 +392,15 @@ static uint64_t held_until (const repair_t *self, int q)
 void repair_dispatch (core_t *core)
 {
     repair_t *self = core->care;
-    size_t looked = 0;
+    size_t visited = 0;
 
     if (!core->leader || !core_rang (core, TIMER_CARE))
         return;
-    if (!revive (core))
+    if (!requeue_due (core))
         core_alarm (core, TIMER_CARE, core->now + 1);
-    forget_excess (core, QUEUE_STUCK);
-    forget_excess (core, QUEUE_UNCERTAIN);
-    forget_excess (core, QUEUE_LOST);
+    limit_queue (core, QUEUE_STUCK);
+    limit_queue (core, QUEUE_UNCERTAIN);
+    limit_queue (core, QUEUE_LOST);
     for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++) {
         list_t *queue = &self->queues[q];
         size_t failures = 0;
@@ -407,17 +412,17 @@ void repair_dispatch (core_t *core)
         while (!list_empty (queue)) {
             repair_job_t *job = LIST_OF (queue->next, repair_job_t, node);
 
-            if (looked++ >= PUMP_MOST) {
+            if (visited++ >= DISPATCH_MAX) {
                 core_alarm (core, TIMER_CARE, core->now + 1);
                 return;
             }
-            if (look (core, job) != BUSY)
+            if (run_job (core, job) != BUSY)
                 continue;
             /* To the end: others may have free workers. */
             repair_enqueue (core, job, q);
-            if (++failures < PUMP_BUSY && failures < self->counts[q])
+            if (++failures < BUSY_MAX && failures < self->counts[q])
                 continue;
-            core_alarm (core, TIMER_CARE, core->now + PUMP_LATER);
+            core_alarm (core, TIMER_CARE, core->now + BUSY_DELAY);
             break;
         }
     }

@@ -9,18 +9,19 @@
 #include "broker/core/chunks/chunks.h"
 #include "broker/core/internal_event.h"
 
-typedef struct care repair_t;
+typedef struct repair repair_t;
 
 extern const core_part_t care_part, copying_part; /* that: repair_order_t by id */
 
 /* CHUNK needs copies, or fewer of them, by what FOUND says of it now. */
 void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found);
-/* As repair_schedule; if nothing else is the matter it gets a copy on TARGET, and that on
- * SOURCE goes. When that has come about, or will not, TIMER_BALANCE rings. */
+/* As repair_schedule; if nothing else is the matter it gets a copy on TARGET, and that
+ * on SOURCE goes. When that has come about, or will not, TIMER_BALANCE rings. */
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
-                uint32_t source, uint32_t target);
+                  uint32_t source, uint32_t target);
 /* Something happened to CHUNK. */
-void repair_chunk_changed (core_t *core, chunk_t *chunk, const internal_event_t *note);
+void repair_chunk_changed (core_t *core, chunk_t *chunk,
+                           const internal_event_t *internal);
 /* WORKER refused to take CHUNK. */
 void repair_refused (core_t *core, chunk_t *chunk, uint32_t worker);
 /* True when the order was one of ours. */

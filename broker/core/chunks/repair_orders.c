@@ -76,8 +76,8 @@ static void count_progress (core_t *core, uint64_t bytes)
     self->rate_at = core->now;
 }
 
-void repair_send_order (core_t *core, repair_job_t *job, worker_t *source, worker_t *target,
-                      uint64_t credit)
+void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
+                        worker_t *target, uint64_t credit)
 {
     repair_order_t *order = memory_zalloc (sizeof *order);
     action_t *action = actions_add (core->out, ACTION_REPLICATE);
@@ -115,14 +115,16 @@ void repair_send_order (core_t *core, repair_job_t *job, worker_t *source, worke
 
 /* --- what happens to orders --- */
 
-void repair_chunk_changed (core_t *core, chunk_t *chunk, const internal_event_t *note)
+void repair_chunk_changed (core_t *core, chunk_t *chunk,
+                           const internal_event_t *internal)
 {
     repair_job_t *job = chunk->job;
-    bool stored = note->kind == INTERNAL_CHANGE &&
-                  (note->change == CHANGE_STORED || note->change == CHANGE_RENEWED);
+    bool stored =
+        internal->kind == INTERNAL_CHANGE &&
+        (internal->change == CHANGE_STORED || internal->change == CHANGE_RENEWED);
 
     LIST_EACH (repair_order_t, order, &job->orders, in_job) {
-        if (!stored || order->target != note->worker->member.id)
+        if (!stored || order->target != internal->worker->member.id)
             continue;
         count_progress (core, job->length);
         job->failures = 0;

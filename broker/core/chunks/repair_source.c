@@ -3,7 +3,7 @@
 #include "broker/core/chunks/repair_private.h"
 
 #define BUSY_BYTES   (16 * MIB) /* of a target's window beside clients */
-#define OPEN_DOUBLES 4          /* times, a second each, when they have gone */
+#define RAMP_SECONDS 4          /* times, a second each, when they have gone */
 
 /* What the bytes of one more copy have to wait for at SOURCE, and the way to TARGET. */
 static uint64_t cost (const repair_job_t *job, const worker_t *source,
@@ -14,8 +14,8 @@ static uint64_t cost (const repair_job_t *job, const worker_t *source,
 }
 
 worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
-                            const core_chunk_t *found, const worker_t *target,
-                            uint32_t limit, bool *busy)
+                              const core_chunk_t *found, const worker_t *target,
+                              uint32_t limit, bool *busy)
 {
     worker_t *holders[CORE_REPLICAS], *best = NULL;
     uint32_t n = health_replicas (core, found, FOR_READ, holders);
@@ -43,7 +43,7 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
 
 /* Bytes that may be on their way at once from or to WORKER, clients' reads left their
  * room. They pause and go on: what is opened is opened step by step. */
-static uint64_t beside_readers (const core_t *core, worker_t *worker)
+static uint64_t worker_window (const core_t *core, worker_t *worker)
 {
     uint64_t doubled;
 
@@ -52,16 +52,16 @@ static uint64_t beside_readers (const core_t *core, worker_t *worker)
     if (worker->read_at == 0)
         return UINT64_MAX;
     doubled = (core->now - worker->read_at) / SEC;
-    return doubled > OPEN_DOUBLES ? UINT64_MAX : BUSY_BYTES << doubled;
+    return doubled > RAMP_SECONDS ? UINT64_MAX : BUSY_BYTES << doubled;
 }
 
 uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,
-                    worker_t *target)
+                        worker_t *target)
 {
-    uint64_t from = beside_readers (core, source);
-    uint64_t to = beside_readers (core, target);
+    uint64_t from = worker_window (core, source);
+    uint64_t to = worker_window (core, target);
 
-    if (job->verdict.urgent)
+    if (job->health.urgent)
         return UINT64_MAX;
     if (core->uploading > 0)
         return BUSY_BYTES;
@@ -71,17 +71,17 @@ uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *s
 bool repair_use_bandwidth (core_t *core, uint64_t bytes)
 {
     repair_t *self = core->care;
-    uint64_t most = core->config.repair_bandwidth;
+    uint64_t limit = core->config.repair_bandwidth;
     uint64_t passed = core->now - self->tokens_at;
 
-    if (most == 0)
+    if (limit == 0)
         return true;
-    self->tokens += (passed < SEC ? passed : SEC) / 1000 * most / (SEC / 1000);
+    self->tokens += (passed < SEC ? passed : SEC) / 1000 * limit / (SEC / 1000);
     self->tokens_at = core->now;
-    if (self->tokens > most)
-        self->tokens = most;
+    if (self->tokens > limit)
+        self->tokens = limit;
     /* A chunk larger than a second's worth goes when the bucket is full. */
-    if (self->tokens < bytes && self->tokens < most)
+    if (self->tokens < bytes && self->tokens < limit)
         return false;
     self->tokens -= bytes < self->tokens ? bytes : self->tokens;
     return true;

@@ -5,26 +5,27 @@
 
 #define ETA_AFTER (1 * SEC) /* of repair, before that its rate says little */
 
-void repair_account (core_t *core, repair_job_t *job, bool comes)
+void repair_account (core_t *core, repair_job_t *job, bool enters)
 {
     repair_t *self = core->care;
-    uint64_t one = comes ? 1 : UINT64_MAX;
+    uint64_t delta = enters ? 1 : UINT64_MAX;
 
-    self->counts[job->queue] += (size_t)one;
+    self->counts[job->queue] += (size_t)delta;
     if (job->queue >= QUEUE_STUCK) {
-        self->bytes_idle += comes ? job->length : 0 - job->length;
-        self->idle_repairs += job->verdict.repair ? (size_t)one : 0;
-        job->idle = comes;
+        self->bytes_idle += enters ? job->length : 0 - job->length;
+        self->idle_repairs += job->health.repair ? (size_t)delta : 0;
+        job->idle = enters;
     }
     if (job->queue != QUEUE_STUCK)
         return;
-    if (comes)
+    if (enters)
         job->stuck_want =
-            job->verdict.want < CORE_REPLICAS ? job->verdict.want : CORE_REPLICAS;
-    core->figures.waiting_few[job->stuck_want] += job->stuck == STUCK_NO_WORKER ? one : 0;
-    core->figures.waiting_moves += job->stuck == STUCK_MOVE ? one : 0;
-    core->figures.waiting_room += job->stuck == STUCK_NO_SPACE ? one : 0;
-    if (!comes)
+            job->health.want < CORE_REPLICAS ? job->health.want : CORE_REPLICAS;
+    core->figures.waiting_few[job->stuck_want] +=
+        job->stuck == STUCK_NO_WORKER ? delta : 0;
+    core->figures.waiting_moves += job->stuck == STUCK_MOVE ? delta : 0;
+    core->figures.waiting_room += job->stuck == STUCK_NO_SPACE ? delta : 0;
+    if (!enters)
         job->stuck = STUCK_OTHER;
 }
 
@@ -33,8 +34,8 @@ void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t 
     worker_t *holders[CORE_REPLICAS];
     uint32_t n;
 
-    while (job->n_leaves > 0) {
-        worker_t *worker = members_find (core, job->leaves[--job->n_leaves]);
+    while (job->n_draining > 0) {
+        worker_t *worker = members_find (core, job->draining[--job->n_draining]);
 
         if (worker)
             worker->leaving--;
@@ -42,32 +43,32 @@ void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t 
     if (!found || members_draining (core) == 0)
         return;
     n = health_replicas (core, found, FOR_ANY, holders);
-    for (uint32_t i = 0; i < n && job->n_leaves < DRAINING_MAX; i++) {
+    for (uint32_t i = 0; i < n && job->n_draining < DRAINING_MAX; i++) {
         if (!holders[i]->member.draining)
             continue;
         holders[i]->leaving++;
-        job->leaves[job->n_leaves++] = holders[i]->member.id;
+        job->draining[job->n_draining++] = holders[i]->member.id;
     }
 }
 
 /* Only those are looked at again that WORKER may help, or whose lot it is: there may be
  * many, and workers of which one or the other is full change all the time. */
-static void call_jobs (core_t *core, worker_t *worker)
+static void wake_jobs (core_t *core, worker_t *worker)
 {
     repair_t *self = core->care;
-    struct repair_view now = {.state = worker->state,
-                               .synced = worker->synced,
-                               .eligible = worker->eligible};
+    struct repair_view now = {
+        .state = worker->state, .synced = worker->synced, .eligible = worker->eligible};
     const struct repair_view before = worker->repair_view;
-    bool other = now.state != before.state;
-    bool here = worker_live (worker) && (other || (now.synced && !before.synced));
-    bool takes = now.eligible && !before.eligible;
+    bool changed = now.state != before.state;
+    bool usable = worker_live (worker) && (changed || (now.synced && !before.synced));
+    bool became_eligible = now.eligible && !before.eligible;
 
     worker->repair_view = now;
-    self->rounds[QUEUE_UNCERTAIN] += other || here;
-    self->rounds[QUEUE_LOST] += here;
-    self->rounds[QUEUE_STUCK] += here || takes || (other && !worker_uncertain (worker));
-    if (other || here || takes)
+    self->rounds[QUEUE_UNCERTAIN] += changed || usable;
+    self->rounds[QUEUE_LOST] += usable;
+    self->rounds[QUEUE_STUCK] +=
+        usable || became_eligible || (changed && !worker_uncertain (worker));
+    if (changed || usable || became_eligible)
         core_ring (core, TIMER_CARE);
 }
 
@@ -93,7 +94,7 @@ void repair_worker_changed (core_t *core, worker_t *worker)
 {
     if (!worker_live (worker))
         end_orders (core, worker->member.id);
-    call_jobs (core, worker);
+    wake_jobs (core, worker);
 }
 
 size_t repair_backlog (const core_t *core)

@@ -7,9 +7,9 @@
 #include "broker/core/chunks/verify.h"
 #include "broker/core/proposals.h"
 
-#define EXCESS_MAX  65536 /* jobs: more are found by the next pass over all chunks */
+#define SURPLUS_MAX 65536 /* jobs: more are found by the next pass over all chunks */
 #define BATCH_BYTES (256 * MIB) /* hashed by each worker at most */
-#define LOOK_LATER  (500 * MS)  /* while the cluster has something better to do */
+#define RETRY_DELAY (500 * MS)  /* while the cluster has something better to do */
 
 void repair_queue_trim (core_t *core, repair_job_t *job)
 {
@@ -19,7 +19,7 @@ void repair_queue_trim (core_t *core, repair_job_t *job)
         return; /* it has its turn */
     if (job->source > 0)
         repair_delay (core, job, QUEUE_SURPLUS_NOW);
-    else if (self->counts[QUEUE_SURPLUS] < EXCESS_MAX)
+    else if (self->counts[QUEUE_SURPLUS] < SURPLUS_MAX)
         repair_delay (core, job, QUEUE_SURPLUS);
     else
         repair_free_job (core, job);
@@ -52,20 +52,20 @@ static uint32_t spread (worker_t *const *workers, uint32_t n, uint32_t left_out)
  * all be of the same worker. */
 static uint64_t fill (const repair_t *self, const worker_t *worker)
 {
-    uint64_t used = worker->beat.used, leaves = 0;
+    uint64_t used = worker->beat.used, pending = 0;
     uint64_t capacity = worker->beat.capacity >> 10;
 
     for (size_t i = 0; i < self->n_batch; i++)
         if (self->batch[i].victim == worker->member.id)
-            leaves += self->batch[i].length;
-    used -= leaves < used ? leaves : used;
+            pending += self->batch[i].length;
+    used -= pending < used ? pending : used;
     return (used >> 10) * 1000000 / (capacity > 0 ? capacity : 1);
 }
 
 /* The copy without which the others stand best: of equals that of SOURCE, else that of
  * the fullest worker. */
-static uint32_t choose_victim (const repair_t *self, worker_t *const *workers, uint32_t n,
-                               uint32_t source)
+static uint32_t choose_victim (const repair_t *self, worker_t *const *workers,
+                               uint32_t n, uint32_t source)
 {
     uint32_t best = 0, best_spread = 0;
     uint64_t best_fill = 0;
@@ -89,22 +89,22 @@ static uint32_t choose_victim (const repair_t *self, worker_t *const *workers, u
 /* Only surplus copies that are there to stay are enough for one of them to go. */
 static bool is_enough (uint32_t copies, const repair_job_t *job)
 {
-    return copies + PLANTED (BUG_TRIM_ONE_TOO_MANY) >= job->verdict.want;
+    return copies + PLANTED (BUG_TRIM_ONE_TOO_MANY) >= job->health.want;
 }
 
 /* JOB goes with the batch, or back to where it belongs; false when the batch has no
  * room for it. */
-static bool take (core_t *core, repair_job_t *job)
+static bool add_to_batch (core_t *core, repair_job_t *job)
 {
     repair_t *self = core->care;
-    candidate_t *candidate = &self->batch[self->n_batch];
+    trim_candidate_t *candidate = &self->batch[self->n_batch];
     worker_t *good[CORE_REPLICAS];
     core_chunk_t found;
     uint32_t n = 0, victim;
 
     if (chunks_lookup (core, &job->chunk->key, &found) == DFS_OK) {
         repair_classify (core, job, &found);
-        if (job->verdict.next != NEXT_TRIM) {
+        if (job->health.next != NEXT_TRIM) {
             repair_enqueue (core, job, QUEUE_RECHECK);
             return true;
         }
@@ -117,10 +117,10 @@ static bool take (core_t *core, repair_job_t *job)
     if (self->batch_bytes > 0 && self->batch_bytes + found.length > BATCH_BYTES)
         return false;
     victim = choose_victim (self, good, n, job->source);
-    *candidate = (candidate_t){.job = job,
-                               .key = found.key,
-                               .length = found.length,
-                               .victim = good[victim]->member.id};
+    *candidate = (trim_candidate_t){.job = job,
+                                    .key = found.key,
+                                    .length = found.length,
+                                    .victim = good[victim]->member.id};
     for (uint32_t i = 0; i < found.n_copies; i++)
         if (found.copies[i].worker == candidate->victim)
             candidate->birth = found.copies[i].birth;
@@ -134,12 +134,12 @@ static bool take (core_t *core, repair_job_t *job)
     return true;
 }
 
-static void hashed (core_t *core, const core_verified_t *rows)
+static void on_verified (core_t *core, const core_verified_t *rows)
 {
     repair_t *self = core->care;
 
     for (size_t i = 0; i < self->n_batch; i++) {
-        candidate_t *candidate = &self->batch[i];
+        trim_candidate_t *candidate = &self->batch[i];
         uint32_t asked = candidate->n;
 
         candidate->n = 0;
@@ -151,7 +151,7 @@ static void hashed (core_t *core, const core_verified_t *rows)
     core_ring (core, TIMER_TRIM);
 }
 
-static void order_hashing (core_t *core)
+static void verify_batch (core_t *core)
 {
     repair_t *self = core->care;
     core_verified_t *rows;
@@ -166,28 +166,28 @@ static void order_hashing (core_t *core)
             rows[n++] = (core_verified_t){.key = self->batch[i].key,
                                           .worker = self->batch[i].keepers[k]};
     self->hashing = true;
-    verify_replicas (core, rows, n, hashed);
+    verify_replicas (core, rows, n, on_verified);
 }
 
 static void begin_batch (core_t *core)
 {
     repair_t *self = core->care;
-    size_t looked = 0;
+    size_t visited = 0;
 
     self->batch_bytes = 0;
     for (int q = QUEUE_SURPLUS_NOW; q <= QUEUE_SURPLUS; q++)
-        while (looked < BATCH && !list_empty (&self->queues[q])) {
+        while (visited < BATCH && !list_empty (&self->queues[q])) {
             repair_job_t *job = LIST_OF (self->queues[q].next, repair_job_t, node);
 
             if (job->retry_at > core->now)
                 core_alarm (core, TIMER_TRIM, job->retry_at);
-            if (job->retry_at > core->now || !take (core, job))
+            if (job->retry_at > core->now || !add_to_batch (core, job))
                 break;
-            looked++;
+            visited++;
         }
     if (self->n_batch > 0 && !PLANTED (BUG_TRIM_UNHASHED))
-        order_hashing (core);
-    else if (looked > 0)
+        verify_batch (core);
+    else if (visited > 0)
         core_ring (core, TIMER_TRIM);
 }
 
@@ -215,7 +215,8 @@ void repair_trim_worker_down (core_t *core, const worker_t *worker)
 }
 
 /* The copies that are known to be whole, and are there to stay, are enough. */
-static bool may_go (core_t *core, const candidate_t *candidate, core_reclaim_t *out)
+static bool may_trim (core_t *core, const trim_candidate_t *candidate,
+                      core_reclaim_t *out)
 {
     core_chunk_t found;
 
@@ -234,13 +235,13 @@ static bool may_go (core_t *core, const candidate_t *candidate, core_reclaim_t *
 }
 
 /* The entry passes over what does not hold any more when it is applied. */
-static void decided (core_t *core, int code)
+static void on_proposed (core_t *core, int code)
 {
     repair_t *self = core->care;
 
     (void)code;
     for (size_t i = 0; i < self->n_batch; i++) {
-        candidate_t *candidate = &self->batch[i];
+        trim_candidate_t *candidate = &self->batch[i];
         core_chunk_t found;
 
         if (facts_chunk (core, &candidate->key, &found) != DFS_OK ||
@@ -260,23 +261,23 @@ void repair_trim (core_t *core)
     repair_t *self = core->care;
 
     if (!core->leader || !core_rang (core, TIMER_TRIM) || self->hashing ||
-        proposals_pending (core, decided) > 0)
+        proposals_pending (core, on_proposed) > 0)
         return;
     if (self->n_batch == 0 && repair_surplus (core) > 0) {
         if (repair_settled (core))
             begin_batch (core);
         else
-            core_alarm (core, TIMER_TRIM, core->now + LOOK_LATER);
+            core_alarm (core, TIMER_TRIM, core->now + RETRY_DELAY);
     }
     if (self->n_batch == 0 || self->hashing)
         return;
     for (size_t i = 0; i < self->n_batch; i++) {
         core_reclaim_t row;
 
-        if (may_go (core, &self->batch[i], &row))
-            proposals_add (core, PROPOSE_DROP, &row, decided);
+        if (may_trim (core, &self->batch[i], &row))
+            proposals_add (core, PROPOSE_DROP, &row, on_proposed);
     }
-    if (proposals_pending (core, decided) > 0)
+    if (proposals_pending (core, on_proposed) > 0)
         return;
     end_batch (core);
     core_alarm (core, TIMER_TRIM, core->now + 1);

@@ -10,13 +10,13 @@
 
 #define CHECKS_MAX 4096 /* more: all chunks are looked at instead */
 
-#define RETRY_LATER (1 * SEC)
+#define RETRY_DELAY (1 * SEC)
 
 /* What has changed since the last pass is counted anew so much later, if nobody else
  * asks for a pass. */
-#define RECOUNT_AFTER (3 * SEC)
-#define FOUND_AGAIN   (60 * SEC)
-#define RECOUNT_SHARE 20 /* times as long as a pass takes */
+#define RECOUNT_AFTER  (3 * SEC)
+#define RESCAN_AFTER   (60 * SEC)
+#define RECOUNT_FACTOR 20 /* times as long as a pass takes */
 
 /* What a pass over all chunks counts. */
 typedef struct pass_tally {
@@ -28,7 +28,7 @@ typedef struct sweep {
     size_t n_workers; /* that are unswept */
     bool all_wanted;  /* every chunk; after the workers */
     bool sweeping_all;
-    bool again;        /* chunks were left out because care was full */
+    bool skipped;      /* chunks were left out because care was full */
     bool known;        /* everybody had caught up once since this broker leads */
     chunk_walk_t walk; /* the sweep that has started */
     bool started;
@@ -46,10 +46,10 @@ typedef struct sweep {
     /* passes over all chunks */
     pass_tally_t tally; /* of the one that runs */
     uint64_t began;
-    uint64_t took;       /* the last one */
-    uint64_t pass_at;    /* the next one, though nothing happened */
-    uint64_t recount_at; /* 0: not for what has changed */
-    repair_totals_t then;   /* when the last one began */
+    uint64_t took;                 /* the last one */
+    uint64_t pass_at;              /* the next one, though nothing happened */
+    uint64_t recount_at;           /* 0: not for what has changed */
+    repair_totals_t totals_before; /* when the last one began */
 } sweep_t;
 
 static void end_sweeps (core_t *core)
@@ -61,34 +61,36 @@ const core_part_t sweep_part = {.size = sizeof (sweep_t), .end = end_sweeps};
 
 /* --- one chunk --- */
 
-static void look (core_t *core, const core_chunk_t *found)
+static void check_chunk (core_t *core, const core_chunk_t *found)
 {
     static const claim_t none = {0};
     sweep_t *self = core->sweep;
     chunk_t *chunk = chunks_find (core, &found->key);
-    chunk_health_t verdict = health_classify (core, found, chunk ? &chunk->claim : &none);
+    chunk_health_t health =
+        health_classify (core, found, chunk ? &chunk->claim : &none);
 
     if (self->sweeping_all) {
-        self->tally.surplus += verdict.next == NEXT_TRIM;
+        self->tally.surplus += health.next == NEXT_TRIM;
         for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
-            self->tally.crowded[level] += verdict.crowded >> level & 1;
+            self->tally.crowded[level] += health.crowded >> level & 1;
     }
-    if ((chunk && chunk->job) || verdict.next == NEXT_TRIM) {
+    if ((chunk && chunk->job) || health.next == NEXT_TRIM) {
         repair_schedule (core, chunks_get (core, &found->key), found);
-    } else if (verdict.missing > 0) {
+    } else if (health.missing > 0) {
         /* What has one copy, or none, is taken on however much there is to do. */
-        if (repair_load (core) >= REPAIR_LOAD_FULL && (verdict.live > 1 || !verdict.repair))
-            self->again = true;
+        if (repair_load (core) >= REPAIR_LOAD_FULL &&
+            (health.live > 1 || !health.repair))
+            self->skipped = true;
         else
             repair_schedule (core, chunks_get (core, &found->key), found);
     }
 }
 
-static bool look_at_row (core_t *core, const reclaim_row_t *row,
+static bool visit_chunk (core_t *core, const reclaim_row_t *row,
                          const core_chunk_t *found)
 {
     (void)row;
-    look (core, found);
+    check_chunk (core, found);
     return true;
 }
 
@@ -104,7 +106,7 @@ void sweep_check (core_t *core, const copykey_t *key)
     self->checks[self->n_checks++] = *key;
 }
 
-static void look_at_checks (core_t *core)
+static void run_checks (core_t *core)
 {
     sweep_t *self = core->sweep;
     size_t n = self->n_checks < WALK_PAGE ? self->n_checks : WALK_PAGE;
@@ -116,7 +118,7 @@ static void look_at_checks (core_t *core)
     memmove (self->checks, self->checks + n, self->n_checks * sizeof *self->checks);
     for (size_t i = 0; i < n; i++)
         if (chunks_lookup (core, &keys[i], &found) == DFS_OK)
-            look (core, &found);
+            check_chunk (core, &found);
         else
             self->all_wanted = true;
 }
@@ -132,21 +134,21 @@ static void set_unswept (core_t *core, worker_t *worker, bool unswept)
 }
 
 /* WHOLE: every page of it was looked at. */
-static void end_sweep (core_t *core, bool whole)
+static void end_sweep (core_t *core, bool complete)
 {
     sweep_t *self = core->sweep;
     worker_t *worker =
         self->walk.worker > 0 ? members_find (core, self->walk.worker) : NULL;
 
     if (worker && worker->member.draining)
-        worker->drain_scanned = whole;
+        worker->drain_scanned = complete;
     if (worker)
         set_unswept (core, worker, false);
     if (self->sweeping_all) {
         self->sweeping_all = false;
         self->took = core->now - self->began;
         self->pass_at = core->now + core->config.pass_ns;
-        if (whole) {
+        if (complete) {
             core->figures.surplus = self->tally.surplus;
             memcpy (core->figures.crowded, self->tally.crowded,
                     sizeof core->figures.crowded);
@@ -157,21 +159,21 @@ static void end_sweep (core_t *core, bool whole)
 }
 
 /* Up to MAX chunks more; returns their number. */
-static size_t look_at_page (core_t *core, size_t max)
+static size_t scan_page (core_t *core, size_t max)
 {
     sweep_t *self = core->sweep;
-    size_t looked;
-    int code = walk_page (core, &self->walk, max, &looked, look_at_row);
+    size_t visited;
+    int code = walk_page (core, &self->walk, max, &visited, visit_chunk);
 
     if (code == WALK_END)
         end_sweep (core, true);
     else if (code < 0) {
         core_log (core, LOG_WARN, "scan_failed", "node=%u code=%d", self->walk.worker,
                   code);
-        self->retry_at = core->now + RETRY_LATER;
+        self->retry_at = core->now + RETRY_DELAY;
         core_timer (core, self->retry_at, TIMER_SWEEP, 0);
     }
-    return looked;
+    return visited;
 }
 
 /* --- what is wanted --- */
@@ -189,7 +191,7 @@ void sweep_begin (core_t *core)
 }
 
 /* The rest of the copies of WORKER needs nothing. */
-static void leave_worker (core_t *core, worker_t *worker)
+static void cancel_worker_sweep (core_t *core, worker_t *worker)
 {
     set_unswept (core, worker, false);
     if (core->sweep->started && core->sweep->walk.worker == worker->member.id)
@@ -222,13 +224,13 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
     if (worker->state == WORKER_REMOVED) {
         /* Storage forgets what it had: what was not looked at is found among all. */
         self->all_wanted |= worker->unswept || before != WORKER_DEAD;
-        leave_worker (core, worker);
+        cancel_worker_sweep (core, worker);
     } else if (worker->state == WORKER_DEAD ||
                (worker->state == WORKER_DRAINING && !worker->drain_scanned)) {
         self->deaths |= worker->state == WORKER_DEAD;
         set_unswept (core, worker, true);
     } else if (worker_live (worker)) {
-        leave_worker (core, worker); /* it is back */
+        cancel_worker_sweep (core, worker); /* it is back */
     }
 }
 
@@ -247,7 +249,7 @@ static void recount (core_t *core, uint64_t after)
 
     if (self->recount_at > 0)
         return;
-    self->recount_at = core->now + after + RECOUNT_SHARE * self->took;
+    self->recount_at = core->now + after + RECOUNT_FACTOR * self->took;
     core_timer (core, self->recount_at, TIMER_SWEEP, 0);
 }
 
@@ -265,15 +267,16 @@ void sweep_committed (core_t *core, const event_t *event)
 
 /* Copies were made or let go since the last pass began, and what it counted may not be
  * true any more. */
-static bool count_is_old (core_t *core)
+static bool counts_are_stale (core_t *core)
 {
     const sweep_t *self = core->sweep;
 
     if (!self->known || self->sweeping_all || !repair_idle (core))
         return false;
-    if (repair_totals (core).trimmed != self->then.trimmed && repair_surplus (core) == 0)
+    if (repair_totals (core).trimmed != self->totals_before.trimmed &&
+        repair_surplus (core) == 0)
         return true;
-    if (repair_totals (core).made == self->then.made)
+    if (repair_totals (core).made == self->totals_before.made)
         return false;
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
         if (core->figures.crowded[level] > 0)
@@ -283,15 +286,15 @@ static bool count_is_old (core_t *core)
 
 /* Chunks were left out because care was full, and it has got on since: by so much that
  * another pass is worth its time. When it does not they wait for a later pass. */
-static bool left_out (core_t *core)
+static bool should_rescan (core_t *core)
 {
     const sweep_t *self = core->sweep;
 
-    if (!self->again || self->sweeping_all || repair_load (core) >= REPAIR_LOAD_HALF)
+    if (!self->skipped || self->sweeping_all || repair_load (core) >= REPAIR_LOAD_HALF)
         return false;
-    if (repair_totals (core).made == self->then.made)
-        recount (core, FOUND_AGAIN);
-    return repair_totals (core).made != self->then.made;
+    if (repair_totals (core).made == self->totals_before.made)
+        recount (core, RESCAN_AFTER);
+    return repair_totals (core).made != self->totals_before.made;
 }
 
 /* A sweep is under way, or begins now; false when nothing is to be looked at, or has to
@@ -302,7 +305,7 @@ static bool begin_sweep (core_t *core)
 
     if (core->now < self->retry_at)
         return false;
-    self->all_wanted |= left_out (core);
+    self->all_wanted |= should_rescan (core);
     if (self->n_workers == 0 && !self->all_wanted && !self->sweeping_all && self->known)
         return false;
     if (!members_caught_up (core))
@@ -313,10 +316,10 @@ static bool begin_sweep (core_t *core)
         self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = next_unswept (core)};
     } else if (!self->started) {
         self->walk = (chunk_walk_t){.list = LIST_CHUNKS};
-        self->all_wanted = self->again = false;
+        self->all_wanted = self->skipped = false;
         self->sweeping_all = true;
         self->tally = (pass_tally_t){0};
-        self->then = repair_totals (core);
+        self->totals_before = repair_totals (core);
         self->began = core->now;
         self->recount_at = 0;
     }
@@ -327,15 +330,15 @@ static bool begin_sweep (core_t *core)
 /* --- hold --- */
 
 /* Many failure domains that vanish at once: a switch died, not disks. */
-static void look_at_hold (core_t *core)
+static void check_hold (core_t *core)
 {
     sweep_t *self = core->sweep;
     uint64_t window = 2 * core->config.heartbeat_timeout_ns;
     uint64_t since = core->now > window ? core->now - window : 0;
     size_t gone, all;
 
-    members_failed_domains (core, since > self->deaths_after ? since : self->deaths_after + 1,
-                      &gone, &all);
+    members_failed_domains (
+        core, since > self->deaths_after ? since : self->deaths_after + 1, &gone, &all);
     if (gone <= 1 || gone * 3 <= all)
         return;
     if (!self->held)
@@ -346,7 +349,7 @@ static void look_at_hold (core_t *core)
 }
 
 /* The vanished ones are back: the hold has no reason any more. */
-static void look_at_return (core_t *core)
+static void check_hold_end (core_t *core)
 {
     sweep_t *self = core->sweep;
     size_t gone, all;
@@ -373,9 +376,9 @@ static void flush_hold (core_t *core)
     if (self->held && core->now >= self->held_until)
         sweep_resume (core, NULL);
     if (self->deaths)
-        look_at_hold (core);
+        check_hold (core);
     else if (self->held && self->changes)
-        look_at_return (core);
+        check_hold_end (core);
     self->deaths = self->changes = false;
 }
 
@@ -386,7 +389,7 @@ bool sweep_idle (const core_t *core)
     const sweep_t *self = core->sweep;
 
     return self->known && self->n_workers == 0 && !self->all_wanted &&
-           !self->sweeping_all && !self->again && self->n_checks == 0;
+           !self->sweeping_all && !self->skipped && self->n_checks == 0;
 }
 
 void sweep_status (const core_t *core, core_status_t *out)
@@ -399,7 +402,7 @@ void sweep_status (const core_t *core, core_status_t *out)
 void sweep_flush (core_t *core)
 {
     sweep_t *self = core->sweep;
-    size_t looked = 0;
+    size_t visited = 0;
 
     if (!core->leader)
         return;
@@ -409,19 +412,19 @@ void sweep_flush (core_t *core)
         self->all_wanted = true;
     }
     core->any_lost = false;
-    if (count_is_old (core))
+    if (counts_are_stale (core))
         recount (core, RECOUNT_AFTER);
-    if (repair_totals (core).forgotten != self->then.forgotten)
-        recount (core, FOUND_AGAIN);
+    if (repair_totals (core).forgotten != self->totals_before.forgotten)
+        recount (core, RESCAN_AFTER);
     if (self->recount_at > 0 && core->now >= self->recount_at && self->known) {
         self->recount_at = 0;
         self->all_wanted = true;
     }
     if (self->n_checks > 0)
-        look_at_checks (core);
+        run_checks (core);
     /* A sweep that finds nothing counts as well: steps are short. */
-    while (looked < WALK_PAGE && begin_sweep (core))
-        looked += look_at_page (core, WALK_PAGE - looked) + 1;
-    if (looked >= WALK_PAGE || self->n_checks > 0)
+    while (visited < WALK_PAGE && begin_sweep (core))
+        visited += scan_page (core, WALK_PAGE - visited) + 1;
+    if (visited >= WALK_PAGE || self->n_checks > 0)
         core_timer (core, core->now + 1, TIMER_SWEEP, 0);
 }

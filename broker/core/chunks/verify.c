@@ -10,8 +10,8 @@
 #define CLIENT_WAIT (60 * SEC)
 #define HASH_WAIT   (120 * SEC) /* for the next answer, where no client waits */
 #define WAITING     1           /* no DFS_E code is positive */
-#define LEAVING     2           /* the same of a copy that goes by an entry */
-#define LEFT_OUT    3
+#define DROPPING    2           /* the same of a copy that goes by an entry */
+#define OMITTED     3
 
 /* One request, with a row for each copy. */
 typedef struct verification {
@@ -20,7 +20,7 @@ typedef struct verification {
     uint64_t seq;
     uint32_t chunks;
     bool peek;
-    verify_done_f *ended; /* NULL: a client asked */
+    verify_done_f *done; /* NULL: a client asked */
     uint64_t deadline;
     size_t waiting; /* results */
     core_verified_t *results;
@@ -28,28 +28,28 @@ typedef struct verification {
     size_t cap;
 } verification_t;
 
-static void free_whole (void *entry)
+static void free_verification (void *entry)
 {
-    verification_t *whole = entry;
+    verification_t *verification = entry;
 
-    free (whole->results);
-    free (whole);
+    free (verification->results);
+    free (verification);
 }
 
-const core_part_t verify_part = {.drop = free_whole};
+const core_part_t verify_part = {.drop = free_verification};
 
-static void reply (core_t *core, const verification_t *whole, int code)
+static void reply (core_t *core, const verification_t *verification, int code)
 {
     action_t *action = actions_add (core->out, ACTION_VERIFY_REPLY);
     action_verify_reply_t *out = &action->u.verify_reply;
 
-    out->session = whole->session;
-    out->seq = whole->seq;
+    out->session = verification->session;
+    out->seq = verification->seq;
     out->code = code;
-    out->chunks = whole->chunks;
-    out->n = whole->n;
-    out->replicas =
-        actions_dup (core->out, whole->results, whole->n * sizeof *whole->results);
+    out->chunks = verification->chunks;
+    out->n = verification->n;
+    out->replicas = actions_dup (core->out, verification->results,
+                                 verification->n * sizeof *verification->results);
 }
 
 /* --- copies that go --- */
@@ -57,14 +57,14 @@ static void reply (core_t *core, const verification_t *whole, int code)
 void verify_dropped (core_t *core, const copykey_t *key, uint32_t worker)
 {
     size_t cursor = 0;
-    verification_t *whole;
+    verification_t *verification;
 
-    while ((whole = map_next (core->verify, &cursor)))
-        for (size_t i = 0; i < whole->n; i++)
-            if (whole->results[i].worker == worker &&
-                whole->results[i].code == WAITING &&
-                copykey_cmp (&whole->results[i].key, key) == 0)
-                whole->results[i].code = LEAVING;
+    while ((verification = map_next (core->verify, &cursor)))
+        for (size_t i = 0; i < verification->n; i++)
+            if (verification->results[i].worker == worker &&
+                verification->results[i].code == WAITING &&
+                copykey_cmp (&verification->results[i].key, key) == 0)
+                verification->results[i].code = DROPPING;
 }
 
 /* The code of a copy that its worker does not have. One that catches up may have lost
@@ -73,131 +73,138 @@ static int code_of_missing (const core_t *core, const core_verified_t *result)
 {
     const worker_t *worker = members_find (core, result->worker);
 
-    if (result->code == LEAVING)
-        return LEFT_OUT;
+    if (result->code == DROPPING)
+        return OMITTED;
     return worker && worker->synced ? DFS_ENOENT : DFS_EAGAIN;
 }
 
 /* Takes out the rows that are LEFT_OUT; false when too few stay of a chunk: others were
  * made since. */
-static bool leave_out (verification_t *whole)
+static bool remove_omitted (verification_t *verification)
 {
     size_t kept = 0;
 
-    for (size_t i = 0; i < whole->n; i++) {
+    for (size_t i = 0; i < verification->n; i++) {
         uint32_t others = 0;
 
-        for (size_t k = 0; whole->results[i].code == LEFT_OUT && k < whole->n; k++)
-            others += whole->results[k].code != LEFT_OUT &&
-                      copykey_cmp (&whole->results[k].key, &whole->results[i].key) == 0;
-        if (whole->results[i].code == LEFT_OUT && others < whole->results[i].wanted)
+        for (size_t k = 0;
+             verification->results[i].code == OMITTED && k < verification->n; k++)
+            others += verification->results[k].code != OMITTED &&
+                      copykey_cmp (&verification->results[k].key,
+                                   &verification->results[i].key) == 0;
+        if (verification->results[i].code == OMITTED &&
+            others < verification->results[i].wanted)
             return false;
     }
-    for (size_t i = 0; i < whole->n; i++)
-        if (whole->results[i].code != LEFT_OUT)
-            whole->results[kept++] = whole->results[i];
-    whole->n = kept;
+    for (size_t i = 0; i < verification->n; i++)
+        if (verification->results[i].code != OMITTED)
+            verification->results[kept++] = verification->results[i];
+    verification->n = kept;
     return true;
 }
 
 /* What a worker has that was heard a moment ago is not out of reach yet: it is asked
  * for again when it has come back, or is dead. */
-static bool is_unsure (const core_t *core, const verification_t *whole)
+static bool is_uncertain (const core_t *core, const verification_t *verification)
 {
-    for (size_t i = 0; i < whole->n && !whole->peek; i++) {
-        const worker_t *worker = members_find (core, whole->results[i].worker);
+    for (size_t i = 0; i < verification->n && !verification->peek; i++) {
+        const worker_t *worker = members_find (core, verification->results[i].worker);
 
-        if (whole->results[i].code == DFS_EUNAVAIL && worker &&
+        if (verification->results[i].code == DFS_EUNAVAIL && worker &&
             worker_uncertain (worker) && core->now < worker->since + CLIENT_WAIT)
             return true;
     }
     return false;
 }
 
-static void finish (core_t *core, verification_t *whole)
+static void finish (core_t *core, verification_t *verification)
 {
-    map_remove (core->verify, whole->id);
-    if (whole->ended) {
-        whole->ended (core, whole->results);
+    map_remove (core->verify, verification->id);
+    if (verification->done) {
+        verification->done (core, verification->results);
     } else {
-        int code = leave_out (whole) && !is_unsure (core, whole) ? DFS_OK : DFS_EAGAIN;
+        int code = remove_omitted (verification) && !is_uncertain (core, verification)
+                       ? DFS_OK
+                       : DFS_EAGAIN;
 
         if (code != DFS_OK)
-            whole->n = 0;
-        reply (core, whole, code);
+            verification->n = 0;
+        reply (core, verification, code);
     }
-    free_whole (whole);
+    free_verification (verification);
 }
 
 static bool is_waiting (const core_verified_t *result)
 {
-    return result->code == WAITING || result->code == LEAVING;
+    return result->code == WAITING || result->code == DROPPING;
 }
 
 /* Every result of WORKER (0: of all) that is still missing becomes CODE. */
-static void settle (verification_t *whole, uint32_t worker, int code)
+static void settle (verification_t *verification, uint32_t worker, int code)
 {
-    for (size_t i = 0; i < whole->n; i++)
-        if (is_waiting (&whole->results[i]) &&
-            (worker == 0 || whole->results[i].worker == worker)) {
-            whole->results[i].code = code;
-            whole->waiting--;
+    for (size_t i = 0; i < verification->n; i++)
+        if (is_waiting (&verification->results[i]) &&
+            (worker == 0 || verification->results[i].worker == worker)) {
+            verification->results[i].code = code;
+            verification->waiting--;
         }
 }
 
-static void add_result (verification_t *whole, const core_chunk_t *chunk,
+static void add_result (verification_t *verification, const core_chunk_t *chunk,
                         uint32_t worker, int code)
 {
-    ARRAY_ROOM (whole->results, whole->cap, whole->n);
-    whole->results[whole->n++] =
+    ARRAY_ROOM (verification->results, verification->cap, verification->n);
+    verification->results[verification->n++] =
         (core_verified_t){.key = chunk->key,
                           .worker = worker,
                           .code = code,
                           .wanted = chunk->replicas > 0 ? chunk->replicas : 1};
-    whole->waiting += code == WAITING;
+    verification->waiting += code == WAITING;
 }
 
-static void send_order (core_t *core, verification_t *whole, uint32_t worker)
+static void send_order (core_t *core, verification_t *verification, uint32_t worker)
 {
     action_t *action = actions_add (core->out, ACTION_VERIFY_ORDER);
-    copykey_t *keys = actions_alloc (core->out, whole->n * sizeof *keys);
+    copykey_t *keys = actions_alloc (core->out, verification->n * sizeof *keys);
     size_t n = 0;
 
-    for (size_t i = 0; i < whole->n; i++)
-        if (whole->results[i].worker == worker && whole->results[i].code == WAITING)
-            keys[n++] = whole->results[i].key;
-    action->u.verify_order.order = whole->id;
+    for (size_t i = 0; i < verification->n; i++)
+        if (verification->results[i].worker == worker &&
+            verification->results[i].code == WAITING)
+            keys[n++] = verification->results[i].key;
+    action->u.verify_order.order = verification->id;
     action->u.verify_order.worker = worker;
     action->u.verify_order.keys = keys;
     action->u.verify_order.n = n;
-    action->u.verify_order.peek = whole->peek;
+    action->u.verify_order.peek = verification->peek;
 }
 
 /* One for each worker that can answer, within WAIT. */
-static void send_orders (core_t *core, verification_t *whole, uint64_t wait)
+static void send_orders (core_t *core, verification_t *verification, uint64_t wait)
 {
-    whole->id = core_id (core);
-    whole->deadline = core->now + wait;
-    map_put (core->verify, whole->id, whole);
-    for (size_t i = 0; i < whole->n; i++) {
+    verification->id = core_id (core);
+    verification->deadline = core->now + wait;
+    map_put (core->verify, verification->id, verification);
+    for (size_t i = 0; i < verification->n; i++) {
         size_t before = 0;
 
-        if (whole->results[i].code != WAITING)
+        if (verification->results[i].code != WAITING)
             continue;
-        while (before < i &&
-               (whole->results[before].worker != whole->results[i].worker ||
-                whole->results[before].code != WAITING))
+        while (before < i && (verification->results[before].worker !=
+                                  verification->results[i].worker ||
+                              verification->results[before].code != WAITING))
             before++;
         if (before == i)
-            send_order (core, whole, whole->results[i].worker);
+            send_order (core, verification, verification->results[i].worker);
     }
-    if (whole->waiting == 0)
-        finish (core, whole);
+    if (verification->waiting == 0)
+        finish (core, verification);
     else
-        core_timer (core, whole->deadline, TIMER_VERIFY, whole->id);
+        core_timer (core, verification->deadline, TIMER_VERIFY, verification->id);
 }
 
-static void add_copies (core_t *core, verification_t *whole, const core_chunk_t *chunk)
+static void add_replicas (core_t *core, verification_t *verification,
+                          const core_chunk_t *chunk)
 {
     /* The copies that it shall have are on live workers: what is known to be bad, or is
      * on a dead worker, has been made good. */
@@ -213,69 +220,71 @@ static void add_copies (core_t *core, verification_t *whole, const core_chunk_t 
             (enough && (worker->state == WORKER_DEAD || chunk->copies[i].damaged)))
             continue;
         rows++;
-        add_result (whole, chunk, id, worker_live (worker) ? WAITING : DFS_EUNAVAIL);
+        add_result (verification, chunk, id,
+                    worker_live (worker) ? WAITING : DFS_EUNAVAIL);
     }
     if (rows == 0)
-        add_result (whole, chunk, 0, DFS_ELOST);
+        add_result (verification, chunk, 0, DFS_ELOST);
 }
 
 /* A row of results for each copy; one order per worker that can answer. */
 void verify_event (core_t *core, const event_t *event)
 {
-    const event_verify_t *ask = &event->u.verify;
-    verification_t *whole = memory_zalloc (sizeof *whole);
+    const event_verify_t *request = &event->u.verify;
+    verification_t *verification = memory_zalloc (sizeof *verification);
 
-    whole->session = ask->session;
-    whole->seq = ask->seq;
-    whole->chunks = (uint32_t)ask->n;
-    whole->peek = ask->peek;
-    if (ask->n > CORE_VERIFY_KEYS || map_count (core->verify) >= CORE_REQUESTS) {
-        reply (core, whole, ask->n > CORE_VERIFY_KEYS ? DFS_ETOOBIG : DFS_EAGAIN);
-        free_whole (whole);
+    verification->session = request->session;
+    verification->seq = request->seq;
+    verification->chunks = (uint32_t)request->n;
+    verification->peek = request->peek;
+    if (request->n > CORE_VERIFY_KEYS || map_count (core->verify) >= CORE_REQUESTS) {
+        reply (core, verification,
+               request->n > CORE_VERIFY_KEYS ? DFS_ETOOBIG : DFS_EAGAIN);
+        free_verification (verification);
         return;
     }
-    for (size_t i = 0; i < ask->n; i++) {
+    for (size_t i = 0; i < request->n; i++) {
         core_chunk_t found;
-        int code = chunks_lookup (core, &ask->keys[i], &found);
+        int code = chunks_lookup (core, &request->keys[i], &found);
 
         if (code == DFS_OK)
-            add_copies (core, whole, &found);
+            add_replicas (core, verification, &found);
         else
-            add_result (whole, &found, 0, code);
+            add_result (verification, &found, 0, code);
     }
-    if (is_unsure (core, whole)) {
-        reply (core, whole, DFS_EAGAIN);
-        free_whole (whole);
+    if (is_uncertain (core, verification)) {
+        reply (core, verification, DFS_EAGAIN);
+        free_verification (verification);
         return;
     }
-    send_orders (core, whole, whole->peek ? PEEK_WAIT : CLIENT_WAIT);
+    send_orders (core, verification, verification->peek ? PEEK_WAIT : CLIENT_WAIT);
 }
 
 void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
-                    verify_done_f *ended)
+                      verify_done_f *done)
 {
-    verification_t *whole = memory_zalloc (sizeof *whole);
+    verification_t *verification = memory_zalloc (sizeof *verification);
 
-    whole->ended = ended;
-    whole->results = memory_zalloc (n * sizeof *rows);
-    memcpy (whole->results, rows, n * sizeof *rows);
-    whole->n = whole->waiting = n;
+    verification->done = done;
+    verification->results = memory_zalloc (n * sizeof *rows);
+    memcpy (verification->results, rows, n * sizeof *rows);
+    verification->n = verification->waiting = n;
     for (size_t i = 0; i < n; i++)
-        whole->results[i].code = WAITING;
-    send_orders (core, whole, HASH_WAIT);
+        verification->results[i].code = WAITING;
+    send_orders (core, verification, HASH_WAIT);
 }
 
 bool verify_result (core_t *core, const event_order_t *event)
 {
-    verification_t *whole = map_get (core->verify, event->order);
+    verification_t *verification = map_get (core->verify, event->order);
 
-    if (!whole)
+    if (!verification)
         return false;
-    if (whole->ended && event->n > 0)
-        whole->deadline = core->now + HASH_WAIT;
+    if (verification->done && event->n > 0)
+        verification->deadline = core->now + HASH_WAIT;
     for (size_t i = 0; i < event->n; i++)
-        for (size_t k = 0; k < whole->n; k++) {
-            core_verified_t *result = &whole->results[k];
+        for (size_t k = 0; k < verification->n; k++) {
+            core_verified_t *result = &verification->results[k];
 
             if (!is_waiting (result) || result->worker != event->worker ||
                 copykey_cmp (&result->key, &event->verified[i].key) != 0)
@@ -287,39 +296,40 @@ bool verify_result (core_t *core, const event_order_t *event)
                     event->verified[i].code <= 0 ? event->verified[i].code : DFS_EPROTO;
             result->bytes = event->verified[i].bytes;
             result->verified_at = event->verified[i].verified_at;
-            whole->waiting--;
+            verification->waiting--;
         }
     if (event->code != DFS_OK)
-        settle (whole, event->worker, event->code < 0 ? event->code : DFS_EPROTO);
-    if (whole->waiting == 0)
-        finish (core, whole);
+        settle (verification, event->worker,
+                event->code < 0 ? event->code : DFS_EPROTO);
+    if (verification->waiting == 0)
+        finish (core, verification);
     return true;
 }
 
 void verify_timer (core_t *core, uint64_t id)
 {
-    verification_t *whole = map_get (core->verify, id);
+    verification_t *verification = map_get (core->verify, id);
 
-    if (!whole)
+    if (!verification)
         return;
-    if (core->now < whole->deadline) {
-        core_timer (core, whole->deadline, TIMER_VERIFY, id);
+    if (core->now < verification->deadline) {
+        core_timer (core, verification->deadline, TIMER_VERIFY, id);
         return;
     }
-    settle (whole, 0, DFS_ETIMEOUT);
-    finish (core, whole);
+    settle (verification, 0, DFS_ETIMEOUT);
+    finish (core, verification);
 }
 
 void verify_worker_down (core_t *core, const worker_t *worker)
 {
     size_t cursor = 0;
-    verification_t *whole;
+    verification_t *verification;
 
-    while ((whole = map_next (core->verify, &cursor))) {
-        settle (whole, worker->member.id, DFS_EUNAVAIL);
-        if (whole->waiting > 0)
+    while ((verification = map_next (core->verify, &cursor))) {
+        settle (verification, worker->member.id, DFS_EUNAVAIL);
+        if (verification->waiting > 0)
             continue;
-        finish (core, whole);
+        finish (core, verification);
         cursor = 0;
     }
 }

@@ -16,7 +16,7 @@ typedef void (verify_done_f) (core_t *core, const core_verified_t *rows);
 /* Has the copies hashed that the N ROWS name (by key and worker; they are copied). It
  * takes as long as anything comes. */
 void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
-                    verify_done_f *ended);
+                      verify_done_f *done);
 
 /* True when the order was one of ours. */
 bool verify_result (core_t *core, const event_order_t *event);

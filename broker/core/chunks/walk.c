@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "broker/core/chunks/walk.h"
 
-int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
-             walk_visit_f *look)
+int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *visited,
+               walk_visit_f *visit)
 {
     const core_facts_t *facts = &core->config.facts;
     bool keys_only = walk->list == LIST_FREE || walk->list == LIST_DROPS;
@@ -10,18 +10,18 @@ int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
     int n = facts->rows (facts->arg, walk->list, walk->worker,
                          walk->begun ? &walk->after : NULL, rows, max);
 
-    *looked = 0;
+    *visited = 0;
     for (int i = 0; i < n; i++) {
         core_chunk_t found;
         int code = keys_only ? DFS_OK : chunks_lookup (core, &rows[i].key, &found);
 
         if (code != DFS_OK)
             return code;
-        if (!look (core, &rows[i], keys_only ? NULL : &found))
+        if (!visit (core, &rows[i], keys_only ? NULL : &found))
             return DFS_OK;
         walk->after = rows[i];
         walk->begun = true;
-        ++*looked;
+        ++*visited;
     }
     return n < 0 ? n : (size_t)n < max ? WALK_END : DFS_OK;
 }

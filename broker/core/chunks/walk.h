@@ -19,11 +19,11 @@ typedef struct chunk_walk {
 /* FOUND is what is known of the chunk now; NULL in the lists of free chunks and of
  * drops. False: the page ends before this row, which comes again. */
 typedef bool (walk_visit_f) (core_t *core, const reclaim_row_t *row,
-                            const core_chunk_t *found);
+                             const core_chunk_t *found);
 
 /* Up to MAX rows more, at most WALK_PAGE, of which *LOOKED were looked at. Returns
  * DFS_OK, WALK_END when none are left, or why there is nothing to be seen. */
-int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *looked,
-             walk_visit_f *look);
+int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *visited,
+               walk_visit_f *visit);
 
 #endif

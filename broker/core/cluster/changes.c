@@ -7,41 +7,41 @@
 #include "broker/core/cluster/members.h"
 #include "broker/core/internal_event.h"
 
-#define GAP_PATIENCE (2 * SEC) /* then the connection starts anew */
-#define PAGES_MOST   4         /* of one listing on their way or at storage */
-#define PAGES_MANY   64        /* of all listings that wait: each sends one then */
-#define LATER_MOST   64        /* pieces that are done at once */
+#define GAP_TIMEOUT     (2 * SEC) /* then the connection starts anew */
+#define PAGE_WINDOW     4         /* of one listing on their way or at storage */
+#define PAGES_CONGESTED 64        /* of all listings that wait: each sends one then */
+#define IDLE_BATCH      64        /* pieces that are done at once */
 
 /* What listings say waits until nothing else needs the tables: a page takes
  * milliseconds, there may be thousands, and nobody misses one of them as a change is
  * missed. What comes behind it, of the same worker, keeps its order. */
 typedef struct changes {
-    list_t later; /* waiting_t */
-    size_t pages; /* of listings, among those */
+    list_t deferred; /* waiting_t */
+    size_t pages;    /* of listings, among those */
 } changes_t;
 
-typedef struct waiting {
+typedef struct deferred_report {
     list_t node;
-    event_changes_t said;
+    event_changes_t report;
     core_change_t items[]; /* of SAID */
-} waiting_t;
+} deferred_report_t;
 
 /* WAITING, which is the caller's now, waits no longer. */
-static waiting_t *take_out (core_t *core, waiting_t *waiting)
+static deferred_report_t *dequeue (core_t *core, deferred_report_t *item)
 {
-    worker_t *worker = members_find (core, waiting->said.worker);
+    worker_t *worker = members_find (core, item->report.worker);
 
-    core->changes->pages -= waiting->said.inventory;
-    if (worker && worker->later > 0)
-        worker->later--;
-    list_remove (&waiting->node);
-    return waiting;
+    core->changes->pages -= item->report.inventory;
+    if (worker && worker->deferred > 0)
+        worker->deferred--;
+    list_remove (&item->node);
+    return item;
 }
 
 static void end_changes (core_t *core)
 {
-    LIST_EACH (waiting_t, waiting, &core->changes->later, node)
-        free (waiting);
+    LIST_EACH (deferred_report_t, item, &core->changes->deferred, node)
+        free (item);
 }
 
 const core_part_t changes_part = {.size = sizeof (changes_t), .end = end_changes};
@@ -61,13 +61,13 @@ static action_ack_t *acknowledge (core_t *core, const worker_t *worker,
 }
 
 /* More pages of a listing may come as those that came are stored. */
-static void give_pages (core_t *core, const worker_t *worker, store_state_t *store)
+static void grant_pages (core_t *core, const worker_t *worker, store_state_t *store)
 {
-    uint64_t most = core->changes->pages < PAGES_MANY ? PAGES_MOST : 1;
+    uint64_t window = core->changes->pages < PAGES_CONGESTED ? PAGE_WINDOW : 1;
 
-    if (store->given < store->stored + most)
-        store->given = store->stored + most;
-    acknowledge (core, worker, store)->mark.pages = store->given;
+    if (store->page_limit < store->stored + window)
+        store->page_limit = store->stored + window;
+    acknowledge (core, worker, store)->mark.pages = store->page_limit;
 }
 
 static void count_gap (core_t *core, const worker_t *worker, store_state_t *store)
@@ -81,7 +81,7 @@ static void count_gap (core_t *core, const worker_t *worker, store_state_t *stor
 }
 
 /* A hole before what came: the acknowledgement says from where to send again. */
-static void gap (core_t *core, worker_t *worker, store_state_t *store)
+static void handle_gap (core_t *core, worker_t *worker, store_state_t *store)
 {
     if (store->gap_since == 0) {
         store->gap_since = core->now;
@@ -90,7 +90,7 @@ static void gap (core_t *core, worker_t *worker, store_state_t *store)
         core_log (core, LOG_WARN, "changes_gap", "node=%s sent=%llu mark=%llu",
                   worker->member.name, (unsigned long long)store->sent,
                   (unsigned long long)store->mark);
-    } else if (core->now > store->gap_since + GAP_PATIENCE) {
+    } else if (core->now > store->gap_since + GAP_TIMEOUT) {
         store->gap_since = core->now;
         count_gap (core, worker, store);
         members_close (core, worker->member.id, worker->conn);
@@ -99,7 +99,7 @@ static void gap (core_t *core, worker_t *worker, store_state_t *store)
 
 /* The pages before what came are not the whole. The worker begins anew on another
  * connection. */
-static void fail_listing (core_t *core, const worker_t *worker, store_state_t *store)
+static void fail_inventory (core_t *core, const worker_t *worker, store_state_t *store)
 {
     if (store->broken)
         return;
@@ -111,150 +111,149 @@ static void fail_listing (core_t *core, const worker_t *worker, store_state_t *s
 }
 
 /* SAID is in the tables now (CODE), up to MARK. */
-static void settle (core_t *core, worker_t *worker, store_state_t *store,
-                    const event_changes_t *said, int code, uint64_t mark)
+static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
+                          const event_changes_t *report, int code, uint64_t mark)
 {
-    if (code != DFS_OK && said->inventory) {
-        fail_listing (core, worker, store);
+    if (code != DFS_OK && report->inventory) {
+        fail_inventory (core, worker, store);
         return;
     }
     if (code != DFS_OK) {
         store->mark = store->sent = mark;
-        gap (core, worker, store);
+        handle_gap (core, worker, store);
         return;
     }
     store->mark = mark;
-    store->moved = core->now;
-    if (said->inventory_end)
+    store->progress_at = core->now;
+    if (report->inventory_end)
         store->inventory = store->pages > 0;
-    if (!said->inventory || said->inventory_end)
+    if (!report->inventory || report->inventory_end)
         store->gaps = 0;
     else
         store->stored++;
     if (!store->inventory)
         acknowledge (core, worker, store);
-    else if (said->inventory && !said->inventory_end && store->counted)
-        give_pages (core, worker, store);
+    else if (report->inventory && !report->inventory_end && store->numbered)
+        grant_pages (core, worker, store);
     /* A listing may have taken copies away that nobody reported as gone. */
-    core->any_lost |= said->inventory_end;
+    core->any_lost |= report->inventory_end;
     worker_check_synced (core, worker);
 }
 
 static void apply (core_t *core, worker_t *worker, store_state_t *store,
-                   const event_changes_t *said)
+                   const event_changes_t *report)
 {
     const core_facts_t *facts = &core->config.facts;
     bool synced = worker->synced;
     uint64_t mark = 0;
-    int code = facts->apply (facts->arg, said, &mark);
+    int code = facts->apply (facts->arg, report, &mark);
 
-    settle (core, worker, store, said, code, mark);
-    for (size_t i = 0; code == DFS_OK && i < said->n; i++)
+    finish_apply (core, worker, store, report, code, mark);
+    for (size_t i = 0; code == DFS_OK && i < report->n; i++)
         internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHANGE,
-                                 .key = said->items[i].key,
-                                 .change = said->items[i].kind,
-                                 .synced = synced,
-                                 .worker = worker});
+                                                     .key = report->items[i].key,
+                                                     .change = report->items[i].kind,
+                                                     .synced = synced,
+                                                     .worker = worker});
 }
 
 void changes_reset (core_t *core, const worker_t *worker, store_state_t *store)
 {
     const core_facts_t *facts = &core->config.facts;
-    event_changes_t said = {.worker = worker->member.id,
-                            .incarnation = store->store.incarnation,
-                            .inventory = true,
-                            .inventory_begin = true,
-                            .inventory_end = true};
+    event_changes_t report = {.worker = worker->member.id,
+                              .incarnation = store->store.incarnation,
+                              .inventory = true,
+                              .inventory_begin = true,
+                              .inventory_end = true};
     uint64_t mark;
 
-    memcpy (said.store, store->store.id, sizeof said.store);
-    if (facts->apply (facts->arg, &said, &mark) != DFS_OK)
-        fail_listing (core, worker, store);
+    memcpy (report.store, store->store.id, sizeof report.store);
+    if (facts->apply (facts->arg, &report, &mark) != DFS_OK)
+        fail_inventory (core, worker, store);
 }
 
 /* --- for later --- */
 
 bool changes_pending (const core_t *core)
 {
-    return !list_empty (&core->changes->later);
+    return !list_empty (&core->changes->deferred);
 }
 
-static void wait_in_turn (core_t *core, worker_t *worker, const event_changes_t *said)
+static void defer (core_t *core, worker_t *worker, const event_changes_t *report)
 {
-    waiting_t *waiting =
-        memory_zalloc (sizeof *waiting + said->n * sizeof waiting->items[0]);
+    deferred_report_t *item =
+        memory_zalloc (sizeof *item + report->n * sizeof item->items[0]);
 
-    waiting->said = *said;
-    if (said->n > 0)
-        memcpy (waiting->items, said->items, said->n * sizeof *said->items);
-    waiting->said.items = waiting->items;
-    list_push (&core->changes->later, &waiting->node);
-    core->changes->pages += said->inventory;
-    worker->later++;
+    item->report = *report;
+    if (report->n > 0)
+        memcpy (item->items, report->items, report->n * sizeof *report->items);
+    item->report.items = item->items;
+    list_push (&core->changes->deferred, &item->node);
+    core->changes->pages += report->inventory;
+    worker->deferred++;
 }
 
 void changes_idle (core_t *core, const event_t *event)
 {
-    list_t *later = &core->changes->later;
+    list_t *deferred = &core->changes->deferred;
 
     (void)event;
     /* And what comes behind it, if that is no page: a worker that has listed all it has
      * is up to date soon. */
-    for (int i = 0; i < LATER_MOST && !list_empty (later); i++) {
-        waiting_t *waiting = LIST_OF (later->next, waiting_t, node);
-        worker_t *worker = members_find (core, waiting->said.worker);
+    for (int i = 0; i < IDLE_BATCH && !list_empty (deferred); i++) {
+        deferred_report_t *item = LIST_OF (deferred->next, deferred_report_t, node);
+        worker_t *worker = members_find (core, item->report.worker);
         store_state_t *store = NULL;
 
-        if (waiting->said.inventory && i > 0)
+        if (item->report.inventory && i > 0)
             return;
-        if (worker && worker->conn == waiting->said.conn)
-            store =
-                worker_store (worker, waiting->said.store, waiting->said.incarnation);
-        take_out (core, waiting);
+        if (worker && worker->conn == item->report.conn)
+            store = worker_store (worker, item->report.store, item->report.incarnation);
+        dequeue (core, item);
         if (store)
-            apply (core, worker, store, &waiting->said);
-        free (waiting);
+            apply (core, worker, store, &item->report);
+        free (item);
     }
 }
 
 void changes_discard (core_t *core, const worker_t *worker)
 {
-    if (worker->later > 0)
-        LIST_EACH (waiting_t, waiting, &core->changes->later, node)
-            if (waiting->said.worker == worker->member.id)
-                free (take_out (core, waiting));
+    if (worker->deferred > 0)
+        LIST_EACH (deferred_report_t, item, &core->changes->deferred, node)
+            if (item->report.worker == worker->member.id)
+                free (dequeue (core, item));
 }
 
 /* --- what comes --- */
 
-static void take (core_t *core, worker_t *worker, store_state_t *store,
-                  const event_changes_t *changes, size_t skip)
+static void accept_report (core_t *core, worker_t *worker, store_state_t *store,
+                           const event_changes_t *changes, size_t skip)
 {
-    event_changes_t said = *changes;
+    event_changes_t report = *changes;
 
-    said.first_seq += skip;
-    said.items += skip;
-    said.n -= skip;
-    said.inventory_end &= said.inventory;
-    if (said.inventory) {
-        said.inventory_begin = store->pages++ == 0;
+    report.first_seq += skip;
+    report.items += skip;
+    report.n -= skip;
+    report.inventory_end &= report.inventory;
+    if (report.inventory) {
+        report.inventory_begin = store->pages++ == 0;
         store->inventory = store->listing = true;
     }
-    if (said.inventory_end) {
+    if (report.inventory_end) {
         store->sent = changes->first_seq;
         store->listing = false;
         store->pages = 0;
-    } else if (!said.inventory)
+    } else if (!report.inventory)
         store->sent = changes->first_seq + changes->n - 1;
-    if (said.inventory || worker->later > 0)
-        wait_in_turn (core, worker, &said);
+    if (report.inventory || worker->deferred > 0)
+        defer (core, worker, &report);
     else
-        apply (core, worker, store, &said);
+        apply (core, worker, store, &report);
 }
 
 /* A page of a listing; false when it is none to be stored. */
-static bool take_page (core_t *core, worker_t *worker, store_state_t *store,
-                       const event_changes_t *changes)
+static bool accept_page (core_t *core, worker_t *worker, store_state_t *store,
+                         const event_changes_t *changes)
 {
     uint64_t page = changes->counted         ? changes->page
                     : changes->inventory_end ? store->pages
@@ -265,17 +264,17 @@ static bool take_page (core_t *core, worker_t *worker, store_state_t *store,
     if (page == 0 && store->pages > 0)
         store->pages = 0; /* the worker begins anew */
     if (page != store->pages) {
-        fail_listing (core, worker, store);
+        fail_inventory (core, worker, store);
         return false;
     }
     if (changes->counted && changes->n == 0 && !changes->inventory_end) {
-        give_pages (core, worker, store);
+        grant_pages (core, worker, store);
         return false;
     }
     if (page == 0) {
-        store->counted = changes->counted;
+        store->numbered = changes->counted;
         store->stored = 0;
-        store->given = CHANGES_INITIAL_PAGES;
+        store->page_limit = CHANGES_INITIAL_PAGES;
     }
     return true;
 }
@@ -299,7 +298,7 @@ void changes_event (core_t *core, const event_t *event)
         return;
     if (changes->unreadable) {
         if (changes->inventory)
-            fail_listing (core, worker, store);
+            fail_inventory (core, worker, store);
         else
             count_gap (core, worker, store);
         return;
@@ -313,7 +312,7 @@ void changes_event (core_t *core, const event_t *event)
         if (store->listing)
             return;
         if (changes->first_seq > store->sent + 1) {
-            gap (core, worker, store);
+            handle_gap (core, worker, store);
             return;
         }
         skip = store->sent + 1 - changes->first_seq;
@@ -323,9 +322,9 @@ void changes_event (core_t *core, const event_t *event)
                 acknowledge (core, worker, store);
             return;
         }
-    } else if (!take_page (core, worker, store, changes)) {
+    } else if (!accept_page (core, worker, store, changes)) {
         return;
     }
     store->gap_since = 0;
-    take (core, worker, store, changes, skip);
+    accept_report (core, worker, store, changes, skip);
 }

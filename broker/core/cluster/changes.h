@@ -7,7 +7,8 @@
 
 #include "broker/core/cluster/members.h"
 
-#define CHANGES_INITIAL_PAGES 1 /* pages of a listing that are taken before one is stored */
+#define CHANGES_INITIAL_PAGES                                                          \
+    1 /* pages of a listing that are taken before one is stored */
 
 extern const core_part_t changes_part;
 /* Storage knows nothing of STORE: it starts from nothing. */

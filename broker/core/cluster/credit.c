@@ -3,14 +3,14 @@
 
 #include <assert.h>
 
-#define CREDIT_MOST    (16 * MIB) /* of one chunk */
-#define CREDIT_LEAST   MIB
+#define CREDIT_MAX     (16 * MIB) /* of one chunk */
+#define CREDIT_MIN     MIB
 #define RESERVE_REPAIR (8 * MIB) /* of a window... */
 #define RESERVE_SMALL  (8 * MIB) /* ...and for chunks up to CREDIT_LEAST */
 
 enum credit_class credit_class_of (uint64_t length)
 {
-    return length <= CREDIT_LEAST ? CLASS_SMALL : CLASS_LARGE;
+    return length <= CREDIT_MIN ? CLASS_SMALL : CLASS_LARGE;
 }
 
 uint64_t credit_share (const core_t *core, uint64_t length, size_t active)
@@ -18,10 +18,10 @@ uint64_t credit_share (const core_t *core, uint64_t length, size_t active)
     const core_config_t *config = &core->config;
     uint64_t share = config->ingest_window / (active > 0 ? active : 1);
 
-    if (share > CREDIT_MOST)
-        share = CREDIT_MOST;
-    if (share < CREDIT_LEAST)
-        share = CREDIT_LEAST;
+    if (share > CREDIT_MAX)
+        share = CREDIT_MAX;
+    if (share < CREDIT_MIN)
+        share = CREDIT_MIN;
     return length < share ? length : share;
 }
 
@@ -38,11 +38,11 @@ bool credit_fits (const core_t *core, const worker_t *worker, enum credit_class 
                   uint64_t bytes)
 {
     const core_config_t *config = &core->config;
-    uint64_t kept = class == CLASS_REPAIR ? 0 : RESERVE_REPAIR;
+    uint64_t reserved = class == CLASS_REPAIR ? 0 : RESERVE_REPAIR;
 
     if (class == CLASS_LARGE)
-        kept += RESERVE_SMALL;
-    return worker->granted + bytes + kept <= config->ingest_window;
+        reserved += RESERVE_SMALL;
+    return worker->granted + bytes + reserved <= config->ingest_window;
 }
 
 void credit_acquire (worker_t *worker, uint64_t bytes)

@@ -2,34 +2,35 @@
 /* What others are told of the workers: addresses, the directory, announcements. */
 #include "broker/core/cluster/members_private.h"
 
-#define CALM_AFTER (10 * SEC)
-#define CALM_BEATS 10 /* heartbeats between two announcements without news */
+#define STEADY_AFTER (10 * SEC)
+#define STEADY_BEATS 10 /* heartbeats between two announcements without news */
 
 /* A failure domain is a whole location path. It vanished when every worker in it is
  * dead and the last one died after SINCE, in this term. Called on deaths only. */
-void members_failed_domains (const core_t *core, uint64_t since, size_t *gone, size_t *all)
+void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
+                             size_t *all)
 {
-    enum { QUIET = 1, LATE, ALIVE };
+    enum { DEAD_BEFORE = 1, DEAD_SINCE, ALIVE };
     const members_t *self = core->members;
     map_t *seen = map_new (0); /* by domain: the most that one in it is */
     size_t cursor = 0;
-    uintptr_t is;
+    uintptr_t status;
 
     for (size_t i = 0; i < self->n_all; i++) {
         const worker_t *worker = self->all[i];
         uint32_t depth = worker->path.depth;
         uint64_t domain = depth > 0 ? worker->path.nodes[depth - 1] : 0;
 
-        is = worker->state != WORKER_DEAD                   ? ALIVE
-             : worker->since >= since && !worker->long_dead ? LATE
-                                                            : QUIET;
-        if ((uintptr_t)map_get (seen, domain) < is)
-            map_put (seen, domain, (void *)is);
+        status = worker->state != WORKER_DEAD                   ? ALIVE
+                 : worker->since >= since && !worker->long_dead ? DEAD_SINCE
+                                                                : DEAD_BEFORE;
+        if ((uintptr_t)map_get (seen, domain) < status)
+            map_put (seen, domain, (void *)status);
     }
     *all = map_count (seen);
     *gone = 0;
-    while ((is = (uintptr_t)map_next (seen, &cursor)))
-        *gone += is == LATE;
+    while ((status = (uintptr_t)map_next (seen, &cursor)))
+        *gone += status == DEAD_SINCE;
     map_destroy (&seen, NULL);
 }
 
@@ -38,17 +39,17 @@ uint32_t members_domains (core_t *core, uint32_t level)
     members_t *self = core->members;
 
     if (self->stale)
-        domains_clear (&self->staying);
+        domains_clear (&self->member_domains);
     for (size_t i = 0; self->stale && i < self->n_all; i++)
         if (!self->all[i]->member.draining)
-            domains_count (&self->staying, &self->all[i]->path, 1);
+            domains_count (&self->member_domains, &self->all[i]->path, 1);
     self->stale = false;
-    return self->staying.levels[level];
+    return self->member_domains.levels[level];
 }
 
 uint32_t members_eligible_domains (const core_t *core, uint32_t level)
 {
-    return core->members->taking.levels[level];
+    return core->members->eligible_domains.levels[level];
 }
 
 /* --- telling others --- */
@@ -105,8 +106,8 @@ static void announce_again (core_t *core)
 
     self->announce = true;
     self->directory_changed |= self->states_changed;
-    if (core->now > self->changed_at + CALM_AFTER)
-        interval *= CALM_BEATS;
+    if (core->now > self->changed_at + STEADY_AFTER)
+        interval *= STEADY_BEATS;
     core_alarm (core, TIMER_ANNOUNCE, core->now + interval);
 }
 

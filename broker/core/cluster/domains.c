@@ -5,7 +5,7 @@
 
 #include "common/units.h"
 
-#define DISTANCE_WORTH (4 * MIB) /* of one component */
+#define DISTANCE_COST (4 * MIB) /* of one component */
 
 domain_path_t domains_path (const char *location)
 {
@@ -34,7 +34,7 @@ uint32_t domains_common (const domain_path_t *a, const domain_path_t *b)
 
 uint64_t domains_distance (const domain_path_t *a, const domain_path_t *b)
 {
-    return (DOMAIN_DEPTH - domains_common (a, b)) * DISTANCE_WORTH;
+    return (DOMAIN_DEPTH - domains_common (a, b)) * DISTANCE_COST;
 }
 
 void domains_clear (domains_t *self)

@@ -45,7 +45,7 @@ void eligible_add (core_t *core, worker_t *worker)
     self->eligible[at] = worker;
     self->n_eligible++;
     worker->eligible = true;
-    domains_count (&self->taking, &worker->path, 1);
+    domains_count (&self->eligible_domains, &worker->path, 1);
 }
 
 void eligible_remove (core_t *core, worker_t *worker)
@@ -57,7 +57,7 @@ void eligible_remove (core_t *core, worker_t *worker)
     memmove (self->eligible + at, self->eligible + at + 1,
              (self->n_eligible - at) * sizeof (worker_t *));
     worker->eligible = false;
-    domains_count (&self->taking, &worker->path, -1);
+    domains_count (&self->eligible_domains, &worker->path, -1);
 }
 
 worker_t *const *members_eligible (const core_t *core, size_t *n)
@@ -66,9 +66,9 @@ worker_t *const *members_eligible (const core_t *core, size_t *n)
     return core->members->eligible;
 }
 
-size_t members_eligible_range (const core_t *core, const domain_path_t *path, uint32_t level,
-                    size_t *n)
+size_t members_eligible_range (const core_t *core, const domain_path_t *path,
+                               uint32_t level, size_t *n)
 {
-    *n = domains_size (&core->members->taking, path->nodes[level]);
+    *n = domains_size (&core->members->eligible_domains, path->nodes[level]);
     return position (core->members, path, level + 1, 0);
 }

@@ -28,7 +28,7 @@ void members_close (core_t *core, uint32_t id, uint64_t conn)
     action->u.close.conn = conn;
 }
 
-static void take_address (core_t *core, worker_t *worker, const event_hello_t *hello)
+static void update_address (core_t *core, worker_t *worker, const event_hello_t *hello)
 {
     core_member_t before = worker->member;
 
@@ -53,23 +53,24 @@ static void take_address (core_t *core, worker_t *worker, const event_hello_t *h
 }
 
 /* The stores that HELLO names. How often one was met with gaps goes with it. */
-static void take_stores (core_t *core, worker_t *worker, const event_hello_t *hello)
+static void update_stores (core_t *core, worker_t *worker, const event_hello_t *hello)
 {
     store_state_t stores[CORE_STORES] = {0};
     size_t kept = 0;
 
     for (size_t i = 0; i < hello->n_stores; i++) {
-        const core_store_t *said = &hello->stores[i];
-        const store_state_t *old = worker_store (worker, said->id, said->incarnation);
+        const core_store_t *reported = &hello->stores[i];
+        const store_state_t *old =
+            worker_store (worker, reported->id, reported->incarnation);
 
         kept += old != NULL;
-        stores[i].store = *said;
-        stores[i].goal = said->last_seq;
+        stores[i].store = *reported;
+        stores[i].goal = reported->last_seq;
         stores[i].gaps = old ? old->gaps : 0;
-        stores[i].moved = stores[i].gaps > 0 ? old->moved : core->now;
-        worker->beat.capacity += said->capacity;
-        worker->beat.used += said->used;
-        worker->beat.chunks += said->chunks;
+        stores[i].progress_at = stores[i].gaps > 0 ? old->progress_at : core->now;
+        worker->beat.capacity += reported->capacity;
+        worker->beat.used += reported->used;
+        worker->beat.chunks += reported->chunks;
     }
     /* One that it had at its last hello is not there, or has lost its content. */
     if (kept < worker->n_stores) {
@@ -100,7 +101,7 @@ static void welcome (core_t *core, worker_t *worker)
     for (size_t i = 0; i < worker->n_stores; i++) {
         store_state_t *store = &worker->stores[i];
 
-        marks[i].pages = store->given = CHANGES_INITIAL_PAGES;
+        marks[i].pages = store->page_limit = CHANGES_INITIAL_PAGES;
         store->mark = store->sent = marks[i].seq;
         store->known = true;
         /* The store was set back: what is known is another past, and only a listing
@@ -141,12 +142,12 @@ void members_hello (core_t *core, const event_t *event)
         members_set_state (core, worker, WORKER_SUSPECT);
     worker->conn = hello->conn;
     worker->welcomed = false;
-    take_address (core, worker, hello);
+    update_address (core, worker, hello);
     worker->incarnation = hello->incarnation;
     if (!worker->has_beat)
         memset (&worker->beat, 0, sizeof worker->beat);
     worker->beat.capacity = worker->beat.used = worker->beat.chunks = 0;
-    take_stores (core, worker, hello);
+    update_stores (core, worker, hello);
     worker->heard = core->now;
     worker->has_hello = true;
     worker->synced = false;

@@ -4,18 +4,18 @@
 
 #include "broker/core/cluster/members_private.h"
 
-#define PROBE_EVERY  (200 * MS)
-#define REFUSED_MOST SEC /* who refuses connections for so long is dead */
-#define FLAP_WINDOW  (60 * SEC)
-#define FLAP_FREE    2 /* times in a window that cost nothing */
-#define FLAP_PENALTY (2 * SEC)
-#define FLAP_LONGEST (60 * SEC)
-#define AWAY_MOST    (60 * SEC) /* a worker that stopped in order is waited for */
+#define PROBE_EVERY      (200 * MS)
+#define REFUSED_TIMEOUT  SEC /* who refuses connections for so long is dead */
+#define FLAP_WINDOW      (60 * SEC)
+#define FLAP_FREE        2 /* times in a window that cost nothing */
+#define FLAP_PENALTY     (2 * SEC)
+#define FLAP_PENALTY_MAX (60 * SEC)
+#define RESTART_WAIT_MAX (60 * SEC) /* a worker that stopped in order is waited for */
 
 /* --- states --- */
 
 /* Until then the silence of WORKER changes nothing. */
-static uint64_t silent_at (const core_t *core, const worker_t *worker)
+static uint64_t timeout_at (const core_t *core, const worker_t *worker)
 {
     const core_config_t *config = &core->config;
     uint64_t interval =
@@ -40,9 +40,9 @@ static bool wants_probe (const worker_t *worker)
 }
 
 /* When WORKER has to be looked at next. */
-static uint64_t next_look (const core_t *core, const worker_t *worker)
+static uint64_t next_check (const core_t *core, const worker_t *worker)
 {
-    uint64_t next = silent_at (core, worker);
+    uint64_t next = timeout_at (core, worker);
 
     if (worker_live (worker) && worker->damped_until > core->now &&
         worker->damped_until < next)
@@ -63,7 +63,7 @@ static uint64_t next_round (core_t *core)
     self->round_at = UINT64_MAX;
     for (size_t i = 0; i < self->n_all; i++) {
         uint64_t next =
-            worker_live (self->all[i]) ? next_look (core, self->all[i]) : UINT64_MAX;
+            worker_live (self->all[i]) ? next_check (core, self->all[i]) : UINT64_MAX;
 
         if (next > core->now && next < self->round_at)
             self->round_at = next;
@@ -73,7 +73,7 @@ static uint64_t next_round (core_t *core)
 
 void members_set_timer (core_t *core, worker_t *worker)
 {
-    uint64_t next = next_look (core, worker);
+    uint64_t next = next_check (core, worker);
 
     if (next == UINT64_MAX)
         return;
@@ -90,7 +90,7 @@ void members_set_timer (core_t *core, worker_t *worker)
 
 /* One that dies without a word is a reason to copy at once, also what the others have.
  */
-static void await_nobody (members_t *self)
+static void clear_restart_deadlines (members_t *self)
 {
     for (size_t i = 0; i < self->n_all; i++)
         self->all[i]->restart_deadline = 0;
@@ -102,7 +102,8 @@ uint64_t members_restart_deadline (const core_t *core)
     uint64_t until = 0;
 
     for (size_t i = 0; i < self->n_all; i++)
-        if (self->all[i]->state == WORKER_DEAD && self->all[i]->restart_deadline > until)
+        if (self->all[i]->state == WORKER_DEAD &&
+            self->all[i]->restart_deadline > until)
             until = self->all[i]->restart_deadline;
     return until > core->now ? until : 0;
 }
@@ -129,7 +130,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
     if (before == WORKER_DEAD || state == WORKER_DEAD)
         self->announce = true;
     if (state == WORKER_DEAD && worker->restart_deadline <= core->now)
-        await_nobody (self);
+        clear_restart_deadlines (self);
     core_log (core, state == WORKER_DEAD ? LOG_WARN : LOG_INFO, "worker_state",
               "node=%s state=%s before=%s", worker->member.name,
               worker_state_name (state), worker_state_name (before));
@@ -148,7 +149,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
                                                  : worker->flaps - FLAP_FREE - 1);
 
             worker->damped_until =
-                core->now + (wait < FLAP_LONGEST ? wait : FLAP_LONGEST);
+                core->now + (wait < FLAP_PENALTY_MAX ? wait : FLAP_PENALTY_MAX);
             core_log (core, LOG_WARN, "worker_flaps", "node=%s times=%u",
                       worker->member.name, worker->flaps);
         }
@@ -170,7 +171,7 @@ void members_send_probe (core_t *core, worker_t *worker)
     action->u.probe.host =
         actions_dup (core->out, member->host, strlen (member->host) + 1);
     action->u.probe.port = member->port;
-    action->u.probe.timeout_ns = REFUSED_MOST / 2;
+    action->u.probe.timeout_ns = REFUSED_TIMEOUT / 2;
 }
 
 void members_timer (core_t *core, uint64_t id)
@@ -182,7 +183,7 @@ void members_timer (core_t *core, uint64_t id)
     worker->timer = 0;
     if (members_update_eligible (core, worker))
         members_notify (core, worker, worker->state);
-    if (core->now >= silent_at (core, worker))
+    if (core->now >= timeout_at (core, worker))
         members_set_state (core, worker,
                            worker_live (worker) ? WORKER_SUSPECT : WORKER_DEAD);
     else if (wants_probe (worker) && core->now >= worker->probe_next)
@@ -228,14 +229,15 @@ void members_probe (core_t *core, const event_t *event)
     else if (worker->refused_since == 0)
         /* A connection that closed counts as the first refusal. */
         worker->refused_since = worker->since;
-    if (worker->refused_since > 0 && core->now >= worker->refused_since + REFUSED_MOST)
+    if (worker->refused_since > 0 &&
+        core->now >= worker->refused_since + REFUSED_TIMEOUT)
         members_set_state (core, worker, WORKER_DEAD);
     else
         members_set_timer (core, worker);
 }
 
 /* A sign of life: brings back who is welcome on a connection that stands. */
-static void heard (core_t *core, worker_t *worker)
+static void mark_seen (core_t *core, worker_t *worker)
 {
     worker->heard = core->now;
     if (worker->flaps > 0 && core->now > worker->flap_at + FLAP_WINDOW) {
@@ -256,7 +258,7 @@ void members_seen (core_t *core, uint32_t id)
     worker_t *worker = members_find (core, id);
 
     if (worker)
-        heard (core, worker);
+        mark_seen (core, worker);
 }
 
 void members_heartbeat (core_t *core, const event_t *event)
@@ -278,7 +280,8 @@ void members_heartbeat (core_t *core, const event_t *event)
         worker->beat.interval_ns = core->config.heartbeat_timeout_ns;
     worker->restart_deadline = 0;
     if (beat->away_ns > 0) {
-        uint64_t away = beat->away_ns < AWAY_MOST ? beat->away_ns : AWAY_MOST;
+        uint64_t away =
+            beat->away_ns < RESTART_WAIT_MAX ? beat->away_ns : RESTART_WAIT_MAX;
 
         worker->restart_deadline = core->now + away;
         core_log (core, LOG_INFO, "worker_stops", "node=%s back_within=%llus",
@@ -289,12 +292,13 @@ void members_heartbeat (core_t *core, const event_t *event)
         worker->read_at = core->now;
     worker->ordered = 0;
     for (size_t i = 0; i < beat->n_stores && beat->stores; i++) {
-        const core_store_t *said = &beat->stores[i];
-        store_state_t *store = worker_store (worker, said->id, said->incarnation);
+        const core_store_t *reported = &beat->stores[i];
+        store_state_t *store =
+            worker_store (worker, reported->id, reported->incarnation);
 
-        if (store && store->store.last_seq < said->last_seq)
-            store->store.last_seq = said->last_seq;
+        if (store && store->store.last_seq < reported->last_seq)
+            store->store.last_seq = reported->last_seq;
     }
-    heard (core, worker);
+    mark_seen (core, worker);
     members_set_condition (core, worker, beat->condition);
 }

@@ -7,15 +7,19 @@
 
 #include "broker/core/cluster/members_private.h"
 
-#define SPARE_MIN  (64 * MIB) /* room that a worker must have to get new chunks */
-#define READING    (1 * MIB)  /* a large file's reader asks for more than that ahead */
-#define GAPS_MOST  8
-#define BEHIND_AGO (60 * SEC) /* without anything of it that could be used */
-#define SLOW_MOST  (30 * SEC) /* a disk that takes no writes for longer is not slow */
+#define SPARE_MIN (64 * MIB) /* room that a worker must have to get new chunks */
+#define READ_BACKLOG_MIN                                                               \
+    (1 * MIB) /* a large file's reader asks for more than that ahead */
+#define GAPS_MAX       8
+#define BEHIND_TIMEOUT (60 * SEC) /* without anything of it that could be used */
+#define SLOW_DISK_TIMEOUT                                                              \
+    (30 * SEC) /* a disk that takes no writes for longer is not slow */
 
 void members_notify (core_t *core, worker_t *worker, int before)
 {
-    internal_event_add (core, (internal_event_t){.kind = INTERNAL_WORKER, .worker = worker, .before = before});
+    internal_event_add (core, (internal_event_t){.kind = INTERNAL_WORKER,
+                                                 .worker = worker,
+                                                 .before = before});
 }
 
 static void begin_members (core_t *core)
@@ -29,8 +33,8 @@ static void end_members (core_t *core)
     members_t *self = core->members;
 
     members_free_removed (self);
-    domains_clear (&self->taking);
-    domains_clear (&self->staying);
+    domains_clear (&self->eligible_domains);
+    domains_clear (&self->member_domains);
     map_destroy (&self->by_id, free);
     free (self->all);
     free (self->eligible);
@@ -144,7 +148,7 @@ bool worker_behind (const core_t *core, const worker_t *worker)
     for (size_t i = 0; i < worker->n_stores; i++) {
         const store_state_t *store = &worker->stores[i];
 
-        if (store->gaps >= GAPS_MOST || core->now > store->moved + BEHIND_AGO)
+        if (store->gaps >= GAPS_MAX || core->now > store->progress_at + BEHIND_TIMEOUT)
             return true;
     }
     return false;
@@ -175,7 +179,7 @@ uint64_t worker_read_backlog (const worker_t *worker)
 
 bool worker_serving_reads (const worker_t *worker)
 {
-    return worker_read_backlog (worker) >= READING;
+    return worker_read_backlog (worker) >= READ_BACKLOG_MIN;
 }
 
 worker_t *const *members_all (const core_t *core, size_t *n)
@@ -225,17 +229,17 @@ bool members_end_damping (core_t *core)
 uint64_t members_slow_disk_deadline (const core_t *core)
 {
     const members_t *self = core->members;
-    uint64_t soon = 0;
+    uint64_t earliest = 0;
 
     for (size_t i = 0; i < self->n_all; i++) {
         const worker_t *worker = self->all[i];
-        uint64_t until = worker->condition_since + SLOW_MOST;
+        uint64_t until = worker->condition_since + SLOW_DISK_TIMEOUT;
 
         if (worker->state == WORKER_UP && worker->condition == CONDITION_READ_ONLY &&
-            core->now < until && (soon == 0 || until < soon))
-            soon = until;
+            core->now < until && (earliest == 0 || until < earliest))
+            earliest = until;
     }
-    return soon;
+    return earliest;
 }
 
 size_t members_draining (const core_t *core)
@@ -254,15 +258,15 @@ static bool has_space (const worker_t *worker)
     return worker->beat.capacity > worker->beat.used + spare;
 }
 
-static bool has_room (const worker_t *worker)
+static bool is_not_full (const worker_t *worker)
 {
     return worker->condition != CONDITION_FULL && has_space (worker);
 }
 
-static bool takes_new (const core_t *core, const worker_t *worker)
+static bool is_eligible (const core_t *core, const worker_t *worker)
 {
     return worker->state == WORKER_UP && worker->condition == CONDITION_OK &&
-           core->now >= worker->damped_until && has_room (worker);
+           core->now >= worker->damped_until && is_not_full (worker);
 }
 
 uint32_t members_full (const core_t *core)
@@ -272,14 +276,14 @@ uint32_t members_full (const core_t *core)
 
     for (size_t i = 0; i < self->n_all; i++)
         n += self->all[i]->state == WORKER_UP && self->all[i]->beat.capacity > 0 &&
-             !has_room (self->all[i]);
+             !is_not_full (self->all[i]);
     return n;
 }
 
 bool members_update_eligible (core_t *core, worker_t *worker)
 {
     members_t *self = core->members;
-    bool should = takes_new (core, worker);
+    bool should = is_eligible (core, worker);
     bool damped = worker->state == WORKER_UP && core->now < worker->damped_until;
 
     self->n_damped += damped;
@@ -296,13 +300,13 @@ bool members_update_eligible (core_t *core, worker_t *worker)
 
 void members_set_location (core_t *core, worker_t *worker)
 {
-    bool takes = worker->eligible;
+    bool was_eligible = worker->eligible;
 
     core->members->stale = true;
-    if (takes)
+    if (was_eligible)
         eligible_remove (core, worker);
     worker->path = domains_path (worker->member.location);
-    if (takes)
+    if (was_eligible)
         eligible_add (core, worker);
 }
 

@@ -16,15 +16,16 @@ typedef struct store_state {
     uint64_t mark;      /* applied by storage */
     uint64_t gap_since; /* a hole was met then and asked for; 0 none */
     uint32_t gaps;      /* in a row: nothing was applied in between */
-    uint64_t moved;     /* when something of it was applied last, or it was asked for */
-    bool inventory;     /* in the middle of a full listing */
-    bool listing;       /* its last page has not come */
-    bool counted;       /* the pages of its listing are numbered, and given out */
-    uint64_t pages;     /* of its listing that came; 0: none has begun */
-    uint64_t stored;    /* of those, applied */
-    uint64_t given;     /* pages of it that may be sent */
-    bool broken;        /* nothing more is taken on this connection */
-    bool known;         /* storage said how far it is */
+    uint64_t
+        progress_at; /* when something of it was applied last, or it was asked for */
+    bool inventory;  /* in the middle of a full listing */
+    bool listing;    /* its last page has not come */
+    bool numbered;   /* the pages of its listing are numbered, and given out */
+    uint64_t pages;  /* of its listing that came; 0: none has begun */
+    uint64_t stored; /* of those, applied */
+    uint64_t page_limit; /* pages of it that may be sent */
+    bool broken;         /* nothing more is taken on this connection */
+    bool known;          /* storage said how far it is */
 } store_state_t;
 
 typedef struct worker {
@@ -38,7 +39,8 @@ typedef struct worker {
     uint64_t incarnation; /* of its process */
     uint64_t heard;       /* 0 never */
     uint64_t since;       /* of its state */
-    uint64_t restart_deadline;     /* it stopped in order and is expected until then; 0: no */
+    uint64_t
+        restart_deadline; /* it stopped in order and is expected until then; 0: no */
     uint64_t timer;       /* when its timer runs out, 0 none is set */
     uint64_t probe;       /* in the air, 0 none */
     uint64_t probe_next;
@@ -56,9 +58,9 @@ typedef struct worker {
     bool long_dead;      /* it was dead already when this term began */
     bool located;        /* its hello said where it stands */
     bool synced;         /* what it had at its hello has come: its copies are known */
-    size_t later;        /* things that it said and that wait (changes.c) */
-    bool eligible;      /* new chunks: it is one of members_eligible */
-    uint64_t last_reply;   /* the answer to a Place that names it already */
+    size_t deferred;     /* things that it said and that wait (changes.c) */
+    bool eligible;       /* new chunks: it is one of members_eligible */
+    uint64_t last_reply; /* the answer to a Place that names it already */
     bool unswept;        /* its copies are to be looked at (sweep.c) */
     bool drain_scanned;  /* draining: all its chunks were looked at since it began */
     uint64_t leaving;    /* of those, chunks that are to be copied elsewhere */
@@ -74,8 +76,8 @@ typedef struct worker {
         int state;
         bool synced;
         bool eligible; /* new chunks */
-    } repair_view;         /* when it was told of a change last */
-    uint64_t read_at;   /* clients were seen to read from it in earnest then, 0 never */
+    } repair_view;     /* when it was told of a change last */
+    uint64_t read_at;  /* clients were seen to read from it in earnest then, 0 never */
     uint32_t copying_from;
     uint32_t copying_to;
     uint64_t copying_bytes; /* credit of the orders that it is the target of */
@@ -146,8 +148,8 @@ worker_t *const *members_all (const core_t *core, size_t *n);
 worker_t *const *members_eligible (const core_t *core, size_t *n);
 /* The first of those among them that stand in the same domain of LEVEL as PATH, which
  * is deeper than that; *N of them. */
-size_t members_eligible_range (const core_t *core, const domain_path_t *path, uint32_t level,
-                    size_t *n);
+size_t members_eligible_range (const core_t *core, const domain_path_t *path,
+                               uint32_t level, size_t *n);
 size_t members_in_state (const core_t *core, enum worker_state state);
 size_t members_uncertain (const core_t *core);
 /* One counts as dead for its silence alone: its connection stands. */
@@ -170,6 +172,7 @@ uint32_t members_domains (core_t *core, uint32_t level);
 /* Those in which somebody takes new chunks. */
 uint32_t members_eligible_domains (const core_t *core, uint32_t level);
 /* Failure domains that lost all their workers since SINCE, and all there are. */
-void members_failed_domains (const core_t *core, uint64_t since, size_t *gone, size_t *all);
+void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
+                             size_t *all);
 
 #endif

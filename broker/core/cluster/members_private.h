@@ -12,21 +12,21 @@ typedef struct members {
     worker_t **all;
     size_t n_all;
     size_t cap_all;
-    worker_t *removed;    /* in this step: others let go of them before it ends */
+    worker_t *removed;   /* in this step: others let go of them before it ends */
     worker_t **eligible; /* in order of where they stand (eligible.c) */
     size_t n_eligible;
     size_t cap_eligible;
     size_t in_state[WORKER_REMOVED + 1];
-    size_t n_damped;  /* up, and get nothing new for a while */
+    size_t n_damped;   /* up, and get nothing new for a while */
     size_t n_draining; /* are to be emptied */
     uint64_t directory;
     bool directory_changed; /* an address: sent at once, others send there */
     bool states_changed;    /* only states: sent with the next announcement */
     bool announce;
-    domains_t taking;  /* where those stand that take new chunks... */
-    domains_t staying; /* ...and where those do that are to stay; unless... */
-    bool stale;        /* ...that is to be counted anew */
-    uint64_t round_at; /* when those that are well are looked at next */
+    domains_t eligible_domains; /* where those stand that take new chunks... */
+    domains_t member_domains;   /* ...and where those do that are to stay; unless... */
+    bool stale;                 /* ...that is to be counted anew */
+    uint64_t round_at;          /* when those that are well are looked at next */
     uint64_t announcement;
     uint64_t changed_at; /* a role or a worker's state changed */
 } members_t;

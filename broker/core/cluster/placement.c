@@ -16,18 +16,18 @@ typedef struct best {
 
 static uint64_t weight (const worker_t *worker)
 {
-    uint64_t room = (worker_free_space (worker) >> 20) + 1;
+    uint64_t free_mib = (worker_free_space (worker) >> 20) + 1;
     uint32_t busy = worker->beat.disk_permille < 900 ? worker->beat.disk_permille : 900;
 
-    if (room > 1U << 24)
-        room = 1U << 24;
-    return room * (1000 - busy) / (16 + (worker->granted >> 20)) + 1;
+    if (free_mib > 1U << 24)
+        free_mib = 1U << 24;
+    return free_mib * (1000 - busy) / (16 + (worker->granted >> 20)) + 1;
 }
 
 /* What is worked on: who has a copy, or gets one. One that is gone, or leaves, does not
  * say where the next one goes. */
 typedef struct search {
-    placement_t *ask;
+    placement_t *request;
     const worker_t *near[CORE_REPLICAS + GRANT_TARGETS];
     size_t n_near;
     size_t n_chosen;
@@ -50,7 +50,7 @@ static uint32_t nearness (const search_t *search, const worker_t *worker)
 {
     uint32_t common = 0;
 
-    if (search->ask->anywhere)
+    if (search->request->anywhere)
         return 0;
     for (size_t i = 0; i < search->n_near; i++) {
         uint32_t c = domains_common (&worker->path, &search->near[i]->path);
@@ -61,20 +61,21 @@ static uint32_t nearness (const search_t *search, const worker_t *worker)
     return common;
 }
 
-static bool suits (const search_t *search, const worker_t *worker, bool avoid)
+static bool is_suitable (const search_t *search, const worker_t *worker, bool avoid)
 {
-    placement_t *ask = search->ask;
+    placement_t *request = search->request;
     uint32_t id = worker->member.id;
 
-    if (is_among (id, ask->taken, ask->n_taken) || (ask->only > 0 && id != ask->only))
+    if (is_among (id, request->taken, request->n_taken) ||
+        (request->only > 0 && id != request->only))
         return false;
     for (size_t i = 0; i < search->n_chosen; i++)
-        if (ask->chosen[i] == worker)
+        if (request->chosen[i] == worker)
             return false;
-    if (avoid && is_among (id, ask->avoid, ask->n_avoid))
+    if (avoid && is_among (id, request->avoid, request->n_avoid))
         return false;
-    if (worker_free_space (worker) < ask->length) {
-        ask->full = true;
+    if (worker_free_space (worker) < request->length) {
+        request->full = true;
         return false;
     }
     return true;
@@ -82,16 +83,16 @@ static bool suits (const search_t *search, const worker_t *worker, bool avoid)
 
 /* Looks at WORKER: into BEST when it has credit, else into POOR. */
 static void consider (core_t *core, const search_t *search, worker_t *worker,
-                      best_t *best, best_t *poor)
+                      best_t *best, best_t *no_credit)
 {
-    const placement_t *ask = search->ask;
+    const placement_t *request = search->request;
     uint32_t common = nearness (search, worker);
-    bool rich = credit_fits (core, worker, ask->class, ask->credit) &&
-                (ask->busy_to == 0 || worker->copying_to < ask->busy_to);
-    best_t *side = rich ? best : poor;
+    bool has_credit = credit_fits (core, worker, request->class, request->credit) &&
+                      (request->busy_to == 0 || worker->copying_to < request->busy_to);
+    best_t *side = has_credit ? best : no_credit;
     uint64_t w = weight (worker);
 
-    if (ask->apart > 0 && common >= ask->apart)
+    if (request->apart > 0 && common >= request->apart)
         return;
     if (side->worker && common > side->common)
         return;
@@ -133,7 +134,7 @@ static uint32_t least_common (const core_t *core, const search_t *search, size_t
     uint32_t d = 0;
 
     runs->n = runs->workers = 0;
-    if (search->ask->anywhere)
+    if (search->request->anywhere)
         return 0;
     for (; d < DOMAIN_DEPTH; d++) {
         find_runs (core, search, d, runs);
@@ -160,61 +161,61 @@ static worker_t *draw (core_t *core, worker_t *const *workers, size_t n,
 static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
                              bool *exists)
 {
-    placement_t *ask = search->ask;
+    placement_t *request = search->request;
     size_t n;
     worker_t *const *workers = members_eligible (core, &n);
-    best_t best = {0}, poor = {0};
+    best_t best = {0}, no_credit = {0};
 
     *exists = false;
-    if (n > SCAN_ALL && ask->only == 0) {
+    if (n > SCAN_ALL && request->only == 0) {
         runs_t runs;
         uint32_t least = least_common (core, search, n, &runs);
 
-        if (ask->apart > 0 && least >= ask->apart)
+        if (request->apart > 0 && least >= request->apart)
             return NULL;
         for (size_t i = 0; i < SAMPLE; i++) {
             worker_t *worker = draw (core, workers, n, &runs);
 
-            if (suits (search, worker, avoid))
-                consider (core, search, worker, &best, &poor);
+            if (is_suitable (search, worker, avoid))
+                consider (core, search, worker, &best, &no_credit);
         }
     }
     /* A sample that met nobody does not prove that there is nobody. */
-    if (!best.worker && !poor.worker) {
+    if (!best.worker && !no_credit.worker) {
         for (size_t i = 0; i < n; i++)
-            if (suits (search, workers[i], avoid))
-                consider (core, search, workers[i], &best, &poor);
+            if (is_suitable (search, workers[i], avoid))
+                consider (core, search, workers[i], &best, &no_credit);
     }
-    *exists = best.worker || poor.worker;
-    if (poor.worker && (!best.worker || poor.common < best.common)) {
-        ask->starved = true;
+    *exists = best.worker || no_credit.worker;
+    if (no_credit.worker && (!best.worker || no_credit.common < best.common)) {
+        request->starved = true;
         return NULL;
     }
     return best.worker;
 }
 
-void placement_choose (core_t *core, placement_t *ask)
+void placement_choose (core_t *core, placement_t *request)
 {
-    search_t search = {.ask = ask};
+    search_t search = {.request = request};
 
-    ask->n_chosen = 0;
-    ask->starved = false;
-    ask->full = false;
-    for (size_t i = 0; i < ask->n_taken && search.n_near < CORE_REPLICAS; i++) {
-        const worker_t *worker = members_find (core, ask->taken[i]);
+    request->n_chosen = 0;
+    request->starved = false;
+    request->full = false;
+    for (size_t i = 0; i < request->n_taken && search.n_near < CORE_REPLICAS; i++) {
+        const worker_t *worker = members_find (core, request->taken[i]);
 
         if (worker && worker->state != WORKER_DEAD && !worker_evacuating (worker))
             search.near[search.n_near++] = worker;
     }
-    while (ask->n_chosen < ask->n) {
+    while (request->n_chosen < request->n) {
         bool exists;
         worker_t *worker = choose_one (core, &search, true, &exists);
 
-        if (!exists && ask->n_avoid > 0)
+        if (!exists && request->n_avoid > 0)
             worker = choose_one (core, &search, false, &exists);
         if (!worker)
             break;
-        ask->chosen[ask->n_chosen++] = worker;
+        request->chosen[request->n_chosen++] = worker;
         search.near[search.n_near++] = worker;
         search.n_chosen++;
     }

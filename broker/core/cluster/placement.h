@@ -28,6 +28,6 @@ typedef struct placement {
     size_t n_chosen; /* N or less than N; as many as can be had now */
 } placement_t;
 
-void placement_choose (core_t *core, placement_t *ask);
+void placement_choose (core_t *core, placement_t *request);
 
 #endif

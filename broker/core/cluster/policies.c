@@ -10,19 +10,19 @@ const core_part_t policies_part = {.drop = free};
 void policies_set (core_t *core, const core_policy_t *policy)
 {
     uint32_t id = policy->id;
-    core_policy_t *mine = map_get (core->policies, id);
+    core_policy_t *stored = map_get (core->policies, id);
 
-    if (!mine) {
-        mine = memory_zalloc (sizeof *mine);
-        mine->id = id;
-        map_put (core->policies, id, mine);
+    if (!stored) {
+        stored = memory_zalloc (sizeof *stored);
+        stored->id = id;
+        map_put (core->policies, id, stored);
     }
-    mine->replicas = policy->replicas > 0 ? policy->replicas : 1;
-    if (mine->replicas > REPLICAS_MAX) /* of a log that took more */
-        mine->replicas = REPLICAS_MAX;
-    mine->min_replicas = policy->min_replicas > 0 ? policy->min_replicas : 1;
-    if (mine->min_replicas > mine->replicas)
-        mine->min_replicas = mine->replicas;
+    stored->replicas = policy->replicas > 0 ? policy->replicas : 1;
+    if (stored->replicas > REPLICAS_MAX) /* of a log that took more */
+        stored->replicas = REPLICAS_MAX;
+    stored->min_replicas = policy->min_replicas > 0 ? policy->min_replicas : 1;
+    if (stored->min_replicas > stored->replicas)
+        stored->min_replicas = stored->replicas;
 }
 
 const core_policy_t *policies_find (const core_t *core, uint32_t id)

@@ -6,7 +6,7 @@
 
 #include "broker/core/cluster/credit.h"
 
-#define SESSIONS_MOST 65536U
+#define SESSIONS_MAX 65536U
 
 static void free_session (void *entry)
 {
@@ -30,13 +30,13 @@ void sessions_open (core_t *core, const event_t *event)
     core_session_t *session = sessions_find (core, opened->id);
 
     if (!session) {
-        if (map_count (core->sessions) >= SESSIONS_MOST) {
-            core_log (core, LOG_WARN, "sessions_full", "max=%u", SESSIONS_MOST);
+        if (map_count (core->sessions) >= SESSIONS_MAX) {
+            core_log (core, LOG_WARN, "sessions_full", "max=%u", SESSIONS_MAX);
             return;
         }
         session = memory_zalloc (sizeof *session);
         session->id = opened->id;
-        session->patience = 1;
+        session->timeout_factor = 1;
         map_put (core->sessions, opened->id, session);
     }
     memcpy (session->client_key, opened->client_key, sizeof session->client_key);

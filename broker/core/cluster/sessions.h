@@ -17,14 +17,14 @@ typedef struct core_session {
     list_t ring;       /* in the round of sessions with waiting pins */
     size_t n_waiting;
     size_t n_grants;
-    uint64_t outstanding; /* bytes of credit */
-    uint32_t patience;    /* factor of its grants' deadlines, 1 … 64 */
-    bool busy;            /* counted as active */
+    uint64_t outstanding;    /* bytes of credit */
+    uint32_t timeout_factor; /* factor of its grants' deadlines, 1 … 64 */
+    bool busy;               /* counted as active */
     /* what became of its chunks in this step (grants.c) */
     core_durable_t *durables;
     size_t n_durables;
     size_t cap_durables;
-    list_t told;
+    list_t notify;
     /* reads (route.c): workers that have orders of it */
     uint32_t *readers;
     size_t n_readers;

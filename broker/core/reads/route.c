@@ -47,7 +47,7 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
 }
 
 /* SESSION reads from WORKER, which hears of it when it is gone. */
-static void remember (core_session_t *session, uint32_t worker)
+static void add_reader (core_session_t *session, uint32_t worker)
 {
     if (is_among (worker, session->readers, session->n_readers))
         return;
@@ -60,30 +60,30 @@ void route_order (core_t *core, core_session_t *session,
 {
     for (size_t first = 0; first < n; first++) {
         action_send_t *send;
-        core_send_piece_t *its;
+        core_send_piece_t *batch;
         size_t before = 0;
 
         while (before < first && to[before] != to[first])
             before++;
         if (to[first] == 0 || before < first)
             continue; /* an earlier piece is of the same worker, whose order has it */
-        its = actions_alloc (core->out, (n - first) * sizeof *its);
+        batch = actions_alloc (core->out, (n - first) * sizeof *batch);
         send = &actions_add (core->out, ACTION_SEND_ORDER)->u.send;
         send->worker = to[first];
         send->session = session->id;
         memcpy (send->client_key, session->client_key, sizeof send->client_key);
-        send->pieces = its;
+        send->pieces = batch;
         for (size_t i = first; i < n; i++)
             if (to[i] == to[first])
-                its[send->n++] = pieces[i];
-        remember (session, to[first]);
+                batch[send->n++] = pieces[i];
+        add_reader (session, to[first]);
     }
 }
 
 static void order (core_t *core, core_session_t *session, const event_fetch_t *fetch,
                    const event_extent_t *found)
 {
-    core_fetching_t *answers = actions_alloc (core->out, fetch->n * sizeof *answers);
+    core_fetching_t *replies = actions_alloc (core->out, fetch->n * sizeof *replies);
     core_send_piece_t *pieces = actions_alloc (core->out, fetch->n * sizeof *pieces);
     uint32_t *to = actions_alloc (core->out, fetch->n * sizeof *to);
     action_t *action;
@@ -92,16 +92,16 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
         const event_piece_t *piece = &fetch->pieces[i];
         worker_t *worker;
 
-        answers[i].piece = piece->piece;
-        answers[i].code = found[i].code;
+        replies[i].piece = piece->piece;
+        replies[i].code = found[i].code;
         if (found[i].code != DFS_OK)
             continue;
-        worker = route_pick (core, session, piece, &found[i].chunk, &answers[i].code);
+        worker = route_pick (core, session, piece, &found[i].chunk, &replies[i].code);
         if (!worker)
             continue;
         core->figures.reads++;
         core->figures.reads_hedged += piece->second;
-        answers[i].worker = to[i] = worker->member.id;
+        replies[i].worker = to[i] = worker->member.id;
         pieces[i] = (core_send_piece_t){.piece = piece->piece,
                                         .key = found[i].chunk.key,
                                         .offset = piece->offset,
@@ -112,7 +112,7 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
     action = actions_add (core->out, ACTION_FETCHING);
     action->u.fetching.session = fetch->session;
     action->u.fetching.seq = fetch->seq;
-    action->u.fetching.pieces = answers;
+    action->u.fetching.pieces = replies;
     action->u.fetching.n = fetch->n;
 }
 
@@ -162,11 +162,11 @@ static void cancel (core_t *core, core_session_t *session, const uint64_t *piece
 
 void route_cancel (core_t *core, const event_t *event)
 {
-    const event_cancel_t *ask = &event->u.cancel;
-    core_session_t *session = sessions_find (core, ask->session);
+    const event_cancel_t *request = &event->u.cancel;
+    core_session_t *session = sessions_find (core, request->session);
 
     if (session)
-        cancel (core, session, ask->pieces, ask->n);
+        cancel (core, session, request->pieces, request->n);
 }
 
 void route_session_gone (core_t *core, core_session_t *session)

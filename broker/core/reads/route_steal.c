@@ -44,22 +44,23 @@ void steal_heartbeat (core_t *core, const event_t *event)
 }
 
 /* Tells the client which of the pieces come from somebody else. */
-static void tell (core_t *core, const event_yielded_t *yielded, const uint32_t *to)
+static void notify_client (core_t *core, const event_yielded_t *yielded,
+                           const uint32_t *to)
 {
-    core_fetching_t *answers = actions_alloc (core->out, yielded->n * sizeof *answers);
+    core_fetching_t *replies = actions_alloc (core->out, yielded->n * sizeof *replies);
     size_t n = 0;
     action_t *action;
 
     for (size_t i = 0; i < yielded->n; i++)
         if (to[i] != yielded->worker)
-            answers[n++] =
+            replies[n++] =
                 (core_fetching_t){.piece = yielded->pieces[i].piece, .worker = to[i]};
     core->figures.reads_stolen += n;
     if (n == 0)
         return;
     action = actions_add (core->out, ACTION_FETCHING);
     action->u.fetching.session = yielded->session;
-    action->u.fetching.pieces = answers;
+    action->u.fetching.pieces = replies;
     action->u.fetching.n = n;
 }
 
@@ -93,5 +94,5 @@ void steal_yielded (core_t *core, const event_t *event)
         pieces[i].keep = true;
     }
     route_order (core, session, pieces, to, yielded->n);
-    tell (core, yielded, to);
+    notify_client (core, yielded, to);
 }

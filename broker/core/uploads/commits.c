@@ -4,8 +4,8 @@
 
 /* *COPIES of KEY are durable. DFS_EINVAL: its length is not what the entry says (0: it
  * says nothing). */
-static int count_copies (core_t *core, const copykey_t *key, uint64_t length,
-                         uint32_t *copies)
+static int count_replicas (core_t *core, const copykey_t *key, uint64_t length,
+                           uint32_t *copies)
 {
     const chunk_t *chunk = chunks_find (core, key);
     core_chunk_t found;
@@ -19,31 +19,34 @@ static int count_copies (core_t *core, const copykey_t *key, uint64_t length,
     return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;
 }
 
-void core_commit (core_t *core, core_commit_t *ask)
+void core_commit (core_t *core, core_commit_t *request)
 {
-    const core_policy_t *policy = policies_find (core, ask->policy);
+    const core_policy_t *policy = policies_find (core, request->policy);
 
-    ask->code = !core->leader               ? DFS_ENOTLEADER
-                : ask->n > CORE_COMMIT_KEYS ? DFS_ETOOBIG
-                : !policy                   ? DFS_EINVAL
-                                            : DFS_OK;
-    ask->copies = UINT32_MAX;
-    ask->n_missing = 0;
-    for (size_t i = 0; ask->code == DFS_OK && i < ask->n; i++) {
+    request->code = !core->leader                   ? DFS_ENOTLEADER
+                    : request->n > CORE_COMMIT_KEYS ? DFS_ETOOBIG
+                    : !policy                       ? DFS_EINVAL
+                                                    : DFS_OK;
+    request->copies = UINT32_MAX;
+    request->n_missing = 0;
+    for (size_t i = 0; request->code == DFS_OK && i < request->n; i++) {
         uint32_t copies = 0;
 
-        ask->code = count_copies (core, &ask->keys[i],
-                                  ask->lengths ? ask->lengths[i] : 0, &copies);
-        if (ask->code == DFS_EINVAL && ask->prove) /* that it is there is not told */
-            ask->code = DFS_OK, copies = 0;
+        request->code =
+            count_replicas (core, &request->keys[i],
+                            request->lengths ? request->lengths[i] : 0, &copies);
+        if (request->code == DFS_EINVAL &&
+            request->prove) /* that it is there is not told */
+            request->code = DFS_OK, copies = 0;
         if (!policy_enough (core, policy, copies) ||
-            (ask->prove && !uploads_sent (core, ask->session, &ask->keys[i])))
-            ask->missing[ask->n_missing++] = (uint32_t)i;
-        else if (copies < ask->copies)
-            ask->copies = copies;
+            (request->prove &&
+             !uploads_sent (core, request->session, &request->keys[i])))
+            request->missing[request->n_missing++] = (uint32_t)i;
+        else if (copies < request->copies)
+            request->copies = copies;
     }
-    if (ask->code != DFS_OK)
-        ask->n_missing = 0;
-    else if (ask->n_missing > 0)
-        ask->code = DFS_EMISSING;
+    if (request->code != DFS_OK)
+        request->n_missing = 0;
+    else if (request->n_missing > 0)
+        request->code = DFS_EMISSING;
 }

@@ -7,80 +7,81 @@
 
 #include "broker/core/chunks/repair.h"
 
-#define GRANT_WAIT   (5 * SEC) /* the least, and more by... */
-#define GRANT_RATE   MIB       /* ...bytes a second of the slowest sender */
-#define PATIENCE_MAX 64
-#define EXPIRY_SLACK (30 * SEC)
+#define GRANT_WAIT         (5 * SEC) /* the least, and more by... */
+#define GRANT_RATE         MIB       /* ...bytes a second of the slowest sender */
+#define TIMEOUT_FACTOR_MAX 64
+#define EXPIRY_SLACK       (30 * SEC)
 
 enum slot_state { SLOT_WAITING, SLOT_STORED, SLOT_LOST };
 
 /* One target of a grant; it has credit while it is waited for. */
 typedef struct grant_slot {
     list_t in_worker; /* while the grant lives */
-    struct grant_given *grant;
+    struct active_grant *grant;
     uint32_t worker;
     enum slot_state state;
 } grant_slot_t;
 
-typedef struct grant_given {
+typedef struct active_grant {
     uint64_t id;
     pin_t *pin;
     uint64_t credit;
     uint64_t deadline;
-    uint64_t patience; /* ns that progress buys */
-    uint32_t times;    /* the session's patience when it was given */
+    uint64_t timeout;        /* ns that progress buys */
+    uint32_t timeout_factor; /* the session's patience when it was given */
     uint64_t consumed;
     uint32_t n;
     grant_slot_t slots[];
-} grant_given_t;
+} active_grant_t;
 
 const core_part_t grants_part = {.drop = free};
 
 /* --- giving and taking back --- */
 
 void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
-                  const placement_t *chosen, core_placed_t *answer)
+                   const placement_t *chosen, core_placed_t *reply)
 {
-    grant_given_t *given =
-        memory_zalloc (sizeof *given + chosen->n_chosen * sizeof *given->slots);
-    grant_t *grant = &answer->grant;
+    active_grant_t *active =
+        memory_zalloc (sizeof *active + chosen->n_chosen * sizeof *active->slots);
+    grant_t *grant = &reply->grant;
 
     assert (!pin->grant);
-    given->id = core_id (core);
-    given->pin = pin;
-    given->credit = chosen->credit;
-    given->times = session->patience;
-    given->patience = (GRANT_WAIT + pin->length * SEC / GRANT_RATE) * session->patience;
-    given->deadline = core->now + given->patience;
-    given->n = (uint32_t)chosen->n_chosen;
+    active->id = core_id (core);
+    active->pin = pin;
+    active->credit = chosen->credit;
+    active->timeout_factor = session->timeout_factor;
+    active->timeout =
+        (GRANT_WAIT + pin->length * SEC / GRANT_RATE) * session->timeout_factor;
+    active->deadline = core->now + active->timeout;
+    active->n = (uint32_t)chosen->n_chosen;
     memcpy (grant->client_key, session->client_key, sizeof grant->client_key);
     grant->upload = pin->upload->id;
     grant->key = pin->chunk->key;
     grant->length = pin->length;
     grant->birth = core->log_index;
-    grant->expiry_ns = core->log_time + given->patience + EXPIRY_SLACK;
+    grant->expiry_ns = core->log_time + active->timeout + EXPIRY_SLACK;
     grant->incarnation = core->incarnation;
     grant->term = core->term;
-    grant->n_targets = given->n;
-    for (uint32_t i = 0; i < given->n; i++) {
+    grant->n_targets = active->n;
+    for (uint32_t i = 0; i < active->n; i++) {
         worker_t *worker = chosen->chosen[i];
-        grant_slot_t *slot = &given->slots[i];
+        grant_slot_t *slot = &active->slots[i];
 
-        slot->grant = given;
+        slot->grant = active;
         slot->worker = worker->member.id;
-        credit_acquire (worker, given->credit);
+        credit_acquire (worker, active->credit);
         list_push (&worker->slots, &slot->in_worker);
         grant->targets[i] = slot->worker;
     }
-    answer->credit = given->credit < grant->length ? given->credit : 0;
-    answer->copies = pin->promise;
-    pin->grant = given;
+    reply->credit = active->credit < grant->length ? active->credit : 0;
+    reply->copies = pin->promise;
+    pin->grant = active;
     pin->state = PIN_SENT;
-    session->outstanding += given->credit;
+    session->outstanding += active->credit;
     session->n_grants++;
     place_update_active (core, session);
-    map_put (core->grants, given->id, given);
-    core_timer (core, given->deadline, TIMER_GRANT, given->id);
+    map_put (core->grants, active->id, active);
+    core_timer (core, active->deadline, TIMER_GRANT, active->id);
 }
 
 /* SLOT is waited for no longer. */
@@ -98,37 +99,37 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
 
 void grants_end (core_t *core, pin_t *pin)
 {
-    grant_given_t *given = pin->grant;
+    active_grant_t *active = pin->grant;
     core_session_t *session;
 
-    if (!given)
+    if (!active)
         return;
-    for (uint32_t i = 0; i < given->n; i++) {
-        settle (core, &given->slots[i], SLOT_LOST);
-        list_remove (&given->slots[i].in_worker);
+    for (uint32_t i = 0; i < active->n; i++) {
+        settle (core, &active->slots[i], SLOT_LOST);
+        list_remove (&active->slots[i].in_worker);
     }
     session = sessions_find (core, pin->upload->session);
     if (session) {
-        session->outstanding -= given->credit;
+        session->outstanding -= active->credit;
         session->n_grants--;
         place_update_active (core, session);
         core_ring (core, TIMER_PLACE);
     }
-    map_remove (core->grants, given->id);
-    free (given);
+    map_remove (core->grants, active->id);
+    free (active);
     pin->grant = NULL;
 }
 
 /* --- telling clients --- */
 
-static void tell (core_t *core, const pin_t *pin, uint32_t copies, int code)
+static void notify_client (core_t *core, const pin_t *pin, uint32_t copies, int code)
 {
     core_session_t *session = sessions_find (core, pin->upload->session);
 
     if (!session)
         return;
     if (session->n_durables == 0)
-        list_push (&core->place->told, &session->told);
+        list_push (&core->place->notify, &session->notify);
     ARRAY_ROOM (session->durables, session->cap_durables, session->n_durables);
     session->durables[session->n_durables++] =
         (core_durable_t){.upload = pin->upload->id,
@@ -139,7 +140,7 @@ static void tell (core_t *core, const pin_t *pin, uint32_t copies, int code)
 
 void grants_flush (core_t *core)
 {
-    LIST_EACH (core_session_t, session, &core->place->told, told) {
+    LIST_EACH (core_session_t, session, &core->place->notify, notify) {
         action_durable_t *out = &actions_add (core->out, ACTION_DURABLE)->u.durable;
         size_t size = session->n_durables * sizeof *session->durables;
 
@@ -147,13 +148,13 @@ void grants_flush (core_t *core)
         out->items = actions_dup (core->out, session->durables, size);
         out->n = session->n_durables;
         session->n_durables = 0;
-        list_remove (&session->told);
+        list_remove (&session->notify);
     }
 }
 
 void grants_fail (core_t *core, pin_t *pin, int code)
 {
-    tell (core, pin, 0, code);
+    notify_client (core, pin, 0, code);
     uploads_unpin (core, pin);
 }
 
@@ -161,9 +162,9 @@ static void durable (core_t *core, pin_t *pin, uint32_t copies)
 {
     core_session_t *session = sessions_find (core, pin->upload->session);
 
-    tell (core, pin, copies, DFS_OK);
-    if (session && session->patience > 1)
-        session->patience /= 2;
+    notify_client (core, pin, copies, DFS_OK);
+    if (session && session->timeout_factor > 1)
+        session->timeout_factor /= 2;
     pin->promise = copies;
     uploads_pin_durable (core, pin);
 }
@@ -171,12 +172,13 @@ static void durable (core_t *core, pin_t *pin, uint32_t copies)
 /* --- what has become of it --- */
 
 /* WAITING targets left, after taking note of what is stored. */
-static uint32_t waiting (core_t *core, grant_given_t *given, const core_chunk_t *found)
+static uint32_t waiting (core_t *core, active_grant_t *active,
+                         const core_chunk_t *found)
 {
     uint32_t n = 0;
 
-    for (uint32_t i = 0; i < given->n; i++) {
-        grant_slot_t *slot = &given->slots[i];
+    for (uint32_t i = 0; i < active->n; i++) {
+        grant_slot_t *slot = &active->slots[i];
 
         if (slot->state == SLOT_WAITING &&
             health_has_replica (core, found, FOR_ANY, slot->worker))
@@ -222,7 +224,7 @@ void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found)
 }
 
 /* What cannot be looked up has no copy as far as anybody can tell. */
-static void look_again (core_t *core, pin_t *pin)
+static void recheck (core_t *core, pin_t *pin)
 {
     core_chunk_t found;
 
@@ -232,10 +234,10 @@ static void look_again (core_t *core, pin_t *pin)
 }
 
 /* Target I does not get the chunk, and so nobody behind it in the chain. */
-static void lose (core_t *core, grant_given_t *given, uint32_t i)
+static void lose (core_t *core, active_grant_t *active, uint32_t i)
 {
-    for (; i < given->n; i++)
-        settle (core, &given->slots[i], SLOT_LOST);
+    for (; i < active->n; i++)
+        settle (core, &active->slots[i], SLOT_LOST);
 }
 
 void grants_check_worker (core_t *core, worker_t *worker, bool lost)
@@ -246,35 +248,35 @@ void grants_check_worker (core_t *core, worker_t *worker, bool lost)
     list_move_all (&all, &worker->slots);
     while (!list_empty (&all)) {
         grant_slot_t *slot = LIST_OF (all.next, grant_slot_t, in_worker);
-        grant_given_t *given = slot->grant;
+        active_grant_t *active = slot->grant;
 
         list_remove (&slot->in_worker);
         if (worker->state != WORKER_REMOVED)
             list_push (&worker->slots, &slot->in_worker);
         if (lost)
-            lose (core, given, (uint32_t)(slot - given->slots));
-        look_again (core, given->pin);
+            lose (core, active, (uint32_t)(slot - active->slots));
+        recheck (core, active->pin);
     }
 }
 
 void grants_timer (core_t *core, uint64_t id)
 {
-    grant_given_t *given = map_get (core->grants, id);
+    active_grant_t *active = map_get (core->grants, id);
     core_session_t *session;
 
-    if (!given || PLANTED (BUG_GRANT_EVER))
+    if (!active || PLANTED (BUG_GRANT_EVER))
         return;
-    if (core->now < given->deadline) {
-        core_timer (core, given->deadline, TIMER_GRANT, id);
+    if (core->now < active->deadline) {
+        core_timer (core, active->deadline, TIMER_GRANT, id);
         return;
     }
-    session = sessions_find (core, given->pin->upload->session);
+    session = sessions_find (core, active->pin->upload->session);
     /* Many that ran out together, as all of one worker do, count as one. */
-    if (session && session->patience < PATIENCE_MAX &&
-        given->times >= session->patience)
-        session->patience *= 2;
-    lose (core, given, 0);
-    look_again (core, given->pin);
+    if (session && session->timeout_factor < TIMEOUT_FACTOR_MAX &&
+        active->timeout_factor >= session->timeout_factor)
+        session->timeout_factor *= 2;
+    lose (core, active, 0);
+    recheck (core, active->pin);
 }
 
 void grants_progress (core_t *core, const event_t *event)
@@ -287,7 +289,7 @@ void grants_progress (core_t *core, const event_t *event)
     if (!pin || !pin->grant || progress->consumed <= pin->grant->consumed)
         return;
     pin->grant->consumed = progress->consumed;
-    pin->grant->deadline = core->now + pin->grant->patience;
+    pin->grant->deadline = core->now + pin->grant->timeout;
     pin->upload->touched = core->now;
 }
 
@@ -315,18 +317,18 @@ static bool sender_is_wrong (int code)
 
 static void refused_pin (core_t *core, pin_t *pin, const event_refused_t *event)
 {
-    grant_given_t *given = pin->grant;
+    active_grant_t *active = pin->grant;
 
-    for (uint32_t i = 0; given && i < given->n; i++) {
-        if (given->slots[i].worker != event->worker ||
-            given->slots[i].state != SLOT_WAITING)
+    for (uint32_t i = 0; active && i < active->n; i++) {
+        if (active->slots[i].worker != event->worker ||
+            active->slots[i].state != SLOT_WAITING)
             continue;
         if (i == 0 && sender_is_wrong (event->code)) {
             grants_fail (core, pin, pin->prove ? DFS_EDAMAGED : event->code);
             return;
         }
-        lose (core, given, i);
-        look_again (core, pin);
+        lose (core, active, i);
+        recheck (core, pin);
         return;
     }
 }

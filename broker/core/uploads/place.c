@@ -53,8 +53,8 @@ static void make_dirty (core_t *core, place_request_t *request)
         list_push (&core->place->dirty, &request->dirty);
 }
 
-static core_placed_t *add_answer (core_t *core, place_request_t *request,
-                                  const copykey_t *key)
+static core_placed_t *add_reply (core_t *core, place_request_t *request,
+                                 const copykey_t *key)
 {
     core_placed_t *placed;
 
@@ -68,14 +68,14 @@ static core_placed_t *add_answer (core_t *core, place_request_t *request,
 }
 
 /* The answer for PIN, which waits no longer. */
-static core_placed_t *answer (core_t *core, pin_t *pin)
+static core_placed_t *reply (core_t *core, pin_t *pin)
 {
     place_request_t *request = pin->request;
 
     wait_queue_remove (core, pin);
     pin->request = NULL;
     request->waiting--;
-    return add_answer (core, request, &pin->chunk->key);
+    return add_reply (core, request, &pin->chunk->key);
 }
 
 void place_forget (core_t *core, pin_t *pin)
@@ -90,7 +90,7 @@ void place_forget (core_t *core, pin_t *pin)
 
 static void refuse (core_t *core, pin_t *pin, int code)
 {
-    answer (core, pin)->code = code;
+    reply (core, pin)->code = code;
     uploads_unpin (core, pin);
 }
 
@@ -99,7 +99,7 @@ static void flush_request (core_t *core, place_request_t *request)
     action_t *action = actions_add (core->out, ACTION_PLACED);
     action_placed_t *placed = &action->u.placed;
     core_address_t *workers;
-    uint64_t answer = core_id (core);
+    uint64_t reply_id = core_id (core);
     size_t n = 0, cap = 0;
 
     for (size_t i = 0; i < request->n_ready; i++)
@@ -111,9 +111,9 @@ static void flush_request (core_t *core, place_request_t *request)
         for (uint32_t k = 0; k < grant->n_targets; k++) {
             worker_t *worker = members_find (core, grant->targets[k]);
 
-            if (!worker || worker->last_reply == answer)
+            if (!worker || worker->last_reply == reply_id)
                 continue;
-            worker->last_reply = answer;
+            worker->last_reply = reply_id;
             workers[n++] = (core_address_t){worker->member, worker->state};
         }
     }
@@ -150,7 +150,7 @@ static uint64_t workers_wait (const core_t *core)
 
 static void have (core_t *core, pin_t *pin, uint32_t copies)
 {
-    core_placed_t *placed = answer (core, pin);
+    core_placed_t *placed = reply (core, pin);
 
     placed->have = true;
     placed->copies = copies;
@@ -159,25 +159,25 @@ static void have (core_t *core, pin_t *pin, uint32_t copies)
 }
 
 /* The target nearest to the client comes first: the long way is gone once. */
-static void order_targets (const core_session_t *session, placement_t *ask)
+static void order_targets (const core_session_t *session, placement_t *placement)
 {
     size_t best = 0;
 
-    for (size_t i = 1; i < ask->n_chosen; i++)
-        if (domains_common (&session->path, &ask->chosen[i]->path) >
-            domains_common (&session->path, &ask->chosen[best]->path))
+    for (size_t i = 1; i < placement->n_chosen; i++)
+        if (domains_common (&session->path, &placement->chosen[i]->path) >
+            domains_common (&session->path, &placement->chosen[best]->path))
             best = i;
     if (best > 0) {
-        worker_t *first = ask->chosen[best];
+        worker_t *first = placement->chosen[best];
 
-        ask->chosen[best] = ask->chosen[0];
-        ask->chosen[0] = first;
+        placement->chosen[best] = placement->chosen[0];
+        placement->chosen[0] = first;
     }
 }
 
 /* Those who have it hash what comes, as those who have not: as many targets as ever. */
-static void add_holders (core_t *core, const core_chunk_t *found, placement_t *ask,
-                         uint32_t replicas, uint32_t *live)
+static void add_holders (core_t *core, const core_chunk_t *found,
+                         placement_t *placement, uint32_t replicas, uint32_t *live)
 {
     worker_t *holders[CORE_REPLICAS], *chosen[GRANT_TARGETS];
     uint32_t n_holders = health_replicas (core, found, FOR_HAVE, holders);
@@ -185,16 +185,17 @@ static void add_holders (core_t *core, const core_chunk_t *found, placement_t *a
 
     for (uint32_t i = 0; i < n_holders && n < replicas && n < GRANT_TARGETS; i++)
         chosen[n++] = holders[i];
-    for (size_t i = 0; i < ask->n_chosen && n < replicas && n < GRANT_TARGETS; i++)
-        chosen[n++] = ask->chosen[i];
-    memcpy (ask->chosen, chosen, n * sizeof *chosen);
-    ask->n_chosen = n;
+    for (size_t i = 0; i < placement->n_chosen && n < replicas && n < GRANT_TARGETS;
+         i++)
+        chosen[n++] = placement->chosen[i];
+    memcpy (placement->chosen, chosen, n * sizeof *chosen);
+    placement->n_chosen = n;
     *live = 0;
 }
 
 /* Looked up for each try but while nobody is known to have it: a change of its copies
  * tells. */
-static int look_up (core_t *core, pin_t *pin, core_chunk_t *found)
+static int lookup_replicas (core_t *core, pin_t *pin, core_chunk_t *found)
 {
     int code = DFS_OK;
 
@@ -218,13 +219,13 @@ static bool wait (core_t *core, pin_t *pin, core_session_t *session, bool worker
 bool place_try (core_t *core, pin_t *pin, core_session_t *session)
 {
     const core_policy_t *policy = uploads_policy (core, pin);
-    bool patient = core->now < pin->since + workers_wait (core);
+    bool may_wait = core->now < pin->since + workers_wait (core);
     size_t active = core->uploading + (session->busy ? 0 : 1);
     worker_t *holders[CORE_REPLICAS];
     uint32_t taken[CORE_REPLICAS];
     core_chunk_t found;
     uint32_t live, total;
-    placement_t ask = {
+    placement_t placement = {
         .length = pin->length,
         .credit = credit_share (core, pin->length, active),
         .class = credit_class_of (pin->length),
@@ -232,7 +233,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         .avoid = pin->avoid,
         .n_avoid = pin->n_avoid,
     };
-    int code = look_up (core, pin, &found);
+    int code = lookup_replicas (core, pin, &found);
 
     if (code == DFS_OK && !pin->prove && health_length_differs (&found, pin->length))
         code = DFS_EINVAL;
@@ -246,54 +247,55 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         return true;
     }
     /* What a worker had before it came back is about to be reported. */
-    if (patient && !pin->prove && health_replicas (core, &found, FOR_READ, NULL) > live)
+    if (may_wait && !pin->prove &&
+        health_replicas (core, &found, FOR_READ, NULL) > live)
         return wait (core, pin, session, true);
-    if (pin->look && (live == 0 || pin->prove)) {
+    if (pin->query_only && (live == 0 || pin->prove)) {
         refuse (core, pin, DFS_ENOENT);
         return true;
     }
     if (session->n_grants > 0 &&
-        session->outstanding + ask.credit > credit_session_cap (core, active))
+        session->outstanding + placement.credit > credit_session_cap (core, active))
         return wait (core, pin, session, false);
-    ask.n_taken = health_replicas (core, &found, FOR_ANY, holders);
-    for (size_t i = 0; i < ask.n_taken; i++)
+    placement.n_taken = health_replicas (core, &found, FOR_ANY, holders);
+    for (size_t i = 0; i < placement.n_taken; i++)
         taken[i] = holders[i]->member.id;
-    ask.n = live < policy->replicas ? policy->replicas - live : 0;
-    placement_choose (core, &ask);
-    if (pin->prove && !ask.starved)
-        add_holders (core, &found, &ask, policy->replicas, &live);
-    if (ask.starved)
+    placement.n = live < policy->replicas ? policy->replicas - live : 0;
+    placement_choose (core, &placement);
+    if (pin->prove && !placement.starved)
+        add_holders (core, &found, &placement, policy->replicas, &live);
+    if (placement.starved)
         return wait (core, pin, session, false);
-    total = live + (uint32_t)ask.n_chosen;
+    total = live + (uint32_t)placement.n_chosen;
     if (total < policy->replicas) {
         /* Better a copy on one that comes and goes than none. */
         if (members_end_damping (core))
             return place_try (core, pin, session);
-        if (patient && members_uncertain (core) > 0)
+        if (may_wait && members_uncertain (core) > 0)
             return wait (core, pin, session, true);
         if (!policy_enough (core, policy, total)) {
-            uint64_t soon = members_slow_disk_deadline (core);
+            uint64_t slow_until = members_slow_disk_deadline (core);
 
-            if (patient && members_dead_but_connected (core))
+            if (may_wait && members_dead_but_connected (core))
                 return wait (core, pin, session, true);
-            if (soon > 0) {
-                core_alarm (core, TIMER_PLACE, soon);
+            if (slow_until > 0) {
+                core_alarm (core, TIMER_PLACE, slow_until);
                 return wait (core, pin, session, false);
             }
             /* With room on those that are full there would be enough. */
-            bool full =
-                ask.full || policy_enough (core, policy, total + members_full (core));
+            bool full = placement.full ||
+                        policy_enough (core, policy, total + members_full (core));
             refuse (core, pin, full ? DFS_ENOSPC : DFS_ENOREPLICAS);
             return true;
         }
-        if (ask.n_chosen == 0 && !pin->prove) {
+        if (placement.n_chosen == 0 && !pin->prove) {
             have (core, pin, live);
             return true;
         }
     }
-    order_targets (session, &ask);
+    order_targets (session, &placement);
     pin->promise = total;
-    grants_issue (core, pin, session, &ask, answer (core, pin));
+    grants_issue (core, pin, session, &placement, reply (core, pin));
     return true;
 }
 
@@ -308,7 +310,8 @@ static void try_or_wait (core_t *core, pin_t *pin)
         return;
     }
     /* Those of the same session that came before go first. */
-    if (!pin->look && !list_empty (&session->waiting[credit_class_of (pin->length)]))
+    if (!pin->query_only &&
+        !list_empty (&session->waiting[credit_class_of (pin->length)]))
         wait_queue_add (core, pin, session);
     else
         place_try (core, pin, session);
@@ -323,7 +326,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     pin_t *pin = uploads_find_pin (core, upload, &item->key);
 
     if (item->length == 0 || item->length > CHUNK_MAX) {
-        add_answer (core, request, &item->key)->code = DFS_EINVAL;
+        add_reply (core, request, &item->key)->code = DFS_EINVAL;
         return NULL;
     }
     if (pin && pin->request == request)
@@ -331,10 +334,10 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     if (!pin)
         pin = uploads_pin_new (core, upload, &item->key, item->length);
     if (!pin) {
-        add_answer (core, request, &item->key)->code = DFS_EAGAIN;
+        add_reply (core, request, &item->key)->code = DFS_EAGAIN;
         return NULL;
     }
-    bool shown = pin->proved && pin->state == PIN_DURABLE;
+    bool proved_before = pin->proved && pin->state == PIN_DURABLE;
     /* Asked for again: whatever it was waiting for is void. */
     place_forget (core, pin);
     grants_end (core, pin);
@@ -343,9 +346,9 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     pin->state = PIN_NEW;
     pin->since = core->now;
     pin->nowhere = false;
-    pin->look = event->look;
-    pin->prove = event->prove && !shown;
-    pin->proved = shown;
+    pin->query_only = event->look;
+    pin->prove = event->prove && !proved_before;
+    pin->proved = proved_before;
     memcpy (pin->avoid, item->avoid, sizeof pin->avoid);
     pin->n_avoid = item->n_avoid;
     pin->request = request;
@@ -365,34 +368,34 @@ static void decide (core_t *core, place_request_t *request, const copykey_t *key
 
 void place_event (core_t *core, const event_t *event)
 {
-    const event_place_t *ask = &event->u.place;
-    core_session_t *session = sessions_find (core, ask->session);
+    const event_place_t *place = &event->u.place;
+    core_session_t *session = sessions_find (core, place->session);
     place_request_t *request = memory_zalloc (sizeof *request);
     int code = !core->leader                            ? DFS_ENOTLEADER
                : !session                               ? DFS_ESTALE
-               : ask->n > CORE_PLACE_ITEMS              ? DFS_ETOOBIG
-               : !policies_find (core, ask->policy)     ? DFS_EINVAL
+               : place->n > CORE_PLACE_ITEMS            ? DFS_ETOOBIG
+               : !policies_find (core, place->policy)   ? DFS_EINVAL
                : core->place->requests >= CORE_REQUESTS ? DFS_EAGAIN
                                                         : DFS_OK;
     upload_t *upload;
     copykey_t *keys;
     size_t n = 0;
 
-    request->session = ask->session;
-    request->seq = ask->seq;
-    request->upload = ask->upload;
+    request->session = place->session;
+    request->seq = place->seq;
+    request->upload = place->upload;
     core->place->requests++;
     make_dirty (core, request);
-    for (size_t i = 0; code != DFS_OK && i < ask->n; i++)
-        add_answer (core, request, &ask->items[i].key)->code = code;
+    for (size_t i = 0; code != DFS_OK && i < place->n; i++)
+        add_reply (core, request, &place->items[i].key)->code = code;
     if (code != DFS_OK)
         return;
     list_push (&session->requests, &request->in_session);
-    upload = uploads_get (core, session, ask->upload, ask->policy);
-    keys = actions_alloc (core->out, ask->n * sizeof *keys);
-    for (size_t i = 0; i < ask->n; i++)
-        if (start_item (core, request, upload, &ask->items[i], ask))
-            keys[n++] = ask->items[i].key;
+    upload = uploads_get (core, session, place->upload, place->policy);
+    keys = actions_alloc (core->out, place->n * sizeof *keys);
+    for (size_t i = 0; i < place->n; i++)
+        if (start_item (core, request, upload, &place->items[i], place))
+            keys[n++] = place->items[i].key;
     uploads_release (core, upload);
     for (size_t i = 0; i < n; i++)
         decide (core, request, &keys[i]);

@@ -130,7 +130,8 @@ void uploads_expire (core_t *core)
 
 /* --- pins --- */
 
-pin_t *uploads_find_pin (const core_t *core, const upload_t *upload, const copykey_t *key)
+pin_t *uploads_find_pin (const core_t *core, const upload_t *upload,
+                         const copykey_t *key)
 {
     chunk_t *chunk = chunks_find (core, key);
 
@@ -202,15 +203,16 @@ bool uploads_update_claim (core_t *core, chunk_t *chunk)
 
     chunk->claim = (claim_t){0};
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
-        uint32_t *claim = pin->state == PIN_REPLICATING   ? &chunk->claim.waited
-                          : pin->state == PIN_DURABLE ? &chunk->claim.promised
-                                                      : NULL;
+        uint32_t *claim = pin->state == PIN_REPLICATING ? &chunk->claim.waited
+                          : pin->state == PIN_DURABLE   ? &chunk->claim.promised
+                                                        : NULL;
 
         if (claim && *claim < pin->promise)
             *claim = pin->promise;
     }
     if (chunk->job && chunk->claim.waited < before.waited)
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = chunk->key});
     return chunk->claim.waited > before.waited;
 }
 
@@ -220,15 +222,15 @@ void uploads_proved (core_t *core, const event_t *event)
     for (size_t i = 0; i < changes->n; i++) {
         const core_change_t *change = &changes->items[i];
         chunk_t *chunk = change->upload ? chunks_find (core, &change->key) : NULL;
-        bool news = false;
+        bool changed = false;
 
         if (!chunk || (change->kind != CHANGE_STORED && change->kind != CHANGE_RENEWED))
             continue;
         LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
             if (pin->prove && !pin->proved && pin->upload->id == change->upload)
-                news = pin->proved = true;
+                changed = pin->proved = true;
         }
-        if (news)
+        if (changed)
             uploads_chunk_changed (core, chunk);
     }
 }
@@ -304,7 +306,7 @@ void uploads_session_gone (core_t *core, core_session_t *session)
         list_remove (&upload->owned);
         unpin_all (core, upload, true);
     }
-    list_remove (&session->told);
+    list_remove (&session->notify);
 }
 
 void uploads_chunk_changed (core_t *core, chunk_t *chunk)

@@ -23,8 +23,8 @@ typedef struct upload {
 
 enum pin_state {
     PIN_NEW,
-    PIN_WAITING, /* waits for credit or workers */
-    PIN_SENT,    /* the client has a grant */
+    PIN_WAITING,     /* waits for credit or workers */
+    PIN_SENT,        /* the client has a grant */
     PIN_REPLICATING, /* some copies are durable, the others are made from them */
     PIN_DURABLE,
 };
@@ -38,13 +38,13 @@ typedef struct pin {
     enum pin_state state;
     uint64_t length;               /* as its client says */
     struct place_request *request; /* Place that waits for its answer, NULL none */
-    struct grant_given *grant;     /* PIN_SENT */
+    struct active_grant *grant;    /* PIN_SENT */
     uint32_t promise;              /* copies that make it durable */
     uint64_t since;                /* when it was asked for */
     bool nowhere;                  /* no copy of it was known at the last look */
-    bool look;   /* its client wants to know whether it is there, and no grant */
-    bool prove;  /* what others have stored is no answer for its client... */
-    bool proved; /* ...a worker has hashed what came from there */
+    bool query_only; /* its client wants to know whether it is there, and no grant */
+    bool prove;      /* what others have stored is no answer for its client... */
+    bool proved;     /* ...a worker has hashed what came from there */
     uint32_t avoid[CORE_AVOID];
     uint32_t n_avoid;
 } pin_t;
@@ -58,7 +58,7 @@ typedef struct core_place {
     list_t dirty;    /* of those, with something to send */
     list_t ring;     /* sessions with waiting pins */
     size_t waiting;
-    list_t told; /* sessions that hear of chunks by the end of this step */
+    list_t notify; /* sessions that hear of chunks by the end of this step */
 } core_place_t;
 
 /* --- uploads.c: uploads and pins --- */
@@ -71,7 +71,8 @@ upload_t *uploads_get (core_t *core, core_session_t *session, uint64_t id,
 upload_t *uploads_find (const core_t *core, uint64_t session, uint64_t id);
 /* Frees it when nothing is pinned. */
 void uploads_release (core_t *core, upload_t *upload);
-pin_t *uploads_find_pin (const core_t *core, const upload_t *upload, const copykey_t *key);
+pin_t *uploads_find_pin (const core_t *core, const upload_t *upload,
+                         const copykey_t *key);
 /* A new pin; NULL when there are too many that cannot be forgotten. */
 pin_t *uploads_pin_new (core_t *core, upload_t *upload, const copykey_t *key,
                         uint64_t length);
@@ -107,7 +108,7 @@ extern const core_part_t grants_part; /* those that are out, by id */
 
 /* Gives PIN a grant for the chosen targets and fills the answer. */
 void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
-                  const placement_t *chosen, core_placed_t *answer);
+                   const placement_t *chosen, core_placed_t *reply);
 /* Takes back what PIN has (if it has): credit returns. */
 void grants_end (core_t *core, pin_t *pin);
 /* The copies of PIN's chunk count otherwise, by what FOUND says of it. May free it. */

@@ -4,8 +4,8 @@
 #include "broker/core/uploads/uploads.h"
 
 #define RETRY_FAILURES 8   /* sessions in a row that get nothing end a round */
-#define RETRY_MOST     512 /* answers of one round */
-#define RETRY_LATER    (5 * MS)
+#define RETRY_MAX      512 /* answers of one round */
+#define RETRY_DELAY    (5 * MS)
 
 void place_update_active (core_t *core, core_session_t *session)
 {
@@ -67,7 +67,7 @@ static bool try_session (core_t *core, core_session_t *session)
 void place_retry (core_t *core)
 {
     core_place_t *self = core->place;
-    size_t failures = 0, answers = 0, sessions = 0;
+    size_t failures = 0, replies = 0, sessions = 0;
 
     if (!core_rang (core, TIMER_PLACE))
         return;
@@ -81,16 +81,16 @@ void place_retry (core_t *core)
         list_push (&self->ring, &session->ring);
         if (try_session (core, session)) {
             failures = 0;
-            answers++;
+            replies++;
         } else {
             failures++;
         }
         /* A whole round without success: credit that comes back will wake them. */
         if (failures >= sessions)
             return;
-        if (failures >= RETRY_FAILURES || answers >= RETRY_MOST) {
+        if (failures >= RETRY_FAILURES || replies >= RETRY_MAX) {
             core_alarm (core, TIMER_PLACE,
-                        core->now + (answers >= RETRY_MOST ? 1 : RETRY_LATER));
+                        core->now + (replies >= RETRY_MAX ? 1 : RETRY_DELAY));
             return;
         }
     }
