@@ -4,29 +4,29 @@
 #include "client/mount/handlers/lock_waiters.h"
 #include "common/units.h"
 
-#define AGAIN (5 * SEC)
+#define RETRY_DELAY (5 * SEC)
 
-static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
+static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
     const mount_t *mount = arg;
 
-    name_cache_apply_changes (mount->known, inodes, n, live);
+    name_cache_apply_changes (mount->name_cache, inodes, n, live);
     lock_waiters_set_live (mount->waiters, live);
     lock_waiters_wake (mount->waiters, inodes, n);
     return 0;
 }
 
 /* Subscribes again after an error, unless the cluster is too old to report changes. */
-static uint64_t watch (void *arg)
+static uint64_t subscribe (void *arg)
 {
     mount_t *mount = arg;
-    int rc = dfs_watch (mount->dfs, changed, mount, NULL);
+    int rc = dfs_watch (mount->dfs, on_changes, mount, NULL);
 
-    changed (NULL, 0, false, mount);
-    return rc == DFS_EVERSION ? PERIODIC_TASK_SLEEP : AGAIN;
+    on_changes (NULL, 0, false, mount);
+    return rc == DFS_EVERSION ? PERIODIC_TASK_SLEEP : RETRY_DELAY;
 }
 
 periodic_task_t *change_feed_start (mount_t *mount)
 {
-    return periodic_task_new (mount->dfs, watch, mount);
+    return periodic_task_new (mount->dfs, subscribe, mount);
 }

@@ -11,16 +11,16 @@
 /* The kernel's first message says what it can do, and it sends no other before that is
  * answered. */
 static atomic_uint offered;
-static atomic_bool answered;
+static atomic_bool replied;
 
-static ssize_t take (int fd, void *buf, size_t size, void *arg)
+static ssize_t read_request (int fd, void *buf, size_t size, void *arg)
 {
-    const size_t least =
+    const size_t min_size =
         sizeof (struct fuse_in_header) + offsetof (struct fuse_init_in, flags2);
     ssize_t n = read (fd, buf, size);
 
     (void)arg;
-    if (!answered && n >= (ssize_t)least) {
+    if (!replied && n >= (ssize_t)min_size) {
         const struct fuse_in_header *header = buf;
         const struct fuse_init_in *init = (const void *)(header + 1);
         offered = header->opcode == FUSE_INIT ? init->flags & WANTED : 0;
@@ -28,21 +28,21 @@ static ssize_t take (int fd, void *buf, size_t size, void *arg)
     return n;
 }
 
-static ssize_t answer (int fd, struct iovec *parts, int n, void *arg)
+static ssize_t write_reply (int fd, struct iovec *parts, int n, void *arg)
 {
     (void)arg;
-    if (!answered && offered && n == 2 &&
+    if (!replied && offered && n == 2 &&
         parts[1].iov_len >= FUSE_COMPAT_22_INIT_OUT_SIZE) {
         struct fuse_init_out *init = parts[1].iov_base;
         init->flags |= offered;
     }
-    answered = true;
+    replied = true;
     return writev (fd, parts, n);
 }
 
 int features_negotiate (struct fuse_session *session)
 {
-    static const struct fuse_custom_io io = {.read = take, .writev = answer};
+    static const struct fuse_custom_io io = {.read = read_request, .writev = write_reply};
 
     return fuse_session_custom_io (session, &io, fuse_session_fd (session));
 }

@@ -4,8 +4,8 @@
  * the set-user-ID bit itself (setid.h). Without FUSE_PARALLEL_DIROPS the lookups
  * in one directory wait for each other in the kernel, where no signal can end the wait.
  */
-#ifndef MOUNT_FEATURES_H
-#define MOUNT_FEATURES_H
+#ifndef CLIENT_MOUNT_FEATURES_H
+#define CLIENT_MOUNT_FEATURES_H
 
 #include "client/mount/mount.h"
 

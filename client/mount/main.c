@@ -24,9 +24,9 @@
 
 #define THREADS 64
 
-static int fail_with (const char *what, const dfs_error_t *err)
+static int fail_with (const char *path, const dfs_error_t *err)
 {
-    fprintf (stderr, "dfs-mount: %s%s%s\n", what ? what : "", what ? ": " : "",
+    fprintf (stderr, "dfs-mount: %s%s%s\n", path ? path : "", path ? ": " : "",
              err->text);
     return dfs_error_status (err->code);
 }
@@ -47,10 +47,10 @@ static void write_log (int level, const char *line, void *arg)
 
 /* Forks. The parent waits for the word that all is well, and ends with the child's
  * status otherwise. Returns where to say so; -1: in the foreground. */
-static int to_background (void)
+static int daemonize (void)
 {
     int ends[2];
-    char word;
+    char byte;
     if (pipe (ends) < 0) {
         perror ("dfs-mount: pipe");
         exit (1);
@@ -63,7 +63,7 @@ static int to_background (void)
     if (child > 0) {
         int status = 0;
         close (ends[1]);
-        if (read (ends[0], &word, 1) == 1)
+        if (read (ends[0], &byte, 1) == 1)
             _exit (0);
         waitpid (child, &status, 0);
         _exit (WIFEXITED (status) && WEXITSTATUS (status) ? WEXITSTATUS (status) : 1);
@@ -76,7 +76,7 @@ static int to_background (void)
 /* Tells who waits that the directory is there: systemd, and the parent at FD (-1:
  * none).
  */
-static void is_ready (int fd)
+static void notify_ready (int fd)
 {
     daemon_notify ("READY=1");
     if (fd < 0)
@@ -136,11 +136,11 @@ static int run (mount_t *mount, int ready)
     fuse_loop_cfg_set_max_threads (config, THREADS);
     fuse_loop_cfg_set_idle_threads (config, THREADS);
     mount->waiters = lock_waiters_new (mount);
-    mount->watch = change_feed_start (mount);
-    is_ready (ready);
+    mount->change_feed = change_feed_start (mount);
+    notify_ready (ready);
     rc = fuse_session_loop_mt (mount->session, config) < 0;
     fuse_loop_cfg_destroy (config);
-    periodic_task_destroy (&mount->watch);
+    periodic_task_destroy (&mount->change_feed);
     finish_tasks (mount);
     lock_waiters_destroy (&mount->waiters);
     return rc;
@@ -194,13 +194,13 @@ int main (int argc, char **argv)
     mallopt (M_TRIM_THRESHOLD, 16 * 1024 * 1024);
     mallopt (M_ARENA_MAX, 2);
     /* The library's threads would not outlive a fork. */
-    int ready = options.foreground ? -1 : to_background ();
-    dfs_options_t how = {.config = options.config,
+    int ready = options.foreground ? -1 : daemonize ();
+    dfs_options_t dfs_options = {.config = options.config,
                          .user = options.user,
                          .log = write_log,
                          .log_arg = &options.foreground,
                          .timeout_ms = options.wait_ms};
-    mount_t mount = {.dfs = dfs_open (&how, &err), .cache_ns = options.cache_ns};
+    mount_t mount = {.dfs = dfs_open (&dfs_options, &err), .cache_ns = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);
     dfs_confine (mount.dfs); /* its users are not known elsewhere */
@@ -221,12 +221,12 @@ int main (int argc, char **argv)
     }
     mount.nodes = node_table_new (&attr, mount.cache_ns);
     mount.walk_retry = walk_retry_new ();
-    mount.known = name_cache_new (mount.cache_ns);
-    mount.open_files = open_files_new (mount.dfs, mount.nodes, mount.known);
-    mount.space = statfs_cache_new (mount.dfs);
+    mount.name_cache = name_cache_new (mount.cache_ns);
+    mount.open_files = open_files_new (mount.dfs, mount.nodes, mount.name_cache);
+    mount.statfs_cache = statfs_cache_new (mount.dfs);
     mount.tasks = async_tasks_new (mount.dfs);
     mount.dir_attr_cache = dir_attr_cache_new ();
-    mount.past = history_reader_new (&how);
+    mount.history = history_reader_new (&dfs_options);
     mount.merge = extent_merge_new (mount.dfs, mount.nodes, mount.open_files, options.merge_ns);
     mount.writeback = writeback_start (mount.dfs, mount.open_files);
     if (options.close_behind)
@@ -237,12 +237,12 @@ int main (int argc, char **argv)
     close_behind_destroy (&mount.close_behind);
     periodic_task_destroy (&mount.writeback);
     extent_merge_destroy (&mount.merge);
-    history_reader_destroy (&mount.past);
+    history_reader_destroy (&mount.history);
     dir_attr_cache_destroy (&mount.dir_attr_cache);
-    statfs_cache_destroy (&mount.space);
+    statfs_cache_destroy (&mount.statfs_cache);
     open_files_destroy (&mount.open_files);
     async_tasks_destroy (&mount.tasks);
-    name_cache_destroy (&mount.known);
+    name_cache_destroy (&mount.name_cache);
     walk_retry_destroy (&mount.walk_retry);
     node_table_destroy (&mount.nodes);
     dfs_close (&mount.dfs);

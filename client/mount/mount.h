@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* dfs-mount presents a cluster as a directory of this machine. Many threads serve the
  * kernel's requests at once. doc/design/0041-the-mount.md explains the design. */
-#ifndef MOUNT_H
-#define MOUNT_H
+#ifndef CLIENT_MOUNT_MOUNT_H
+#define CLIENT_MOUNT_MOUNT_H
 
 #define FUSE_USE_VERSION FUSE_MAKE_VERSION (3, 12)
 #include <fuse_lowlevel.h>
@@ -22,15 +22,15 @@
 #include "client/mount/state/open_files.h"
 #include "client/mount/state/walk_retry.h"
 
-typedef struct past history_reader_t;         /* history_reader.h */
-typedef struct waiters lock_waiters_t;   /* lock_waiters.h */
+typedef struct history_reader history_reader_t;         /* history_reader.h */
+typedef struct lock_waiters lock_waiters_t;   /* lock_waiters.h */
 typedef struct watchdog watchdog_t; /* watchdog.h */
 
 /* Since it was mounted; stats.h shows them. */
-typedef struct counters {
+typedef struct mount_counters {
     atomic_ullong requests, ns, failures;
     atomic_ullong read, written; /* bytes */
-    atomic_ullong known;         /* names that were not asked for */
+    atomic_ullong name_cache_hits;         /* names that were not asked for */
 } mount_counters_t;
 
 typedef struct mount {
@@ -40,17 +40,17 @@ typedef struct mount {
     node_table_t *nodes;
     walk_retry_t *walk_retry;
     open_files_t *open_files;
-    statfs_cache_t *space;
+    statfs_cache_t *statfs_cache;
     dir_attr_cache_t *dir_attr_cache;
-    name_cache_t *known;
+    name_cache_t *name_cache;
     mount_counters_t counters;
-    history_reader_t *past;
+    history_reader_t *history;
     close_behind_t *close_behind; /* NULL: close waits */
     extent_merge_t *merge;
     async_tasks_t *tasks;
     lock_waiters_t *waiters;
     watchdog_t *watchdog;
-    periodic_task_t *writeback, *watch;
+    periodic_task_t *writeback, *change_feed;
     readahead_t readahead;
 } mount_t;
 
@@ -58,37 +58,37 @@ typedef struct mount {
 
 /* A request while a thread works on it. A signal that ends the calling program also
  * ends the library call (DFS_ECANCELED, EINTR). */
-typedef struct work {
+typedef struct request {
     fuse_req_t req;
     mount_t *mount;
     node_t *node; /* that the request names */
     pid_t caller;
     pthread_t thread;
-    uint64_t since;              /* monotonic; 0: it has ended */
+    uint64_t started_at;              /* monotonic; 0: it has ended */
     const atomic_bool *canceled; /* if not NULL, this flag ends the work, too */
-    TAILQ_ENTRY (work) link;     /* in the watchdog */
+    TAILQ_ENTRY (request) link;     /* in the watchdog */
     dfs_error_t err;
 } request_t;
 
 /* Begins WORK for REQ, which names the node ID. Exactly one reply follows: by
  * request_reply, or by fuse_reply_… after request_end. */
-void request_begin (request_t *work, fuse_req_t req, fuse_ino_t id);
+void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id);
 /* The same, for a request that ends early if *CANCELED becomes true. */
-void request_begin_cancelable (request_t *work, fuse_req_t req, fuse_ino_t id,
+void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
                             const atomic_bool *canceled);
-void request_end (request_t *work);
+void request_end (request_t *request);
 /* Locks MUTEX, whose holder may be waiting for the cluster. Returns DFS_ECANCELED
  * instead if the request is to end. */
-int request_lock (const request_t *work, pthread_mutex_t *mutex);
+int request_lock (const request_t *request, pthread_mutex_t *mutex);
 /* Returns true if the request is to end, because its caller is dying or it is canceled.
  */
-bool request_is_canceled (const request_t *work);
+bool request_is_canceled (const request_t *request);
 /* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
-void request_reply (request_t *work, int code);
+void request_reply (request_t *request, int code);
 /* Replies ESTALE, which makes the kernel look up the path again: see walk_retry.h. */
-void request_reply_retry (request_t *work, const node_t *node, unsigned paths);
+void request_reply_retry (request_t *request, const node_t *node, unsigned paths);
 /* Replies with ENTRY, whose node has a reference for the kernel. */
-void request_reply_entry (request_t *work, const struct fuse_entry_param *entry);
+void request_reply_entry (request_t *request, const struct fuse_entry_param *entry);
 /* Returns true if the error CODE can be the result of an outdated path. */
 bool is_path_error (int code);
 

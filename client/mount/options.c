@@ -47,9 +47,9 @@ static void usage (void)
     exit (2);
 }
 
-static void wrong (const char *fmt, ...)
+static void usage_error (const char *fmt, ...)
     __attribute__ ((format (printf, 1, 2), noreturn));
-static void wrong (const char *fmt, ...)
+static void usage_error (const char *fmt, ...)
 {
     va_list args;
 
@@ -61,27 +61,27 @@ static void wrong (const char *fmt, ...)
     usage ();
 }
 
-static void read_time (const char *name, const char *text, uint64_t *out)
+static void parse_duration (const char *name, const char *text, uint64_t *out)
 {
     dfs_error_t err;
 
     if (units_parse_duration (text, out, &err) < 0)
-        wrong ("%s=%s: %s", name, text, err.text);
+        usage_error ("%s=%s: %s", name, text, err.text);
 }
 
-static void read_wait (options_t *self, const char *text)
+static void parse_wait (options_t *self, const char *text)
 {
     uint64_t ns = UINT64_MAX;
 
     if (strcmp (text, "forever") != 0)
-        read_time ("wait", text, &ns);
+        parse_duration ("wait", text, &ns);
     if (ns < MS)
-        wrong ("wait=%s: the timeout must be at least 1ms", text);
+        usage_error ("wait=%s: the timeout must be at least 1ms", text);
     self->wait_ms = ns / MS < UINT32_MAX ? (uint32_t)(ns / MS) : UINT32_MAX;
 }
 
 /* What fstab has for mount(8), and what is so anyway. */
-static bool is_for_mount (const char *option)
+static bool is_ignored (const char *option)
 {
     static const char *const names[] = {
         "rw",     "auto",  "noauto", "nofail",   "_netdev", "user", "users",
@@ -94,7 +94,7 @@ static bool is_for_mount (const char *option)
 }
 
 /* OPTION is NAME=VALUE: then *VALUE is that. */
-static bool is (char *option, const char *name, char **value)
+static bool match_option (char *option, const char *name, char **value)
 {
     size_t len = strlen (name);
 
@@ -102,12 +102,12 @@ static bool is (char *option, const char *name, char **value)
     return strncmp (option, name, len) == 0 && option[len] == '=';
 }
 
-static void add_for_fuse (options_t *self, const char *option)
+static void add_fuse_option (options_t *self, const char *option)
 {
     size_t len = strlen (self->fuse);
 
     if (len + strlen (option) + 2 > sizeof self->fuse)
-        wrong ("the mount options are too long");
+        usage_error ("the mount options are too long");
     snprintf (self->fuse + len, sizeof self->fuse - len, ",%s", option);
 }
 
@@ -123,52 +123,52 @@ static void add_defaults (options_t *self, const char *prefix, const char *sourc
         name[n++] = *p;
     }
     name[n] = 0;
-    add_for_fuse (self, name);
-    add_for_fuse (self, "subtype=dfs");
-    add_for_fuse (self, "default_permissions");
+    add_fuse_option (self, name);
+    add_fuse_option (self, "subtype=dfs");
+    add_fuse_option (self, "default_permissions");
     if (geteuid () == 0)
-        add_for_fuse (self, "allow_other");
+        add_fuse_option (self, "allow_other");
 }
 
-static void read_one (options_t *self, char *option)
+static void parse_mount_option (options_t *self, char *option)
 {
     char *value;
 
-    if (is (option, "config", &value))
+    if (match_option (option, "config", &value))
         self->config = value;
-    else if (is (option, "user", &value))
+    else if (match_option (option, "user", &value))
         self->user = value;
-    else if (is (option, "wait", &value))
-        read_wait (self, value);
-    else if (is (option, "cache", &value))
-        read_time ("cache", value, &self->cache_ns);
-    else if (is (option, "merge", &value))
-        read_time ("merge", value, &self->merge_ns);
-    else if (is (option, "close", &value)) {
+    else if (match_option (option, "wait", &value))
+        parse_wait (self, value);
+    else if (match_option (option, "cache", &value))
+        parse_duration ("cache", value, &self->cache_ns);
+    else if (match_option (option, "merge", &value))
+        parse_duration ("merge", value, &self->merge_ns);
+    else if (match_option (option, "close", &value)) {
         self->close_behind = strcmp (value, "behind") == 0;
         if (!self->close_behind && strcmp (value, "wait") != 0)
-            wrong ("close=%s: must be wait or behind", value);
-    } else if (!is_for_mount (option))
-        add_for_fuse (self, option);
+            usage_error ("close=%s: must be wait or behind", value);
+    } else if (!is_ignored (option))
+        add_fuse_option (self, option);
 }
 
 /* What mount(8) adds as it calls its helpers. Returns whether KEY is of that. */
-static bool read_helpers (options_t *self, int key)
+static bool parse_helper_flag (options_t *self, int key)
 {
     if (key == 'f') /* only pretend */
         exit (0);
     if (key == 'r')
-        read_one (self, (char[]){"ro"});
+        parse_mount_option (self, (char[]){"ro"});
     return strchr ("vnswrNt", key) != NULL;
 }
 
-static void read_key (options_t *self, int key)
+static void parse_flag (options_t *self, int key)
 {
     switch (key) {
     case 'o':
-        for (char *rest = optarg, *one; (one = strsep (&rest, ","));)
-            if (*one)
-                read_one (self, one);
+        for (char *rest = optarg, *option; (option = strsep (&rest, ","));)
+            if (*option)
+                parse_mount_option (self, option);
         break;
     case 'c':
         self->config = optarg;
@@ -192,7 +192,7 @@ static void read_key (options_t *self, int key)
 
 void options_parse (options_t *self, int argc, char **argv)
 {
-    static const struct option longs[] = {{"config", required_argument, NULL, 'c'},
+    static const struct option long_options[] = {{"config", required_argument, NULL, 'c'},
                                           {"user", required_argument, NULL, 'u'},
                                           {"foreground", no_argument, NULL, 'f'},
                                           {"help", no_argument, NULL, 'h'},
@@ -204,21 +204,21 @@ void options_parse (options_t *self, int argc, char **argv)
 
     argv[0] = (char[]){"dfs-mount"};
     *self = (options_t){.wait_ms = 120 * 1000, .cache_ns = SEC, .merge_ns = 600 * SEC};
-    while ((key = getopt_long (argc, argv, helper ? "o:fvnswrN:t:" : "c:u:o:fhV", longs,
+    while ((key = getopt_long (argc, argv, helper ? "o:fvnswrN:t:" : "c:u:o:fhV", long_options,
                                NULL)) != -1)
-        if (!helper || !read_helpers (self, key))
-            read_key (self, key);
+        if (!helper || !parse_helper_flag (self, key))
+            parse_flag (self, key);
     if (optind == argc)
-        wrong ("the mount point DIR is missing");
+        usage_error ("the mount point DIR is missing");
     if (argc - optind > 2)
-        wrong ("unexpected argument '%s': give at most one PATH and one DIR",
+        usage_error ("unexpected argument '%s': give at most one PATH and one DIR",
                argv[optind + 2]);
     self->target = argv[argc - 1];
     const char *source = argc - optind == 2 ? argv[optind] : "/";
     bool prefixed = strncmp (source, PREFIX, strlen (PREFIX)) == 0;
     self->source = prefixed ? source + strlen (PREFIX) : source;
     if (self->source[0] != '/')
-        wrong ("%s: a path in the cluster must begin with /", source);
+        usage_error ("%s: a path in the cluster must begin with /", source);
     /* By its source mount -a knows a line of fstab again. */
     add_defaults (self, prefixed || helper ? "" : PREFIX, source);
 }

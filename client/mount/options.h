@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The command line of dfs-mount, which is also mount.dfs, the helper of mount(8). */
-#ifndef MOUNT_OPTIONS_H
-#define MOUNT_OPTIONS_H
+#ifndef CLIENT_MOUNT_OPTIONS_H
+#define CLIENT_MOUNT_OPTIONS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#define KIB "1024" /* the largest request */
+#define READAHEAD_KIB "1024" /* the largest request */
 
 void readahead_init (readahead_t *self, const char *target)
 {
@@ -31,6 +31,6 @@ void readahead_raise (readahead_t *self)
     FILE *file = fopen (path, "we");
     if (!file)
         return;
-    fputs (KIB, file);
+    fputs (READAHEAD_KIB, file);
     fclose (file);
 }

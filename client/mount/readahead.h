@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* How far the kernel reads ahead in files of the mount: 128 KiB unless it is told, and
  * no option of a mount tells it more. Each of its reads is a request. */
-#ifndef MOUNT_READAHEAD_H
-#define MOUNT_READAHEAD_H
+#ifndef CLIENT_MOUNT_READAHEAD_H
+#define CLIENT_MOUNT_READAHEAD_H
 
 #include <stdatomic.h>
 

@@ -6,7 +6,7 @@
 
 #include "common/memory.h"
 
-struct tasks {
+struct async_tasks {
     dfs_t *dfs;
     pthread_mutex_t lock; /* dfs_poll allows one thread at a time */
 };
@@ -53,9 +53,9 @@ static void done (void *arg, int code, const dfs_error_t *err)
 size_t async_tasks_pending (async_tasks_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    size_t left = dfs_poll (self->dfs, 0);
+    size_t pending = dfs_poll (self->dfs, 0);
     pthread_mutex_unlock (&self->lock);
-    return left;
+    return pending;
 }
 
 void async_tasks_start (async_tasks_t *self, async_task_f *function, void *arg)

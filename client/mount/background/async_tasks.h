@@ -6,7 +6,7 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct tasks async_tasks_t;
+typedef struct async_tasks async_tasks_t;
 typedef void (async_task_f) (void *arg);
 
 async_tasks_t *async_tasks_new (dfs_t *dfs);

@@ -8,19 +8,19 @@
 
 #define FILES_MAX 256
 
-typedef struct closed {
+typedef struct pending {
     close_behind_t *close_behind;
     open_file_t *file;
     dfs_op_t *op;
-    struct closed *next;
-} closed_t;
+    struct pending *next;
+} pending_t;
 
 struct close_behind {
     dfs_t *dfs;
     open_files_t *open_files;
-    pthread_mutex_t waits; /* of who waits: all that is not in the list has ended */
+    pthread_mutex_t wait_lock; /* of who waits: all that is not in the list has ended */
     pthread_mutex_t lock;
-    closed_t *first, **last; /* in the order in which they were closed */
+    pending_t *head, **tail; /* in the order in which they were closed */
     size_t n;
     dfs_error_t err; /* the first that nobody was told of; code 0: none */
 };
@@ -31,8 +31,8 @@ close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files)
     assert (self);
     self->dfs = dfs;
     self->open_files = open_files;
-    self->last = &self->first;
-    pthread_mutex_init (&self->waits, NULL);
+    self->tail = &self->head;
+    pthread_mutex_init (&self->wait_lock, NULL);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
@@ -44,12 +44,12 @@ void close_behind_destroy (close_behind_t **self_p)
         return;
     close_behind_sync (self, NULL);
     pthread_mutex_destroy (&self->lock);
-    pthread_mutex_destroy (&self->waits);
+    pthread_mutex_destroy (&self->wait_lock);
     free (self);
     *self_p = NULL;
 }
 
-static void note (close_behind_t *self, const dfs_error_t *err)
+static void record_error (close_behind_t *self, const dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
     if (self->err.code == 0)
@@ -60,53 +60,53 @@ static void note (close_behind_t *self, const dfs_error_t *err)
 /* When this fails, the last close tries once more, and logs what is lost. */
 static int commit (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
-    const closed_t *closed = arg;
+    const pending_t *pending = arg;
     (void)dfs;
-    int rc = open_files_commit (closed->file, err);
+    int rc = open_files_commit (pending->file, err);
     if (rc < 0)
-        note (closed->close_behind, err);
-    open_files_put (closed->close_behind->open_files, closed->file);
+        record_error (pending->close_behind, err);
+    open_files_put (pending->close_behind->open_files, pending->file);
     return rc;
 }
 
 /* Waits for the oldest; false when there is none. */
 static bool wait_one (close_behind_t *self)
 {
-    pthread_mutex_lock (&self->waits);
+    pthread_mutex_lock (&self->wait_lock);
     pthread_mutex_lock (&self->lock);
-    closed_t *closed = self->first;
-    if (closed) {
-        self->first = closed->next;
-        if (!self->first)
-            self->last = &self->first;
+    pending_t *pending = self->head;
+    if (pending) {
+        self->head = pending->next;
+        if (!self->head)
+            self->tail = &self->head;
         self->n--;
     }
     pthread_mutex_unlock (&self->lock);
-    if (closed)
-        dfs_wait (&closed->op, NULL);
-    pthread_mutex_unlock (&self->waits);
-    free (closed);
-    return closed != NULL;
+    if (pending)
+        dfs_wait (&pending->op, NULL);
+    pthread_mutex_unlock (&self->wait_lock);
+    free (pending);
+    return pending != NULL;
 }
 
 void close_behind_add (close_behind_t *self, open_file_t *file)
 {
-    closed_t *closed = calloc (1, sizeof *closed);
+    pending_t *pending = calloc (1, sizeof *pending);
     dfs_error_t err = {0};
 
-    assert (closed);
-    closed->close_behind = self;
-    closed->file = file;
+    assert (pending);
+    pending->close_behind = self;
+    pending->file = file;
     open_files_ref (self->open_files, file);
-    closed->op = dfs_start (self->dfs, commit, closed, NULL, &err);
-    if (!closed->op) {
-        commit (self->dfs, closed, &err);
-        free (closed);
+    pending->op = dfs_start (self->dfs, commit, pending, NULL, &err);
+    if (!pending->op) {
+        commit (self->dfs, pending, &err);
+        free (pending);
         return;
     }
     pthread_mutex_lock (&self->lock);
-    *self->last = closed;
-    self->last = &closed->next;
+    *self->tail = pending;
+    self->tail = &pending->next;
     bool full = ++self->n > FILES_MAX;
     pthread_mutex_unlock (&self->lock);
     if (full)

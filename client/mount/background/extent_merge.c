@@ -11,43 +11,43 @@
 #include "common/map.h"
 #include "common/units.h"
 
-#define PLACES 4096
-#define SMALL  (64 * KIB)
-#define LATEST 6 /* times as long for a file that is written all the time, as a log */
+#define SLOTS 4096
+#define SMALL_WRITE  (64 * KIB)
+#define MAX_DELAY_FACTOR 6 /* times as long for a file that is written all the time, as a log */
 
 /* The latest of the files that share it. */
-typedef struct place {
+typedef struct slot {
     uint64_t inode; /* 0: none */
-    uint64_t at;    /* monotonic: it was written last */
-    uint64_t since; /* … and first, after it was put together */
-} place_t;
+    uint64_t last_write_at;    /* monotonic: it was written last */
+    uint64_t first_write_at; /* … and first, after it was put together */
+} slot_t;
 
-struct merge {
+struct extent_merge {
     dfs_t *dfs;
     node_table_t *nodes;
     open_files_t *open_files;
-    uint64_t after;
-    periodic_task_t *thread;     /* NULL: nothing is put together */
+    uint64_t idle_ns;
+    periodic_task_t *task;     /* NULL: nothing is put together */
     pthread_mutex_t lock; /* of what follows */
-    place_t places[PLACES];
+    slot_t slots[SLOTS];
 };
 
 /* INODE has had pieces for AGE at least. */
-static void note (extent_merge_t *self, uint64_t inode, uint64_t age)
+static void schedule_merge (extent_merge_t *self, uint64_t inode, uint64_t age)
 {
-    place_t *place = &self->places[map_hash (inode) % PLACES];
+    slot_t *slot = &self->slots[map_hash (inode) % SLOTS];
     uint64_t now = clock_mono ();
 
     pthread_mutex_lock (&self->lock);
-    if (place->inode != inode || now - place->since < age)
-        place->since = now - age;
-    place->inode = inode;
-    place->at = now;
+    if (slot->inode != inode || now - slot->first_write_at < age)
+        slot->first_write_at = now - age;
+    slot->inode = inode;
+    slot->last_write_at = now;
     pthread_mutex_unlock (&self->lock);
 }
 
 /* Commits the pieces of INODE that are still in memory. Returns false if it cannot. */
-static bool commit_pieces (extent_merge_t *self, uint64_t inode)
+static bool commit_buffered (extent_merge_t *self, uint64_t inode)
 {
     node_t *node = node_table_find (self->nodes, inode);
     open_file_t *file = node ? open_files_find (self->open_files, node) : NULL;
@@ -62,30 +62,30 @@ static bool commit_pieces (extent_merge_t *self, uint64_t inode)
 
 static void merge_file (extent_merge_t *self, uint64_t inode)
 {
-    bool committed = commit_pieces (self, inode);
+    bool committed = commit_buffered (self, inode);
     dfs_file_t *file =
         dfs_file_open_at (self->dfs, (dfs_at_t){inode, ""}, O_RDWR, NULL, NULL);
 
     if (!file) /* it is gone */
         return;
     if (!committed || dfs_file_merge (file, NULL) == DFS_ECONFLICT)
-        note (self, inode, (LATEST - 1) * self->after); /* it is being written */
+        schedule_merge (self, inode, (MAX_DELAY_FACTOR - 1) * self->idle_ns); /* it is being written */
     dfs_file_close (&file);
 }
 
 /* The next file that is due; 0: none. */
-static uint64_t take_due (extent_merge_t *self)
+static uint64_t pop_due (extent_merge_t *self)
 {
     uint64_t inode = 0;
 
     pthread_mutex_lock (&self->lock);
     uint64_t now = clock_mono ();
-    for (size_t i = 0; i < PLACES && inode == 0; i++) {
-        place_t *place = &self->places[i];
-        if (place->inode != 0 && (now - place->at >= self->after ||
-                                  now - place->since >= LATEST * self->after)) {
-            inode = place->inode;
-            place->inode = 0;
+    for (size_t i = 0; i < SLOTS && inode == 0; i++) {
+        slot_t *slot = &self->slots[i];
+        if (slot->inode != 0 && (now - slot->last_write_at >= self->idle_ns ||
+                                  now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns)) {
+            inode = slot->inode;
+            slot->inode = 0;
         }
     }
     pthread_mutex_unlock (&self->lock);
@@ -95,25 +95,25 @@ static uint64_t take_due (extent_merge_t *self)
 static uint64_t merge_next (void *arg)
 {
     extent_merge_t *self = arg;
-    uint64_t inode = take_due (self);
+    uint64_t inode = pop_due (self);
 
     if (inode == 0)
-        return self->after / 4 + SEC / 10;
+        return self->idle_ns / 4 + SEC / 10;
     merge_file (self, inode);
     return 0;
 }
 
-extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t after)
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t idle_ns)
 {
     extent_merge_t *self = calloc (1, sizeof *self);
     assert (self);
     self->dfs = dfs;
     self->nodes = nodes;
     self->open_files = open_files;
-    self->after = after;
+    self->idle_ns = idle_ns;
     pthread_mutex_init (&self->lock, NULL);
-    if (after > 0)
-        self->thread = periodic_task_new (dfs, merge_next, self);
+    if (idle_ns > 0)
+        self->task = periodic_task_new (dfs, merge_next, self);
     return self;
 }
 
@@ -122,7 +122,7 @@ void extent_merge_destroy (extent_merge_t **self_p)
     extent_merge_t *self = *self_p;
     if (!self)
         return;
-    periodic_task_destroy (&self->thread);
+    periodic_task_destroy (&self->task);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
@@ -130,6 +130,6 @@ void extent_merge_destroy (extent_merge_t **self_p)
 
 void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length)
 {
-    if (self->after > 0 && length < SMALL)
-        note (self, inode, 0);
+    if (self->idle_ns > 0 && length < SMALL_WRITE)
+        schedule_merge (self, inode, 0);
 }

@@ -6,10 +6,10 @@
 
 #include "client/mount/state/open_files.h"
 
-typedef struct merge extent_merge_t;
+typedef struct extent_merge extent_merge_t;
 
 /* AFTER so many ns; 0: never. */
-extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t after);
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t idle_ns);
 /* What is left stays in pieces. */
 void extent_merge_destroy (extent_merge_t **self_p);
 /* LENGTH bytes of INODE were written. */

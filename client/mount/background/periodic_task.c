@@ -7,16 +7,16 @@
 #include "common/memory.h"
 #include "common/thread/thread_pool.h"
 
-struct thread {
+struct periodic_task {
     thread_pool_t *pool;
-    periodic_task_f *turn;
+    periodic_task_f *function;
     void *arg;
 };
 
 static void run_and_reschedule (void *task, void *dfs)
 {
     periodic_task_t *self = task;
-    uint64_t delay_ns = self->turn (self->arg);
+    uint64_t delay_ns = self->function (self->arg);
 
     (void)dfs;
     if (delay_ns != PERIODIC_TASK_SLEEP)
@@ -33,7 +33,7 @@ static void interrupt_call (pthread_t thread, void *dfs)
     dfs_interrupt (dfs, thread);
 }
 
-periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *turn, void *arg)
+periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *function, void *arg)
 {
     periodic_task_t *self = memory_zalloc (sizeof *self);
     const thread_pool_config_t config = {.run = run_and_reschedule,
@@ -43,7 +43,7 @@ periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *turn, void *arg
                                          .discard = skip_run,
                                          .interrupt = interrupt_call};
 
-    self->turn = turn;
+    self->function = function;
     self->arg = arg;
     self->pool = thread_pool_new (&config, NULL);
     if (!self->pool)

@@ -8,14 +8,14 @@
 
 #define PERIODIC_TASK_SLEEP UINT64_MAX
 
-typedef struct thread periodic_task_t;
+typedef struct periodic_task periodic_task_t;
 
 /* Runs the task once. Returns the delay until the next run in nanoseconds, or
  * PERIODIC_TASK_SLEEP to run again only after periodic_task_wake. */
 typedef uint64_t (periodic_task_f) (void *arg);
 
 /* The first run starts at once. */
-periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *turn, void *arg);
+periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *function, void *arg);
 /* Interrupts the task's current call on DFS, and waits for the run to end. */
 void periodic_task_destroy (periodic_task_t **self_p);
 /* Runs the task again as soon as possible. Any thread may call this. */

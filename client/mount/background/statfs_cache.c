@@ -10,21 +10,21 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define FRESH (1 * SEC)
-#define WAIT  (2 * SEC) /* for the cluster's reply */
+#define MAX_AGE (1 * SEC)
+#define REPLY_TIMEOUT  (2 * SEC) /* for the cluster's reply */
 #define SLOTS 64        /* one for each serving thread */
 #define BLOCK 4096
 
 typedef struct slot {
     uint64_t directory;
-    uint64_t asked_at; /* monotonic */
-    bool wanted;       /* the thread has yet to fill it */
-    struct statvfs figures;
+    uint64_t requested_at; /* monotonic */
+    bool pending;       /* the thread has yet to fill it */
+    struct statvfs value;
 } slot_t;
 
-struct space {
+struct statfs_cache {
     dfs_t *dfs;
-    periodic_task_t *thread;
+    periodic_task_t *task;
     pthread_mutex_t lock; /* of what follows */
     pthread_cond_t filled;
     uint64_t busy_since; /* the thread's current request began then; 0: it has none */
@@ -48,17 +48,17 @@ static uint64_t fill_slots (void *arg)
 
     pthread_mutex_lock (&self->lock);
     for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++) {
-        if (!slot->wanted)
+        if (!slot->pending)
             continue;
         self->busy_since = clock_mono ();
         pthread_mutex_unlock (&self->lock);
         int rc = dfs_statfs (self->dfs, (dfs_at_t){slot->directory, ""}, &space, NULL);
         pthread_mutex_lock (&self->lock);
         if (rc == 0) {
-            convert (&space, &slot->figures);
-            self->last = slot->figures;
+            convert (&space, &slot->value);
+            self->last = slot->value;
         }
-        slot->wanted = false;
+        slot->pending = false;
         self->busy_since = 0;
         pthread_cond_broadcast (&self->filled);
     }
@@ -79,7 +79,7 @@ statfs_cache_t *statfs_cache_new (dfs_t *dfs)
     pthread_condattr_setclock (&clock, CLOCK_MONOTONIC);
     pthread_cond_init (&self->filled, &clock);
     pthread_condattr_destroy (&clock);
-    self->thread = periodic_task_new (dfs, fill_slots, self);
+    self->task = periodic_task_new (dfs, fill_slots, self);
     return self;
 }
 
@@ -89,7 +89,7 @@ void statfs_cache_destroy (statfs_cache_t **self_p)
 
     if (!self)
         return;
-    periodic_task_destroy (&self->thread);
+    periodic_task_destroy (&self->task);
     pthread_cond_destroy (&self->filled);
     pthread_mutex_destroy (&self->lock);
     free (self);
@@ -105,11 +105,11 @@ static slot_t *find_slot (statfs_cache_t *self, uint64_t directory)
     for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++) {
         if (slot->directory == directory)
             return slot;
-        if (!slot->wanted && (!oldest || slot->asked_at < oldest->asked_at))
+        if (!slot->pending && (!oldest || slot->requested_at < oldest->requested_at))
             oldest = slot;
     }
     if (oldest)
-        *oldest = (slot_t){.directory = directory, .figures = self->last};
+        *oldest = (slot_t){.directory = directory, .value = self->last};
     return oldest;
 }
 
@@ -119,16 +119,16 @@ void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs 
 
     pthread_mutex_lock (&self->lock);
     slot_t *slot = find_slot (self, directory);
-    if (slot && !slot->wanted && now >= slot->asked_at + FRESH) {
-        slot->wanted = true;
-        slot->asked_at = now;
-        periodic_task_wake (self->thread);
+    if (slot && !slot->pending && now >= slot->requested_at + MAX_AGE) {
+        slot->pending = true;
+        slot->requested_at = now;
+        periodic_task_wake (self->task);
     }
-    uint64_t end = (self->busy_since ? self->busy_since : now) + WAIT;
+    uint64_t end = (self->busy_since ? self->busy_since : now) + REPLY_TIMEOUT;
     const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
-    while (slot && slot->wanted &&
+    while (slot && slot->pending &&
            pthread_cond_timedwait (&self->filled, &self->lock, &until) == 0)
         continue;
-    *out = slot && slot->directory == directory ? slot->figures : self->last;
+    *out = slot && slot->directory == directory ? slot->value : self->last;
     pthread_mutex_unlock (&self->lock);
 }

@@ -8,7 +8,7 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct space statfs_cache_t;
+typedef struct statfs_cache statfs_cache_t;
 
 statfs_cache_t *statfs_cache_new (dfs_t *dfs);
 void statfs_cache_destroy (statfs_cache_t **self_p);

@@ -3,16 +3,16 @@
 
 #include "common/units.h"
 
-#define AFTER (30 * SEC)
-#define EVERY (5 * SEC)
+#define DIRTY_EXPIRY (30 * SEC)
+#define SCAN_INTERVAL (5 * SEC)
 
 static uint64_t commit_next (void *arg)
 {
     open_files_t *open_files = arg;
-    open_file_t *file = open_files_find_dirty (open_files, AFTER);
+    open_file_t *file = open_files_find_dirty (open_files, DIRTY_EXPIRY);
 
     if (!file)
-        return EVERY;
+        return SCAN_INTERVAL;
     file->dirty_since = 0;
     pthread_mutex_lock (&file->releasing);
     /* If the commit fails, the next close reports that. */

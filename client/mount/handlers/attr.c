@@ -9,72 +9,72 @@
 
 /* The cluster confirmed ATTR at ASKED (monotonic). A setattr cannot wait for an
  * invalidation, because the kernel blocks the file's writeback meanwhile. */
-static void answer_attr (request_t *work, int code, dfs_attr_t *attr, uint64_t asked,
+static void reply_attr (request_t *request, int code, dfs_attr_t *attr, uint64_t validated_at,
                          bool may_wait)
 {
-    uint64_t age = clock_mono () - asked, cache_ns = work->mount->cache_ns;
+    uint64_t age = clock_mono () - validated_at, cache_ns = request->mount->cache_ns;
     struct stat st;
 
     if (code < 0) {
-        request_reply (work, code);
+        request_reply (request, code);
         return;
     }
-    bool cacheable = entry_report_attr (work->mount, work->node, attr);
-    entry_fill_stat (work->mount, attr, &st);
-    request_end (work);
+    bool cacheable = entry_report_attr (request->mount, request->node, attr);
+    entry_fill_stat (request->mount, attr, &st);
+    request_end (request);
     if (!cacheable && may_wait)
-        invalidate_pages (work->node, attr->version, work->req, &st);
+        invalidate_pages (request->node, attr->version, request->req, &st);
     else
-        fuse_reply_attr (work->req, &st,
+        fuse_reply_attr (request->req, &st,
                          seconds (cacheable && age < cache_ns ? cache_ns - age : 0));
 }
 
 /* The kernel asks for the attributes of a directory before each name that it creates
  * there, so those are cached. */
-static int stat_closed (request_t *work, dfs_attr_t *attr, uint64_t *asked)
+static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
 {
-    mount_t *mount = work->mount;
+    mount_t *mount = request->mount;
     uint64_t changes;
-    uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, work->node->inode, attr, &changes);
+    uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode, attr, &changes);
 
     if (age < mount->cache_ns) {
-        *asked -= age;
+        *validated_at -= age;
         return 0;
     }
     int rc =
-        dfs_at_stat (mount->dfs, at_name (work->node, ""), false, attr, &work->err);
+        dfs_at_stat (mount->dfs, at_name (request->node, ""), false, attr, &request->err);
     if (rc == 0 && S_ISDIR (attr->mode))
-        dir_attr_cache_store (mount->dir_attr_cache, attr, *asked, changes);
+        dir_attr_cache_store (mount->dir_attr_cache, attr, *validated_at, changes);
     return rc;
 }
 
 static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     dfs_attr_t attr;
     int rc;
 
     (void)fi;
-    request_begin (&work, req, id);
-    mount_t *mount = work.mount;
-    uint64_t asked = work.since;
-    open_file_t *open = open_files_find (mount->open_files, work.node);
+    request_begin (&request, req, id);
+    mount_t *mount = request.mount;
+    uint64_t validated_at = request.started_at;
+    open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
-        rc = open_files_refresh (mount->open_files, open, mount->cache_ns, &work.err);
-        asked = open->asked;
+        rc = open_files_refresh (mount->open_files, open, mount->cache_ns, &request.err);
+        validated_at = open->validated_at;
         dfs_file_stat (open->file, &attr, NULL);
         open_files_put (mount->open_files, open);
     } else
-        rc = stat_closed (&work, &attr, &asked);
+        rc = stat_closed (&request, &attr, &validated_at);
     /* The inode is gone. ESTALE would use up the one retry that a following open needs.
      */
     if (rc == DFS_ESTALE && !open) {
-        node_table_last_attr (mount->nodes, work.node, &attr);
-        name_cache_invalidate (mount->known, attr.inode);
-        asked = work.since - mount->cache_ns;
+        node_table_last_attr (mount->nodes, request.node, &attr);
+        name_cache_invalidate (mount->name_cache, attr.inode);
+        validated_at = request.started_at - mount->cache_ns;
         rc = 0;
     }
-    answer_attr (&work, rc, &attr, asked, true);
+    reply_attr (&request, rc, &attr, validated_at, true);
 }
 
 /* Times beyond the years 1678 to 2262 are clamped, as utimensat(2) specifies. */
@@ -89,7 +89,7 @@ static int64_t ns_of (const struct timespec *t)
     return (int64_t)t->tv_sec * (int64_t)SEC + t->tv_nsec;
 }
 
-static int what_to_set (const struct stat *st, int to_set, dfs_attr_t *attr)
+static int parse_setattr (const struct stat *st, int to_set, dfs_attr_t *attr)
 {
     int set = 0;
     attr->mode = st->st_mode & 07777;
@@ -112,18 +112,18 @@ static int what_to_set (const struct stat *st, int to_set, dfs_attr_t *attr)
 }
 
 /* Who gets a file, or finds it cut, has not chosen what runs as its owner. */
-static int without_privileges (request_t *work, open_file_t *open, dfs_at_t at,
+static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
                                dfs_attr_t *to, int set)
 {
-    const int gives = DFS_ATTR_UID | DFS_ATTR_GID;
+    const int owner_fields = DFS_ATTR_UID | DFS_ATTR_GID;
     dfs_attr_t attr;
 
-    if ((set & DFS_ATTR_MODE) || !(set & (gives | DFS_ATTR_SIZE)))
+    if ((set & DFS_ATTR_MODE) || !(set & (owner_fields | DFS_ATTR_SIZE)))
         return set;
-    int rc = open ? dfs_file_stat (open->file, &attr, &work->err)
-                  : dfs_at_stat (work->mount->dfs, at, false, &attr, &work->err);
+    int rc = open ? dfs_file_stat (open->file, &attr, &request->err)
+                  : dfs_at_stat (request->mount->dfs, at, false, &attr, &request->err);
     if (rc < 0 || setid_strip (attr.mode) == attr.mode ||
-        (!(set & gives) && setid_may_keep (work->req)))
+        (!(set & owner_fields) && setid_may_keep (request->req)))
         return set;
     to->mode = setid_strip (attr.mode);
     return set | DFS_ATTR_MODE;
@@ -131,40 +131,40 @@ static int without_privileges (request_t *work, open_file_t *open, dfs_at_t at,
 
 /* Of an open file they go with what it has to commit. Who changes the size by a name
  * has nothing to close, and waits. */
-static int set_open (request_t *work, open_file_t *open, const dfs_attr_t *to, int set,
+static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to, int set,
                      handle_t *handle, dfs_attr_t *attr)
 {
     open->written = true; /* the next commit includes the attributes */
     if ((set & DFS_ATTR_SIZE) && to->size == 0)
         open->rewriting = true;
-    int rc = dfs_file_setattr (open->file, to, set, &work->err);
+    int rc = dfs_file_setattr (open->file, to, set, &request->err);
     open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
-        rc = open_files_commit (open, &work->err);
+        rc = open_files_commit (open, &request->err);
     if (rc == 0)
-        rc = dfs_file_stat (open->file, attr, &work->err);
+        rc = dfs_file_stat (open->file, attr, &request->err);
     return rc;
 }
 
 static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_set,
                         struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     dfs_attr_t to = {0}, attr = {0};
     int rc;
-    request_begin (&work, req, id);
-    dfs_at_t at = at_name (work.node, "");
-    int set = what_to_set (st, to_set, &to);
-    open_file_t *open = open_files_find (work.mount->open_files, work.node);
-    set = without_privileges (&work, open, at, &to, set);
+    request_begin (&request, req, id);
+    dfs_at_t at = at_name (request.node, "");
+    int set = parse_setattr (st, to_set, &to);
+    open_file_t *open = open_files_find (request.mount->open_files, request.node);
+    set = add_setid_change (&request, open, at, &to, set);
     if (open) {
-        rc = set_open (&work, open, &to, set, fi ? handle_of (fi->fh) : NULL, &attr);
-        open_files_put (work.mount->open_files, open);
+        rc = setattr_open (&request, open, &to, set, fi ? handle_of (fi->fh) : NULL, &attr);
+        open_files_put (request.mount->open_files, open);
     } else
-        rc = dfs_at_setattr (work.mount->dfs, at, &to, set, &attr, &work.err);
-    dir_attr_cache_invalidate (work.mount->dir_attr_cache, at.inode);
-    name_cache_invalidate (work.mount->known, at.inode);
-    answer_attr (&work, rc, &attr, work.since, false);
+        rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
+    dir_attr_cache_invalidate (request.mount->dir_attr_cache, at.inode);
+    name_cache_invalidate (request.mount->name_cache, at.inode);
+    reply_attr (&request, rc, &attr, request.started_at, false);
 }
 
 /* Quotas and policies belong to directories: a file counts as the one it was found in.
@@ -175,7 +175,7 @@ static void do_statfs (fuse_req_t req, fuse_ino_t id)
     node_t *node = node_of (mount, id);
     struct statvfs space;
 
-    statfs_cache_get (mount->space,
+    statfs_cache_get (mount->statfs_cache,
                node->origin.time_id ? node->origin.dir_inode
                                    : node_table_directory (mount->nodes, node),
                &space);

@@ -17,25 +17,25 @@ static open_file_t *file_of (const struct fuse_file_info *fi)
     return handle_of (fi->fh)->file;
 }
 
-static void answer_bytes (const struct iovec *parts, int n, void *arg)
+static void reply_bytes (const struct iovec *parts, int n, void *arg)
 {
-    request_t *work = arg;
+    request_t *request = arg;
 
-    request_end (work);
-    fuse_reply_iov (work->req, parts, n);
+    request_end (request);
+    fuse_reply_iov (request->req, parts, n);
 }
 
 static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                      struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
 
-    request_begin (&work, req, id);
-    mount_t *mount = work.mount;
-    ssize_t n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, answer_bytes,
-                               &work, &work.err);
+    request_begin (&request, req, id);
+    mount_t *mount = request.mount;
+    ssize_t n = dfs_file_lend (file_of (fi)->file, size, (uint64_t)offset, reply_bytes,
+                               &request, &request.err);
     if (n < 0)
-        request_reply (&work, (int)n);
+        request_reply (&request, (int)n);
     else
         mount->counters.read += (uint64_t)n;
 }
@@ -50,29 +50,29 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi)
 static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t size,
                       off_t offset, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
 
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
     file_of (fi)->written = true;
     int rc = fi->flags & O_APPEND
-                 ? dfs_file_append (file, buf, size, &work.err)
-                 : dfs_file_write (file, buf, size, (uint64_t)offset, &work.err);
+                 ? dfs_file_append (file, buf, size, &request.err)
+                 : dfs_file_write (file, buf, size, (uint64_t)offset, &request.err);
     if (rc < 0) {
-        request_reply (&work, rc);
+        request_reply (&request, rc);
         return;
     }
     note_change (req, fi);
-    work.mount->counters.written += size;
-    extent_merge_note_write (work.mount->merge, work.node->inode, size);
-    request_end (&work);
+    request.mount->counters.written += size;
+    extent_merge_note_write (request.mount->merge, request.node->inode, size);
+    request_end (&request);
     fuse_reply_write (req, size);
 }
 
-int file_io_commit (request_t *work, handle_t *handle)
+int file_io_commit (request_t *request, handle_t *handle)
 {
     bool wrote = atomic_exchange (&handle->wrote, false);
-    int rc = open_files_commit (handle->file, &work->err);
+    int rc = open_files_commit (handle->file, &request->err);
 
     if (rc < 0 && wrote)
         handle->wrote = true;
@@ -80,61 +80,61 @@ int file_io_commit (request_t *work, handle_t *handle)
 }
 
 /* Commits for a close, or leaves that to the background with close=behind. */
-static int commit_closed (request_t *work, handle_t *handle)
+static int commit_closed (request_t *request, handle_t *handle)
 {
-    if (!work->mount->close_behind || !handle->file->written)
-        return file_io_commit (work, handle);
+    if (!request->mount->close_behind || !handle->file->written)
+        return file_io_commit (request, handle);
     handle->wrote = false;
-    close_behind_add (work->mount->close_behind, handle->file);
+    close_behind_add (request->mount->close_behind, handle->file);
     return 0;
 }
 
 /* Each close(2) sends this. It ends the fcntl locks of the process. */
 static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     handle_t *handle = handle_of (fi->fh);
     const dfs_lock_t process = {.owner = fi->lock_owner};
     int rc = 0;
 
-    request_begin (&work, req, id);
-    node_table_set_cached (work.mount->nodes, work.node, handle->version);
+    request_begin (&request, req, id);
+    node_table_set_cached (request.mount->nodes, request.node, handle->version);
     if (lock_owners_abandon (&handle->file->owners, &process, NULL))
-        rc = locks_release (&work, handle);
+        rc = locks_release (&request, handle);
     else if (handle_commits (handle))
-        rc = commit_closed (&work, handle);
-    request_reply (&work, rc);
+        rc = commit_closed (&request, handle);
+    request_reply (&request, rc);
 }
 
 /* The last descriptor and mapping of a handle are gone. That ends its flock and OFD
  * locks. It may have uncommitted writes from a mapping, or from a failed close. */
 static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     handle_t *handle = handle_of (fi->fh);
     lock_owners_t *owners = &handle->file->owners;
 
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     if (lock_owners_abandon (owners, NULL, handle) || lock_owners_any_abandoned (owners))
-        locks_release (&work, handle);
+        locks_release (&request, handle);
     else if (handle->wrote)
-        commit_closed (&work, handle);
-    open_files_put (work.mount->open_files, handle->file);
+        commit_closed (&request, handle);
+    open_files_put (request.mount->open_files, handle->file);
     free (handle);
-    request_end (&work);
+    request_end (&request);
     fuse_reply_err (req, 0);
 }
 
 static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
                       struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
 
     (void)datasync;
-    request_begin (&work, req, id);
-    int rc = file_io_commit (&work, handle_of (fi->fh));
-    int before = work.mount->close_behind ? close_behind_sync (work.mount->close_behind, NULL) : 0;
-    request_reply (&work, rc < 0 ? rc : before);
+    request_begin (&request, req, id);
+    int rc = file_io_commit (&request, handle_of (fi->fh));
+    int background_rc = request.mount->close_behind ? close_behind_sync (request.mount->close_behind, NULL) : 0;
+    request_reply (&request, rc < 0 ? rc : background_rc);
 }
 
 /* Names are on a majority of brokers when the call that made them returns; what is in
@@ -157,51 +157,51 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
 {
     const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
     dfs_file_t *file = file_of (fi)->file;
-    request_t work;
+    request_t request;
     int rc = 0;
 
     if (mode == FALLOC_FL_KEEP_SIZE || mode & ~(zeroing | FALLOC_FL_KEEP_SIZE)) {
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     file_of (fi)->written = true;
     if (!(mode & FALLOC_FL_KEEP_SIZE))
-        rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &work.err);
+        rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &request.err);
     if (rc == 0 && mode & zeroing)
-        rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &work.err);
+        rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &request.err);
     if (rc == 0)
         note_change (req, fi);
-    request_reply (&work, rc);
+    request_reply (&request, rc);
 }
 
-void file_io_seek (request_t *work, dfs_file_t *file, off_t offset, int whence)
+void file_io_seek (request_t *request, dfs_file_t *file, off_t offset, int whence)
 {
     int64_t found = offset < 0 ? DFS_ENOENT
                                : dfs_file_seek (file, (uint64_t)offset,
-                                                whence == SEEK_HOLE, &work->err);
+                                                whence == SEEK_HOLE, &request->err);
 
-    request_end (work);
+    request_end (request);
     if (found == DFS_ENOENT)
-        fuse_reply_err (work->req, ENXIO);
+        fuse_reply_err (request->req, ENXIO);
     else if (found < 0)
-        request_reply (work, (int)found);
+        request_reply (request, (int)found);
     else
-        fuse_reply_lseek (work->req, found);
+        fuse_reply_lseek (request->req, found);
 }
 
 static void do_lseek (fuse_req_t req, fuse_ino_t id, off_t offset, int whence,
                       struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
 
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     int rc =
-        open_files_refresh (work.mount->open_files, file_of (fi), work.mount->cache_ns, &work.err);
+        open_files_refresh (request.mount->open_files, file_of (fi), request.mount->cache_ns, &request.err);
     if (rc < 0)
-        request_reply (&work, rc);
+        request_reply (&request, rc);
     else
-        file_io_seek (&work, file_of (fi)->file, offset, whence);
+        file_io_seek (&request, file_of (fi)->file, offset, whence);
 }
 
 static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offset,
@@ -209,7 +209,7 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
                                 off_t to_offset, struct fuse_file_info *to_fi,
                                 size_t length, int flags)
 {
-    request_t work;
+    request_t request;
 
     (void)from;
     (void)flags;
@@ -219,17 +219,17 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
         fuse_reply_err (req, EXDEV);
         return;
     }
-    request_begin (&work, req, to);
+    request_begin (&request, req, to);
     file_of (to_fi)->written = true;
     int64_t n =
         dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
-                       file_of (to_fi)->file, (uint64_t)to_offset, length, &work.err);
+                       file_of (to_fi)->file, (uint64_t)to_offset, length, &request.err);
     note_change (req, to_fi);
     if (n < 0) {
-        request_reply (&work, (int)n);
+        request_reply (&request, (int)n);
         return;
     }
-    request_end (&work);
+    request_end (&request);
     fuse_reply_write (req, (size_t)n);
 }
 

@@ -6,8 +6,8 @@
 #include "client/mount/mount.h"
 
 /* Commits the file of HANDLE. */
-int file_io_commit (request_t *work, handle_t *handle);
+int file_io_commit (request_t *request, handle_t *handle);
 /* Replies to an lseek with SEEK_DATA or SEEK_HOLE in FILE. */
-void file_io_seek (request_t *work, dfs_file_t *file, off_t offset, int whence);
+void file_io_seek (request_t *request, dfs_file_t *file, off_t offset, int whence);
 
 #endif

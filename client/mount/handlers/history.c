@@ -11,28 +11,28 @@
 
 #include "client/mount/handlers/file_io.h"
 
-#define MOMENTS 0xfffe /* then the oldest number is used again */
+#define TIME_IDS 0xfffe /* then the oldest number is used again */
 
-struct past {
-    const dfs_options_t *how;
+struct history_reader {
+    const dfs_options_t *options;
     pthread_mutex_t lock;           /* held from history_reader_acquire to history_reader_release */
     _Atomic (dfs_t *) dfs;          /* NULL: not connected yet */
-    uint64_t versions[MOMENTS + 1]; /* by moment, from 1 on */
+    uint64_t versions[TIME_IDS + 1]; /* by moment, from 1 on */
     unsigned last;
 };
 
 struct fuse_lowlevel_ops history_live_ops;
 
-typedef struct old_file {
+typedef struct history_file {
     dfs_file_t *file;
     uint64_t version;
-} old_file_t;
+} history_file_t;
 
-history_reader_t *history_reader_new (const dfs_options_t *how)
+history_reader_t *history_reader_new (const dfs_options_t *options)
 {
     history_reader_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->how = how;
+    self->options = options;
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
@@ -51,31 +51,31 @@ void history_reader_destroy (history_reader_t **self_p)
 
 /* --- questions about a moment --- */
 
-int history_reader_acquire (request_t *work, node_origin_t origin, dfs_t **dfs)
+int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs)
 {
-    history_reader_t *self = work->mount->past;
+    history_reader_t *self = request->mount->history;
 
-    *dfs = work->mount->dfs;
+    *dfs = request->mount->dfs;
     if (origin.time_id == 0)
         return 0;
-    int rc = request_lock (work, &self->lock);
+    int rc = request_lock (request, &self->lock);
     if (rc < 0)
         return rc;
     if (!self->dfs)
-        self->dfs = dfs_open (self->how, &work->err);
+        self->dfs = dfs_open (self->options, &request->err);
     if (!(*dfs = self->dfs)) {
         pthread_mutex_unlock (&self->lock);
-        return work->err.code;
+        return request->err.code;
     }
     dfs_confine (*dfs);
     dfs_read_at (*dfs, origin.version);
     return 0;
 }
 
-void history_reader_release (request_t *work, const dfs_t *dfs)
+void history_reader_release (request_t *request, const dfs_t *dfs)
 {
-    if (dfs != work->mount->dfs)
-        pthread_mutex_unlock (&work->mount->past->lock);
+    if (dfs != request->mount->dfs)
+        pthread_mutex_unlock (&request->mount->history->lock);
 }
 
 void history_reader_interrupt (history_reader_t *self, pthread_t thread)
@@ -88,7 +88,7 @@ typedef struct search {
     uint64_t version;
 } search_t;
 
-static int is_wanted (const dfs_snapshot_t *snapshot, void *arg)
+static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
 {
     search_t *search = arg;
     if (strcmp (snapshot->name, search->name) == 0)
@@ -97,26 +97,26 @@ static int is_wanted (const dfs_snapshot_t *snapshot, void *arg)
 }
 
 /* With the lock: sets the version and the moment of ORIGIN to those that NAME means. */
-static int find_moment (history_reader_t *self, const char *name, node_origin_t *origin,
+static int resolve_name (history_reader_t *self, const char *name, node_origin_t *origin,
                         dfs_error_t *err)
 {
     search_t search = {.name = name};
-    dfs_moment_t then = {0};
-    int rc = dfs_snapshots (self->dfs, is_wanted, &search, err);
+    dfs_moment_t moment = {0};
+    int rc = dfs_snapshots (self->dfs, match_snapshot, &search, err);
 
     if (rc == 0 && search.version == 0) {
-        rc = dfs_moment (self->dfs, name, &then, err);
-        search.version = then.version;
+        rc = dfs_moment (self->dfs, name, &moment, err);
+        search.version = moment.version;
     }
     if (rc < 0)
         return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
     origin->version = search.version;
-    for (unsigned i = 1; i <= MOMENTS && self->versions[i] != 0; i++)
+    for (unsigned i = 1; i <= TIME_IDS && self->versions[i] != 0; i++)
         if (self->versions[i] == search.version) {
             origin->time_id = i;
             return 0;
         }
-    self->last = self->last % MOMENTS + 1;
+    self->last = self->last % TIME_IDS + 1;
     self->versions[self->last] = search.version;
     origin->time_id = self->last;
     return 0;
@@ -144,36 +144,36 @@ node_t *entry_fill_history (mount_t *mount, node_origin_t origin, const dfs_attr
     return node;
 }
 
-static dfs_attr_t door_attr (uint64_t inode)
+static dfs_attr_t at_dir_attr (uint64_t inode)
 {
     return (dfs_attr_t){.inode = inode, .mode = S_IFDIR | 0555, .nlink = 2};
 }
 
 /* Looks up NAME in the request's node, or that node itself if NAME is empty. *ORIGIN
  * becomes that of the result. */
-static int stat_past (request_t *work, const char *name, node_origin_t *origin,
+static int stat_history (request_t *request, const char *name, node_origin_t *origin,
                       dfs_attr_t *attr)
 {
-    dfs_at_t at = at_name (work->node, name);
+    dfs_at_t at = at_name (request->node, name);
     dfs_t *dfs;
-    int rc = history_reader_acquire (work, *origin, &dfs);
+    int rc = history_reader_acquire (request, *origin, &dfs);
 
     if (rc < 0)
         return rc;
     if (origin->time_id == TIME_ID_AT_DIR) {
-        rc = find_moment (work->mount->past, name, origin, &work->err);
+        rc = resolve_name (request->mount->history, name, origin, &request->err);
         at.path = "";
         dfs_read_at (dfs, origin->version);
     }
     if (rc == 0)
-        rc = dfs_at_stat (dfs, at, false, attr, &work->err);
-    history_reader_release (work, dfs);
+        rc = dfs_at_stat (dfs, at, false, attr, &request->err);
+    history_reader_release (request, dfs);
     return rc;
 }
 
-static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
+static void history_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-    request_t work;
+    request_t request;
     struct fuse_entry_param entry;
     int rc = 0;
 
@@ -181,84 +181,84 @@ static void old_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         history_live_ops.lookup (req, parent, name);
         return;
     }
-    request_begin (&work, req, parent);
-    node_origin_t origin = work.node->origin;
-    dfs_attr_t attr = door_attr (work.node->inode);
+    request_begin (&request, req, parent);
+    node_origin_t origin = request.node->origin;
+    dfs_attr_t attr = at_dir_attr (request.node->inode);
     if (origin.time_id == 0)
-        origin = (node_origin_t){.dir_inode = work.node->inode, .time_id = TIME_ID_AT_DIR};
+        origin = (node_origin_t){.dir_inode = request.node->inode, .time_id = TIME_ID_AT_DIR};
     else
-        rc = stat_past (&work, name, &origin, &attr);
+        rc = stat_history (&request, name, &origin, &attr);
     if (rc < 0) {
         /* A point in time before the history is a name that .at does not have. */
         const bool absent =
             rc == DFS_ESTALE ||
-            (rc == DFS_EPRUNED && work.node->origin.time_id == TIME_ID_AT_DIR);
-        request_reply (&work, absent ? DFS_ENOENT : rc);
+            (rc == DFS_EPRUNED && request.node->origin.time_id == TIME_ID_AT_DIR);
+        request_reply (&request, absent ? DFS_ENOENT : rc);
         return;
     }
-    entry_fill_history (work.mount, origin, &attr, &entry);
-    request_reply_entry (&work, &entry);
+    entry_fill_history (request.mount, origin, &attr, &entry);
+    request_reply_entry (&request, &entry);
 }
 
-static void old_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+static void history_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     struct stat st;
 
     if (!is_history_node (req, node)) {
         history_live_ops.getattr (req, node, fi);
         return;
     }
-    request_begin (&work, req, node);
-    node_origin_t origin = work.node->origin;
-    dfs_attr_t attr = door_attr (work.node->inode);
-    int rc = origin.time_id == TIME_ID_AT_DIR ? 0 : stat_past (&work, "", &origin, &attr);
+    request_begin (&request, req, node);
+    node_origin_t origin = request.node->origin;
+    dfs_attr_t attr = at_dir_attr (request.node->inode);
+    int rc = origin.time_id == TIME_ID_AT_DIR ? 0 : stat_history (&request, "", &origin, &attr);
     if (rc < 0) {
-        request_reply (&work, rc);
+        request_reply (&request, rc);
         return;
     }
-    entry_fill_history_stat (work.mount, origin, &attr, &st);
-    request_end (&work);
-    fuse_reply_attr (req, &st, seconds (work.mount->cache_ns));
+    entry_fill_history_stat (request.mount, origin, &attr, &st);
+    request_end (&request);
+    fuse_reply_attr (req, &st, seconds (request.mount->cache_ns));
 }
 
-ssize_t history_reader_readlink (request_t *work, uint64_t version, char *target)
+ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target)
 {
     dfs_t *dfs;
-    ssize_t n = history_reader_acquire (work, (node_origin_t){.version = version, .time_id = 1}, &dfs);
+    ssize_t n = history_reader_acquire (request, (node_origin_t){.version = version, .time_id = 1}, &dfs);
 
     if (n < 0)
         return n;
-    n = dfs_at_readlink (dfs, at_name (work->node, ""), target, PATH_MAX, &work->err);
-    history_reader_release (work, dfs);
+    n = dfs_at_readlink (dfs, at_name (request->node, ""), target, PATH_MAX, &request->err);
+    history_reader_release (request, dfs);
     return n;
 }
 
-static void old_readlink (fuse_req_t req, fuse_ino_t node)
+static void history_readlink (fuse_req_t req, fuse_ino_t node)
 {
-    request_t work;
+    request_t request;
     char target[PATH_MAX + 1];
 
     if (!is_history_node (req, node)) {
         history_live_ops.readlink (req, node);
         return;
     }
-    request_begin (&work, req, node);
-    ssize_t n = history_reader_readlink (&work, work.node->origin.version, target);
+    request_begin (&request, req, node);
+    ssize_t n = history_reader_readlink (&request, request.node->origin.version, target);
     if (n < 0) {
-        request_reply (&work, (int)n);
+        request_reply (&request, (int)n);
         return;
     }
     target[n < PATH_MAX ? n : PATH_MAX] = 0;
-    request_end (&work);
+    request_end (&request);
     fuse_reply_readlink (req, target);
 }
 
 /* --- files --- */
 
-static void old_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     dfs_attr_t attr = {0};
     dfs_t *dfs = NULL;
 
@@ -266,79 +266,79 @@ static void old_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi
         history_live_ops.open (req, node, fi);
         return;
     }
-    request_begin (&work, req, node);
-    old_file_t *self = calloc (1, sizeof *self);
+    request_begin (&request, req, node);
+    history_file_t *self = calloc (1, sizeof *self);
     assert (self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
-                 : history_reader_acquire (&work, work.node->origin, &dfs);
+                 : history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
         self->file =
-            dfs_file_open_at (dfs, at_name (work.node, ""), O_RDONLY, NULL, &work.err);
-        history_reader_release (&work, dfs);
-        rc = self->file ? dfs_file_stat (self->file, &attr, &work.err) : work.err.code;
+            dfs_file_open_at (dfs, at_name (request.node, ""), O_RDONLY, NULL, &request.err);
+        history_reader_release (&request, dfs);
+        rc = self->file ? dfs_file_stat (self->file, &attr, &request.err) : request.err.code;
     }
     if (rc < 0) {
         dfs_file_close (&self->file);
         free (self);
-        request_reply (&work, rc);
+        request_reply (&request, rc);
         return;
     }
     self->version = attr.version;
     fi->fh = (uintptr_t)self;
     fi->keep_cache = 1; /* it does not change any more */
-    request_end (&work);
+    request_end (&request);
     fuse_reply_open (req, fi);
 }
 
-static void old_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
+static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
                       struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     dfs_attr_t attr;
 
     if (!is_history_node (req, node)) {
         history_live_ops.read (req, node, size, offset, fi);
         return;
     }
-    const old_file_t *self = (const old_file_t *)(uintptr_t)fi->fh;
+    const history_file_t *self = (const history_file_t *)(uintptr_t)fi->fh;
     char *buf = malloc (size);
     assert (buf);
-    request_begin (&work, req, node);
-    ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &work.err);
+    request_begin (&request, req, node);
+    ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &request.err);
     /* What cannot be read any more is not what is there now. */
-    if (n >= 0 && (dfs_file_stat (self->file, &attr, &work.err) < 0 ||
+    if (n >= 0 && (dfs_file_stat (self->file, &attr, &request.err) < 0 ||
                    attr.version != self->version))
         n = DFS_ESTALE;
     if (n < 0)
-        request_reply (&work, (int)n);
+        request_reply (&request, (int)n);
     else {
-        request_end (&work);
+        request_end (&request);
         fuse_reply_buf (req, buf, (size_t)n);
     }
     free (buf);
 }
 
-static void old_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
+static void history_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
                        struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
 
     if (!is_history_node (req, node)) {
         history_live_ops.lseek (req, node, offset, whence, fi);
         return;
     }
-    request_begin (&work, req, node);
-    file_io_seek (&work, ((const old_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
+    request_begin (&request, req, node);
+    file_io_seek (&request, ((const history_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
 }
 
-static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
+static void history_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     if (!is_history_node (req, node)) {
         history_live_ops.release (req, node, fi);
         return;
     }
-    old_file_t *self = (old_file_t *)(uintptr_t)fi->fh;
+    history_file_t *self = (history_file_t *)(uintptr_t)fi->fh;
     dfs_file_close (&self->file);
     free (self);
     fuse_reply_err (req, 0);
@@ -347,12 +347,12 @@ static void old_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info 
 void history_register (struct fuse_lowlevel_ops *ops)
 {
     history_live_ops = *ops;
-    ops->lookup = old_lookup;
-    ops->getattr = old_getattr;
-    ops->readlink = old_readlink;
-    ops->open = old_open;
-    ops->read = old_read;
-    ops->lseek = old_lseek;
-    ops->release = old_release;
+    ops->lookup = history_lookup;
+    ops->getattr = history_getattr;
+    ops->readlink = history_readlink;
+    ops->open = history_open;
+    ops->read = history_read;
+    ops->lseek = history_lseek;
+    ops->release = history_release;
     history_readonly_register (ops);
 }

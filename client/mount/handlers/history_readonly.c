@@ -7,42 +7,42 @@
 
 /* NAME is of ops; IS_OLD tells whether it is about the past, then the answer is CODE.
  */
-#define REFUSE(name, is_old, code, parameters, arguments)                              \
-    static void old_##name parameters                                                  \
+#define REFUSE(name, in_history, code, parameters, arguments)                              \
+    static void guard_##name parameters                                                  \
     {                                                                                  \
-        if (is_old)                                                                    \
+        if (in_history)                                                                    \
             fuse_reply_err (req, code);                                                \
         else                                                                           \
             history_live_ops.name arguments;                                                   \
     }
 
-#define IS_NEW(parent, name) (is_history_node (req, parent) || strcmp (name, HISTORY_DIR_NAME) == 0)
+#define IS_HISTORY_NAME(parent, name) (is_history_node (req, parent) || strcmp (name, HISTORY_DIR_NAME) == 0)
 
 REFUSE (setattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, struct stat *st, int to_set,
          struct fuse_file_info *fi),
         (req, node, st, to_set, fi))
-REFUSE (mknod, IS_NEW (parent, name), EROFS,
+REFUSE (mknod, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev),
         (req, parent, name, mode, rdev))
-REFUSE (mkdir, IS_NEW (parent, name), EROFS,
+REFUSE (mkdir, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode),
         (req, parent, name, mode))
-REFUSE (unlink, IS_NEW (parent, name), EROFS,
+REFUSE (unlink, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
-REFUSE (rmdir, IS_NEW (parent, name), EROFS,
+REFUSE (rmdir, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name), (req, parent, name))
-REFUSE (symlink, IS_NEW (parent, name), EROFS,
+REFUSE (symlink, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, const char *target, fuse_ino_t parent, const char *name),
         (req, target, parent, name))
-REFUSE (rename, IS_NEW (parent, name) || IS_NEW (new_parent, new_name), EROFS,
+REFUSE (rename, IS_HISTORY_NAME (parent, name) || IS_HISTORY_NAME (new_parent, new_name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
          const char *new_name, unsigned flags),
         (req, parent, name, new_parent, new_name, flags))
-REFUSE (link, is_history_node (req, node) || IS_NEW (parent, name), EROFS,
+REFUSE (link, is_history_node (req, node) || IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t node, fuse_ino_t parent, const char *name),
         (req, node, parent, name))
-REFUSE (create, IS_NEW (parent, name), EROFS,
+REFUSE (create, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
          struct fuse_file_info *fi),
         (req, parent, name, mode, fi))
@@ -76,21 +76,21 @@ REFUSE (copy_file_range, is_history_node (req, from) || is_history_node (req, to
 
 void history_readonly_register (struct fuse_lowlevel_ops *ops)
 {
-    ops->setattr = old_setattr;
-    ops->mknod = old_mknod;
-    ops->mkdir = old_mkdir;
-    ops->unlink = old_unlink;
-    ops->rmdir = old_rmdir;
-    ops->symlink = old_symlink;
-    ops->rename = old_rename;
-    ops->link = old_link;
-    ops->create = old_create;
-    ops->setxattr = old_setxattr;
-    ops->removexattr = old_removexattr;
-    ops->getlk = old_getlk;
-    ops->setlk = old_setlk;
-    ops->flock = old_flock;
-    ops->flush = old_flush;
-    ops->fsync = old_fsync;
-    ops->copy_file_range = old_copy_file_range;
+    ops->setattr = guard_setattr;
+    ops->mknod = guard_mknod;
+    ops->mkdir = guard_mkdir;
+    ops->unlink = guard_unlink;
+    ops->rmdir = guard_rmdir;
+    ops->symlink = guard_symlink;
+    ops->rename = guard_rename;
+    ops->link = guard_link;
+    ops->create = guard_create;
+    ops->setxattr = guard_setxattr;
+    ops->removexattr = guard_removexattr;
+    ops->getlk = guard_getlk;
+    ops->setlk = guard_setlk;
+    ops->flock = guard_flock;
+    ops->flush = guard_flush;
+    ops->fsync = guard_fsync;
+    ops->copy_file_range = guard_copy_file_range;
 }

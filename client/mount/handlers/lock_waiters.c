@@ -16,7 +16,7 @@
                               */
 
 typedef struct waiter {
-    lock_request_t request;
+    lock_request_t lock_req;
     lock_waiters_t *waiters;
     struct lock_queue *queue; /* NULL: not yet queued */
     bool busy;                /* a pass is trying it, and will reply */
@@ -31,9 +31,9 @@ typedef struct lock_queue {
     bool running; /* a pass */
 } lock_queue_t;
 
-struct waiters {
+struct lock_waiters {
     mount_t *mount;
-    periodic_task_t *thread;
+    periodic_task_t *task;
     pthread_mutex_t lock; /* of what follows, and of all queues */
     map_t *queues;        /* by inode */
     size_t running;
@@ -66,21 +66,21 @@ static bool conflicts (const dfs_lock_t *held, const dfs_lock_t *wanted)
  * Returns true if WAITER has its reply. */
 static bool try_waiter (lock_waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
 {
-    lock_request_t *request = &waiter->request;
+    lock_request_t *lock_req = &waiter->lock_req;
 
     waiter->busy = true;
     pthread_mutex_unlock (&self->lock);
-    int rc = locks_try (request);
+    int rc = locks_try (lock_req);
     if (rc == 0 || rc == DFS_EINUSE)
-        *held = rc == 0 ? request->lock : request->blocker;
+        *held = rc == 0 ? lock_req->lock : lock_req->blocker;
     pthread_mutex_lock (&self->lock);
-    if (rc == DFS_EINUSE && !request->interrupted) {
+    if (rc == DFS_EINUSE && !lock_req->interrupted) {
         waiter->busy = false;
         return false;
     }
     pthread_mutex_unlock (&self->lock);
-    fuse_req_interrupt_func (request->req, NULL, NULL);
-    locks_reply (request, rc == DFS_EINUSE ? DFS_ECANCELED : rc);
+    fuse_req_interrupt_func (lock_req->req, NULL, NULL);
+    locks_reply (lock_req, rc == DFS_EINUSE ? DFS_ECANCELED : rc);
     pthread_mutex_lock (&self->lock);
     return true;
 }
@@ -94,7 +94,7 @@ static void run_pass (void *arg)
 
     pthread_mutex_lock (&self->lock);
     for (waiter_t *waiter = TAILQ_FIRST (&queue->list); waiter; waiter = next) {
-        bool done = !self->stopped && !conflicts (&held, &waiter->request.lock) &&
+        bool done = !self->stopped && !conflicts (&held, &waiter->lock_req.lock) &&
                     try_waiter (self, waiter, &held);
         next = TAILQ_NEXT (waiter, link);
         if (done) {
@@ -106,7 +106,7 @@ static void run_pass (void *arg)
     self->running--;
     free_if_unused (self, queue);
     pthread_mutex_unlock (&self->lock);
-    periodic_task_wake (self->thread);
+    periodic_task_wake (self->task);
 }
 
 /* --- scheduling --- */
@@ -172,7 +172,7 @@ void lock_waiters_wake (lock_waiters_t *self, const uint64_t *inodes, size_t n)
         }
     pthread_mutex_unlock (&self->lock);
     if (any)
-        periodic_task_wake (self->thread);
+        periodic_task_wake (self->task);
 }
 
 void lock_waiters_set_live (lock_waiters_t *self, bool live)
@@ -191,7 +191,7 @@ static void interrupt (fuse_req_t req, void *arg)
 
     (void)req;
     pthread_mutex_lock (&self->lock);
-    waiter->request.interrupted = true;
+    waiter->lock_req.interrupted = true;
     bool idle = waiter->queue && !waiter->busy;
     if (idle) {
         TAILQ_REMOVE (&waiter->queue->list, waiter, link);
@@ -199,7 +199,7 @@ static void interrupt (fuse_req_t req, void *arg)
     }
     pthread_mutex_unlock (&self->lock);
     if (idle) {
-        locks_reply (&waiter->request, DFS_ECANCELED);
+        locks_reply (&waiter->lock_req, DFS_ECANCELED);
         free (waiter);
     }
 }
@@ -208,7 +208,7 @@ static void interrupt (fuse_req_t req, void *arg)
  * soon. */
 static void enqueue (lock_waiters_t *self, waiter_t *waiter)
 {
-    uint64_t inode = waiter->request.handle->file->node->inode;
+    uint64_t inode = waiter->lock_req.handle->file->node->inode;
     lock_queue_t *queue = map_get (self->queues, inode);
 
     if (!queue) {
@@ -222,24 +222,24 @@ static void enqueue (lock_waiters_t *self, waiter_t *waiter)
     make_due (queue, clock_mono () + POLL_MIN / 2);
 }
 
-void lock_waiters_add (lock_waiters_t *self, const lock_request_t *request)
+void lock_waiters_add (lock_waiters_t *self, const lock_request_t *lock_req)
 {
     waiter_t *waiter = memory_zalloc (sizeof *waiter);
 
-    waiter->request = *request;
+    waiter->lock_req = *lock_req;
     waiter->waiters = self;
-    fuse_req_interrupt_func (request->req, interrupt, waiter);
+    fuse_req_interrupt_func (lock_req->req, interrupt, waiter);
     pthread_mutex_lock (&self->lock);
-    bool interrupted = waiter->request.interrupted;
+    bool interrupted = waiter->lock_req.interrupted;
     if (!interrupted)
         enqueue (self, waiter);
     pthread_mutex_unlock (&self->lock);
     if (!interrupted) {
-        periodic_task_wake (self->thread);
+        periodic_task_wake (self->task);
         return;
     }
-    fuse_req_interrupt_func (request->req, NULL, NULL);
-    locks_reply (request, DFS_ECANCELED);
+    fuse_req_interrupt_func (lock_req->req, NULL, NULL);
+    locks_reply (lock_req, DFS_ECANCELED);
     free (waiter);
 }
 
@@ -252,7 +252,7 @@ lock_waiters_t *lock_waiters_new (mount_t *mount)
     self->mount = mount;
     pthread_mutex_init (&self->lock, NULL);
     self->queues = map_new (0);
-    self->thread = periodic_task_new (mount->dfs, schedule, self);
+    self->task = periodic_task_new (mount->dfs, schedule, self);
     return self;
 }
 
@@ -271,7 +271,7 @@ static void fail_queue (void *arg)
 
     for (waiter_t *waiter; (waiter = TAILQ_FIRST (&queue->list));) {
         TAILQ_REMOVE (&queue->list, waiter, link);
-        locks_reply (&waiter->request, DFS_EUNAVAIL);
+        locks_reply (&waiter->lock_req, DFS_EUNAVAIL);
         free (waiter);
     }
     free (queue);
@@ -283,7 +283,7 @@ void lock_waiters_destroy (lock_waiters_t **self_p)
 
     if (!self)
         return;
-    periodic_task_destroy (&self->thread);
+    periodic_task_destroy (&self->task);
     map_destroy (&self->queues, fail_queue);
     pthread_mutex_destroy (&self->lock);
     free (self);

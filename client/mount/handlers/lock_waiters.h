@@ -15,7 +15,7 @@ size_t lock_waiters_stop (lock_waiters_t *self);
 void lock_waiters_destroy (lock_waiters_t **self_p);
 
 /* Copies REQUEST, and replies to it when it is granted, fails or is interrupted. */
-void lock_waiters_add (lock_waiters_t *self, const lock_request_t *request);
+void lock_waiters_add (lock_waiters_t *self, const lock_request_t *lock_req);
 /* The locks of N INODES may have changed; with N 0, those of any inode. */
 void lock_waiters_wake (lock_waiters_t *self, const uint64_t *inodes, size_t n);
 /* LIVE: the cluster reports other clients' changes, so that polling can be rare. */

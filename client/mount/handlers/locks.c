@@ -16,90 +16,90 @@ static void wait_for_closed_files (const mount_t *mount)
         close_behind_drain (mount->close_behind);
 }
 
-int locks_release (request_t *work, handle_t *handle)
+int locks_release (request_t *request, handle_t *handle)
 {
     open_file_t *file = handle->file;
     bool commit = handle_commits (handle);
 
-    wait_for_closed_files (work->mount);
-    int rc = request_lock (work, &file->releasing);
+    wait_for_closed_files (request->mount);
+    int rc = request_lock (request, &file->releasing);
     if (rc < 0)
         return rc;
-    rc = open_files_release_locks (work->mount->open_files, file, commit, &work->err);
+    rc = open_files_release_locks (request->mount->open_files, file, commit, &request->err);
     pthread_mutex_unlock (&file->releasing);
     if (rc == 0)
         handle->wrote = false;
-    lock_waiters_wake (work->mount->waiters, &file->node->inode, 1);
+    lock_waiters_wake (request->mount->waiters, &file->node->inode, 1);
     return rc;
 }
 
 /* Sends LOCK to the cluster. If it gives up bytes that OWNER may have written, the file
  * is committed first. LOCK becomes the conflicting lock on DFS_EINUSE. */
-static int send_lock (request_t *work, handle_t *handle, const lock_owner_t *owner,
+static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *owner,
                       dfs_lock_t *lock)
 {
     bool unlocks = lock->type == DFS_LOCK_NONE;
-    bool gives_up = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
-    int synced = 0;
+    bool releases = unlocks || (lock->type == DFS_LOCK_READ && owner->exclusive);
+    int committed = 0;
 
-    if (gives_up && (owner->exclusive || handle_commits (handle))) {
-        wait_for_closed_files (work->mount);
-        synced = file_io_commit (work, handle);
+    if (releases && (owner->exclusive || handle_commits (handle))) {
+        wait_for_closed_files (request->mount);
+        committed = file_io_commit (request, handle);
     }
     /* After DFS_ESTALE the changes can never be committed. */
-    if (synced < 0 && !(synced == DFS_ESTALE && unlocks))
-        return synced;
+    if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
+        return committed;
     int rc =
-        dfs_lock (work->mount->dfs, work->node->inode, lock, false, false, &work->err);
+        dfs_lock (request->mount->dfs, request->node->inode, lock, false, false, &request->err);
     if (rc < 0)
         return rc;
     lock_owners_granted (&handle->file->owners, lock, handle);
-    if (gives_up)
-        lock_waiters_wake (work->mount->waiters, &work->node->inode, 1);
-    return synced;
+    if (releases)
+        lock_waiters_wake (request->mount->waiters, &request->node->inode, 1);
+    return committed;
 }
 
-static int unlock_all (request_t *work, const lock_request_t *request,
+static int unlock_all (request_t *request, const lock_request_t *lock_req,
                        const lock_owner_t *owner)
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
 
-    return send_lock (work, request->handle, owner, &all);
+    return send_lock (request, lock_req->handle, owner, &all);
 }
 
-static int try_lock (request_t *work, lock_request_t *request)
+static int try_lock (request_t *request, lock_request_t *lock_req)
 {
-    open_file_t *file = request->handle->file;
+    open_file_t *file = lock_req->handle->file;
     /* A program that has just closed the file expects its locks to be gone. */
-    int rc = request_lock (work, &file->releasing);
+    int rc = request_lock (request, &file->releasing);
 
     if (rc < 0)
         return rc;
-    const lock_owner_t owner = lock_owners_claim (&file->owners, &request->lock, request->handle);
+    const lock_owner_t owner = lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle);
     pthread_mutex_unlock (&file->releasing);
-    request->blocker = request->lock;
-    rc = send_lock (work, request->handle, &owner, &request->blocker);
+    lock_req->blocker = lock_req->lock;
+    rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker);
     /* As on Linux, so that two programs that both upgrade do not wait for each other.
      */
-    if (rc == DFS_EINUSE && request->waits && owner.flock && owner.holds) {
-        int code = unlock_all (work, request, &owner);
+    if (rc == DFS_EINUSE && lock_req->waits && owner.flock && owner.holds) {
+        int code = unlock_all (request, lock_req, &owner);
         return code < 0 ? code : rc;
     }
-    if (rc < 0 || request->lock.type == DFS_LOCK_NONE)
+    if (rc < 0 || lock_req->lock.type == DFS_LOCK_NONE)
         return rc;
-    rc = open_files_refresh (work->mount->open_files, file, 0, &work->err);
+    rc = open_files_refresh (request->mount->open_files, file, 0, &request->err);
     if (rc < 0 && !owner.holds)
-        unlock_all (work, request, &owner);
+        unlock_all (request, lock_req, &owner);
     return rc;
 }
 
-int locks_try (lock_request_t *request)
+int locks_try (lock_request_t *lock_req)
 {
-    request_t work;
+    request_t request;
 
-    request_begin_cancelable (&work, request->req, request->id, &request->interrupted);
-    int rc = try_lock (&work, request);
-    request_end (&work);
+    request_begin_cancelable (&request, lock_req->req, lock_req->id, &lock_req->interrupted);
+    int rc = try_lock (&request, lock_req);
+    request_end (&request);
     return rc;
 }
 
@@ -110,21 +110,21 @@ static int errno_of (int code)
                                  : dfs_error_errno (code);
 }
 
-void locks_reply (const lock_request_t *request, int code)
+void locks_reply (const lock_request_t *lock_req, int code)
 {
-    mount_t *mount = fuse_req_userdata (request->req);
-    const open_file_t *file = request->handle->file;
+    mount_t *mount = fuse_req_userdata (lock_req->req);
+    const open_file_t *file = lock_req->handle->file;
     dfs_attr_t attr;
 
-    if (code == 0 && request->lock.type != DFS_LOCK_NONE) {
+    if (code == 0 && lock_req->lock.type != DFS_LOCK_NONE) {
         dfs_file_stat (file->file, &attr, NULL);
         if (!node_table_is_cached (mount->nodes, file->node, attr.version)) {
-            invalidate_pages (file->node, attr.version, request->req, NULL);
+            invalidate_pages (file->node, attr.version, lock_req->req, NULL);
             return;
         }
         invalidate_attr (mount, file->node);
     }
-    fuse_reply_err (request->req, errno_of (code));
+    fuse_reply_err (lock_req->req, errno_of (code));
 }
 
 /* --- the requests --- */
@@ -135,19 +135,19 @@ static void note_interrupt (fuse_req_t req, void *arg)
     ((lock_request_t *)arg)->interrupted = true;
 }
 
-static void serve (lock_request_t *request)
+static void serve (lock_request_t *lock_req)
 {
-    const mount_t *mount = fuse_req_userdata (request->req);
+    const mount_t *mount = fuse_req_userdata (lock_req->req);
 
     /* Any signal ends a wait for a lock. */
-    if (request->waits && request->lock.type != DFS_LOCK_NONE)
-        fuse_req_interrupt_func (request->req, note_interrupt, request);
-    int rc = locks_try (request);
-    fuse_req_interrupt_func (request->req, NULL, NULL);
-    if (rc == DFS_EINUSE && request->waits)
-        lock_waiters_add (mount->waiters, request);
+    if (lock_req->waits && lock_req->lock.type != DFS_LOCK_NONE)
+        fuse_req_interrupt_func (lock_req->req, note_interrupt, lock_req);
+    int rc = locks_try (lock_req);
+    fuse_req_interrupt_func (lock_req->req, NULL, NULL);
+    if (rc == DFS_EINUSE && lock_req->waits)
+        lock_waiters_add (mount->waiters, lock_req);
     else
-        locks_reply (request, rc);
+        locks_reply (lock_req, rc);
 }
 
 static dfs_lock_t lock_of (const struct flock *from, uint64_t owner)
@@ -189,13 +189,13 @@ static void do_flock (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi, 
 static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
                       struct flock *lock)
 {
-    request_t work;
+    request_t request;
     dfs_lock_t wanted = lock_of (lock, fi->lock_owner);
 
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     int rc =
-        dfs_lock (work.mount->dfs, work.node->inode, &wanted, false, true, &work.err);
-    request_end (&work);
+        dfs_lock (request.mount->dfs, request.node->inode, &wanted, false, true, &request.err);
+    request_end (&request);
     if (rc < 0 && rc != DFS_EINUSE) {
         fuse_reply_err (req, errno_of (rc));
         return;

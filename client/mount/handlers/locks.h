@@ -19,10 +19,10 @@ typedef struct lock_request {
 } lock_request_t;
 
 /* Tries once. Does not reply. */
-int locks_try (lock_request_t *request);
+int locks_try (lock_request_t *lock_req);
 /* Replies with CODE, the result of the last try. */
-void locks_reply (const lock_request_t *request, int code);
+void locks_reply (const lock_request_t *lock_req, int code);
 /* HANDLE is being closed: commits, and releases the abandoned locks of its file. */
-int locks_release (request_t *work, handle_t *handle);
+int locks_release (request_t *request, handle_t *handle);
 
 #endif

@@ -8,20 +8,20 @@
 /* Asks the cluster for AT. A name must not count as missing because the kernel has
  * reached its directory by an outdated path, so the same request checks that path:
  * DFS_ESTALE if it now leads elsewhere. */
-static int ask (request_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
+static int lookup_in_cluster (request_t *request, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
 {
-    mount_t *mount = work->mount;
-    const name_cache_stamp_t asked = name_cache_stamp (mount->known);
+    mount_t *mount = request->mount;
+    const name_cache_stamp_t stamp = name_cache_stamp (mount->name_cache);
     uint64_t parent = at.inode;
     cached_path_t path;
 
-    bool outdated = !node_table_cached_path (mount->nodes, work->node, &path);
+    bool outdated = !node_table_cached_path (mount->nodes, request->node, &path);
     bool cached = !second_walk && (outdated || *path.at.path);
     int rc = cached
-                 ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &work->err)
-                 : dfs_at_stat (mount->dfs, at, false, attr, &work->err);
+                 ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &request->err)
+                 : dfs_at_stat (mount->dfs, at, false, attr, &request->err);
     if (rc == 0 || rc == DFS_ENOENT)
-        name_cache_add (mount->known, &asked, at, rc == 0 ? attr : NULL);
+        name_cache_add (mount->name_cache, &stamp, at, rc == 0 ? attr : NULL);
     if (rc != DFS_ENOENT && rc != DFS_ESTALE)
         return rc;
     /* The kernel ignores the error of a revalidation, and looks the name up again. */
@@ -33,21 +33,21 @@ static int ask (request_t *work, dfs_at_t at, bool second_walk, dfs_attr_t *attr
 
 static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-    request_t work;
+    request_t request;
     struct fuse_entry_param entry;
     dfs_attr_t attr = {0};
     int rc = 0;
 
-    request_begin (&work, req, parent);
-    mount_t *mount = work.mount;
-    dfs_at_t at = at_name (work.node, name);
-    bool second_walk = walk_retry_lookup (mount->walk_retry, work.caller, at);
-    uint64_t age = second_walk ? UINT64_MAX : name_cache_find (mount->known, at, &attr);
+    request_begin (&request, req, parent);
+    mount_t *mount = request.mount;
+    dfs_at_t at = at_name (request.node, name);
+    bool second_walk = walk_retry_lookup (mount->walk_retry, request.caller, at);
+    uint64_t age = second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
     if (age == UINT64_MAX) {
-        rc = ask (&work, at, second_walk, &attr);
+        rc = lookup_in_cluster (&request, at, second_walk, &attr);
         age = 0;
     } else
-        mount->counters.known++;
+        mount->counters.name_cache_hits++;
     bool renamed = rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
     node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
     /* This may be the target of a rename whose source the kernel has taken from its
@@ -59,69 +59,69 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         rc = DFS_ESTALE;
     }
     if (second_walk)
-        walk_retry_found (mount->walk_retry, work.caller, node,
+        walk_retry_found (mount->walk_retry, request.caller, node,
                      !node || !(S_ISDIR (attr.mode) || S_ISLNK (attr.mode)));
     if (node)
-        request_reply_entry (&work, &entry);
+        request_reply_entry (&request, &entry);
     else if (rc == DFS_ESTALE)
-        request_reply_retry (&work, NULL, 2);
+        request_reply_retry (&request, NULL, 2);
     else
-        request_reply (&work, rc);
+        request_reply (&request, rc);
 }
 
 /* Returns DFS_ESTALE if the kernel may have reached the symlink by an outdated name. */
-static int check_symlink (request_t *work)
+static int check_symlink (request_t *request)
 {
     cached_path_t path;
     dfs_attr_t attr;
 
-    if (!node_table_cached_path (work->mount->nodes, work->node, &path))
+    if (!node_table_cached_path (request->mount->nodes, request->node, &path))
         return DFS_ESTALE;
     if (!*path.at.path)
         return 0;
-    int rc = dfs_at_stat (work->mount->dfs, path.at, false, &attr, &work->err);
-    return is_path_error (rc) || (rc == 0 && attr.inode != work->node->inode)
+    int rc = dfs_at_stat (request->mount->dfs, path.at, false, &attr, &request->err);
+    return is_path_error (rc) || (rc == 0 && attr.inode != request->node->inode)
                ? DFS_ESTALE
                : rc;
 }
 
 /* With HISTORY, it also finds the target of a symlink that has just been removed. */
-static int load_target (request_t *work, bool history)
+static int load_target (request_t *request, bool history)
 {
     char target[PATH_MAX + 1];
     dfs_attr_t attr;
-    ssize_t n = dfs_at_readlink (work->mount->dfs, at_name (work->node, ""), target,
-                                 PATH_MAX, &work->err);
+    ssize_t n = dfs_at_readlink (request->mount->dfs, at_name (request->node, ""), target,
+                                 PATH_MAX, &request->err);
 
     if (n == DFS_ESTALE && history) {
-        node_table_last_attr (work->mount->nodes, work->node, &attr);
-        n = history_reader_readlink (work, attr.version, target);
+        node_table_last_attr (request->mount->nodes, request->node, &attr);
+        n = history_reader_readlink (request, attr.version, target);
     }
     if (n < 0)
         return (int)n;
     target[n < PATH_MAX ? n : PATH_MAX] = 0;
-    node_table_symlink_target (work->mount->nodes, work->node, target);
+    node_table_symlink_target (request->mount->nodes, request->node, target);
     return 0;
 }
 
 static void do_readlink (fuse_req_t req, fuse_ino_t id)
 {
-    request_t work;
+    request_t request;
 
-    request_begin (&work, req, id);
-    node_table_t *nodes = work.mount->nodes;
+    request_begin (&request, req, id);
+    node_table_t *nodes = request.mount->nodes;
     bool second_walk =
-        walk_retry_reached (work.mount->walk_retry, work.caller, work.node, false);
-    int rc = second_walk ? 0 : check_symlink (&work);
-    if (rc == 0 && !node_table_symlink_target (nodes, work.node, NULL))
-        rc = load_target (&work, second_walk);
+        walk_retry_reached (request.mount->walk_retry, request.caller, request.node, false);
+    int rc = second_walk ? 0 : check_symlink (&request);
+    if (rc == 0 && !node_table_symlink_target (nodes, request.node, NULL))
+        rc = load_target (&request, second_walk);
     if (rc == DFS_ESTALE && !second_walk)
-        request_reply_retry (&work, work.node, 2);
+        request_reply_retry (&request, request.node, 2);
     else if (rc < 0)
-        request_reply (&work, rc);
+        request_reply (&request, rc);
     else {
-        request_end (&work);
-        fuse_reply_readlink (req, node_table_symlink_target (nodes, work.node, NULL));
+        request_end (&request);
+        fuse_reply_readlink (req, node_table_symlink_target (nodes, request.node, NULL));
     }
 }
 

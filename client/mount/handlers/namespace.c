@@ -6,28 +6,28 @@
 #include "client/mount/mount.h"
 #include "common/clock.h"
 
-static void answer_entry (request_t *work, int code, dfs_at_t at, const dfs_attr_t *attr)
+static void reply_entry (request_t *request, int code, dfs_at_t at, const dfs_attr_t *attr)
 {
     struct fuse_entry_param entry;
 
     if (code < 0) {
-        request_reply (work, code);
+        request_reply (request, code);
         return;
     }
-    entry_fill (work->mount, at, *attr, work->mount->cache_ns, &entry);
-    request_reply_entry (work, &entry);
+    entry_fill (request->mount, at, *attr, request->mount->cache_ns, &entry);
+    request_reply_entry (request, &entry);
 }
 
 /* --- what is made --- */
 
 /* What has ATTR got the name AT. */
-static void note_made (mount_t *mount, dfs_at_t at, int code, const dfs_attr_t *attr)
+static void note_created (mount_t *mount, dfs_at_t at, int code, const dfs_attr_t *attr)
 {
     dfs_attr_t before;
     uint64_t changes, parent = at.inode;
 
-    name_cache_invalidate (mount->known, parent);
-    name_cache_invalidate_name (mount->known, at);
+    name_cache_invalidate (mount->name_cache, parent);
+    name_cache_invalidate_name (mount->name_cache, at);
     if (code == 0 && !S_ISDIR (attr->mode)) {
         dir_attr_cache_note_create (mount->dir_attr_cache, parent, attr);
         return;
@@ -40,52 +40,52 @@ static void note_made (mount_t *mount, dfs_at_t at, int code, const dfs_attr_t *
     dir_attr_cache_store (mount->dir_attr_cache, attr, clock_mono (), changes);
 }
 
-static void make (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
+static void create_node (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
                   dev_t rdev, const char *target)
 {
-    request_t work;
-    const struct fuse_ctx *who = fuse_req_ctx (req);
-    dfs_attr_t how = {0}, attr = {0};
-    request_begin (&work, req, parent);
-    how.mode = mode;
-    how.rdev = rdev;
-    how.uid = who->uid;
-    how.gid = who->gid;
-    dfs_at_t at = at_name (work.node, name);
-    int rc = dfs_at_make (work.mount->dfs, at, &how, target, &attr, &work.err);
-    note_made (work.mount, at, rc, &attr);
-    answer_entry (&work, rc, at, &attr);
+    request_t request;
+    const struct fuse_ctx *caller = fuse_req_ctx (req);
+    dfs_attr_t wanted = {0}, attr = {0};
+    request_begin (&request, req, parent);
+    wanted.mode = mode;
+    wanted.rdev = rdev;
+    wanted.uid = caller->uid;
+    wanted.gid = caller->gid;
+    dfs_at_t at = at_name (request.node, name);
+    int rc = dfs_at_make (request.mount->dfs, at, &wanted, target, &attr, &request.err);
+    note_created (request.mount, at, rc, &attr);
+    reply_entry (&request, rc, at, &attr);
 }
 
 static void do_mknod (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
                       dev_t rdev)
 {
-    make (req, parent, name, mode, rdev, NULL);
+    create_node (req, parent, name, mode, rdev, NULL);
 }
 
 static void do_mkdir (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
-    make (req, parent, name, S_IFDIR | (mode & 07777), 0, NULL);
+    create_node (req, parent, name, S_IFDIR | (mode & 07777), 0, NULL);
 }
 
 static void do_symlink (fuse_req_t req, const char *target, fuse_ino_t parent,
                         const char *name)
 {
-    make (req, parent, name, S_IFLNK | 0777, 0, target);
+    create_node (req, parent, name, S_IFLNK | 0777, 0, target);
 }
 
 static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const char *name)
 {
-    request_t work;
+    request_t request;
     dfs_attr_t attr = {0};
-    request_begin (&work, req, parent);
-    dfs_at_t from = at_name (node_of (work.mount, id), ""),
-             at = at_name (work.node, name);
-    int rc = dfs_at_link (work.mount->dfs, from, at, &attr, &work.err);
-    name_cache_invalidate (work.mount->known, from.inode);
-    open_files_links_changed (work.mount->open_files);
-    note_made (work.mount, at, rc, &attr);
-    answer_entry (&work, rc, at, &attr);
+    request_begin (&request, req, parent);
+    dfs_at_t from = at_name (node_of (request.mount, id), ""),
+             at = at_name (request.node, name);
+    int rc = dfs_at_link (request.mount->dfs, from, at, &attr, &request.err);
+    name_cache_invalidate (request.mount->name_cache, from.inode);
+    open_files_links_changed (request.mount->open_files);
+    note_created (request.mount, at, rc, &attr);
+    reply_entry (&request, rc, at, &attr);
 }
 
 /* --- what goes: the library keeps what is open --- */
@@ -93,18 +93,18 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
 static void remove_name (fuse_req_t req, fuse_ino_t parent, const char *name,
                          bool directory)
 {
-    request_t work;
-    request_begin (&work, req, parent);
-    dfs_at_t at = at_name (work.node, name);
-    int rc = dfs_at_remove (work.mount->dfs, at, directory, &work.err);
-    dir_attr_cache_invalidate (work.mount->dir_attr_cache, directory ? 0 : at.inode);
-    name_cache_invalidate (work.mount->known, at.inode);
-    name_cache_invalidate_name (work.mount->known, at);
+    request_t request;
+    request_begin (&request, req, parent);
+    dfs_at_t at = at_name (request.node, name);
+    int rc = dfs_at_remove (request.mount->dfs, at, directory, &request.err);
+    dir_attr_cache_invalidate (request.mount->dir_attr_cache, directory ? 0 : at.inode);
+    name_cache_invalidate (request.mount->name_cache, at.inode);
+    name_cache_invalidate_name (request.mount->name_cache, at);
     if (rc == 0)
-        node_table_move_name (work.mount->nodes, at, NULL);
+        node_table_move_name (request.mount->nodes, at, NULL);
     if (!directory)
-        open_files_links_changed (work.mount->open_files);
-    request_reply (&work, rc);
+        open_files_links_changed (request.mount->open_files);
+    request_reply (&request, rc);
 }
 
 static void do_unlink (fuse_req_t req, fuse_ino_t parent, const char *name)
@@ -120,26 +120,26 @@ static void do_rmdir (fuse_req_t req, fuse_ino_t parent, const char *name)
 static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
                        fuse_ino_t new_parent, const char *new_name, unsigned flags)
 {
-    request_t work;
-    request_begin (&work, req, parent);
+    request_t request;
+    request_begin (&request, req, parent);
     if (flags & ~(unsigned)RENAME_NOREPLACE) {
-        request_reply (&work, DFS_EINVAL);
+        request_reply (&request, DFS_EINVAL);
         return;
     }
-    dfs_at_t from = at_name (work.node, name);
-    dfs_at_t to = at_name (node_of (work.mount, new_parent), new_name);
+    dfs_at_t from = at_name (request.node, name);
+    dfs_at_t to = at_name (node_of (request.mount, new_parent), new_name);
     int rc =
-        dfs_at_rename (work.mount->dfs, from, to, flags & RENAME_NOREPLACE, &work.err);
-    open_files_links_changed (work.mount->open_files);
-    dir_attr_cache_invalidate (work.mount->dir_attr_cache, 0); /* what moved may be one, too */
-    name_cache_invalidate (work.mount->known, from.inode);
-    name_cache_invalidate (work.mount->known, to.inode);
-    name_cache_invalidate_name (work.mount->known, from);
-    name_cache_invalidate_name (work.mount->known, to);
+        dfs_at_rename (request.mount->dfs, from, to, flags & RENAME_NOREPLACE, &request.err);
+    open_files_links_changed (request.mount->open_files);
+    dir_attr_cache_invalidate (request.mount->dir_attr_cache, 0); /* what moved may be one, too */
+    name_cache_invalidate (request.mount->name_cache, from.inode);
+    name_cache_invalidate (request.mount->name_cache, to.inode);
+    name_cache_invalidate_name (request.mount->name_cache, from);
+    name_cache_invalidate_name (request.mount->name_cache, to);
     if (rc == 0)
-        node_table_move_name (work.mount->nodes, from, &to);
+        node_table_move_name (request.mount->nodes, from, &to);
     /* No symlink is on the way: the directory would go below itself. */
-    request_reply (&work, rc == DFS_ELOOP ? DFS_EINVAL : rc);
+    request_reply (&request, rc == DFS_ELOOP ? DFS_EINVAL : rc);
 }
 
 void namespace_register (struct fuse_lowlevel_ops *ops)

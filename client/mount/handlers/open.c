@@ -16,7 +16,7 @@
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
 
 /* Takes OPENED as the file of NODE, unless another thread has opened that meanwhile. */
-static int add_file (request_t *work, node_t *node, dfs_file_t *opened,
+static int add_file (request_t *request, node_t *node, dfs_file_t *opened,
                      open_file_t **file_p)
 {
     dfs_attr_t attr;
@@ -26,25 +26,25 @@ static int add_file (request_t *work, node_t *node, dfs_file_t *opened,
         dfs_file_close (&opened);
         return DFS_ESTALE;
     }
-    *file_p = open_files_add (work->mount->open_files, node, opened, work->since);
-    return open_files_catch_up (*file_p, &attr, &work->err);
+    *file_p = open_files_add (request->mount->open_files, node, opened, request->started_at);
+    return open_files_catch_up (*file_p, &attr, &request->err);
 }
 
 /* Opens NODE, even if it has just lost its name: a fresh lookup has led to it. */
-static int open_node (request_t *work, node_t *node, open_file_t **file_p)
+static int open_node (request_t *request, node_t *node, open_file_t **file_p)
 {
-    *file_p = open_files_find (work->mount->open_files, node);
+    *file_p = open_files_find (request->mount->open_files, node);
     if (*file_p)
-        return open_files_refresh (work->mount->open_files, *file_p, 0, &work->err);
-    dfs_file_t *opened = dfs_file_open_last (work->mount->dfs, node->inode, &work->err);
-    return opened ? add_file (work, node, opened, file_p) : work->err.code;
+        return open_files_refresh (request->mount->open_files, *file_p, 0, &request->err);
+    dfs_file_t *opened = dfs_file_open_last (request->mount->dfs, node->inode, &request->err);
+    return opened ? add_file (request, node, opened, file_p) : request->err.code;
 }
 
 /* Checks that AT leads to FILE, which is open already, and brings FILE up to date. */
-static int check_open (request_t *work, dfs_at_t at, open_file_t *file)
+static int check_open (request_t *request, dfs_at_t at, open_file_t *file)
 {
     dfs_attr_t current, open;
-    int rc = dfs_at_stat (work->mount->dfs, at, false, &current, &work->err);
+    int rc = dfs_at_stat (request->mount->dfs, at, false, &current, &request->err);
 
     if (rc < 0 || current.inode != file->node->inode)
         return rc < 0 ? rc : DFS_ESTALE;
@@ -52,19 +52,19 @@ static int check_open (request_t *work, dfs_at_t at, open_file_t *file)
     /* Its descriptors keep the old content, or their errors; this one gets a new node.
      */
     if (current.generation > open.generation || dfs_file_lost_locks (file->file)) {
-        node_table_retire (work->mount->nodes, file->node);
+        node_table_retire (request->mount->nodes, file->node);
         return DFS_ESTALE;
     }
-    return open_files_catch_up (file, &current, &work->err);
+    return open_files_catch_up (file, &current, &request->err);
 }
 
 /* The kernel has checked the caller's permissions against the attributes that it has.
  */
-static bool has_checked_permissions (const request_t *work, const open_file_t *file)
+static bool has_checked_permissions (const request_t *request, const open_file_t *file)
 {
     dfs_attr_t checked, current;
 
-    node_table_last_attr (work->mount->nodes, work->node, &checked);
+    node_table_last_attr (request->mount->nodes, request->node, &checked);
     dfs_file_stat (file->file, &current, NULL);
     return checked.mode == current.mode && checked.uid == current.uid &&
            checked.gid == current.gid;
@@ -72,40 +72,40 @@ static bool has_checked_permissions (const request_t *work, const open_file_t *f
 
 /* Opens the request's node by the path that the kernel has cached, in one round trip.
  * DFS_ESTALE: the kernel has relied on something outdated. */
-static int open_path (request_t *work, open_file_t **file_p)
+static int open_path (request_t *request, open_file_t **file_p)
 {
-    mount_t *mount = work->mount;
+    mount_t *mount = request->mount;
     cached_path_t path;
     int rc;
 
-    if (!node_table_cached_path (mount->nodes, work->node, &path))
+    if (!node_table_cached_path (mount->nodes, request->node, &path))
         return DFS_ESTALE;
-    *file_p = open_files_find (mount->open_files, work->node);
+    *file_p = open_files_find (mount->open_files, request->node);
     if (*file_p)
-        rc = check_open (work, path.at, *file_p);
+        rc = check_open (request, path.at, *file_p);
     else {
         dfs_file_t *opened =
-            dfs_file_open_at (mount->dfs, path.at, O_RDWR, NULL, &work->err);
-        rc = opened ? add_file (work, work->node, opened, file_p) : work->err.code;
+            dfs_file_open_at (mount->dfs, path.at, O_RDWR, NULL, &request->err);
+        rc = opened ? add_file (request, request->node, opened, file_p) : request->err.code;
     }
-    return is_path_error (rc) || (rc == 0 && !has_checked_permissions (work, *file_p))
+    return is_path_error (rc) || (rc == 0 && !has_checked_permissions (request, *file_p))
                ? DFS_ESTALE
                : rc;
 }
 
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
  * they are of the current version. */
-static int make_handle (request_t *work, open_file_t *file, bool truncate,
+static int make_handle (request_t *request, open_file_t *file, bool truncate,
                         struct fuse_file_info *fi)
 {
     dfs_attr_t attr, reported;
 
     if (truncate) {
         file->written = file->rewriting = true;
-        int rc = dfs_file_truncate (file->file, 0, &work->err);
+        int rc = dfs_file_truncate (file->file, 0, &request->err);
         if (rc < 0)
             return rc;
-        setid_clear (work->req, file);
+        setid_clear (request->req, file);
     }
     dfs_file_stat (file->file, &attr, NULL);
     handle_t *handle = memory_zalloc (sizeof *handle);
@@ -115,11 +115,11 @@ static int make_handle (request_t *work, open_file_t *file, bool truncate,
     handle->version = attr.version;
     fi->fh = (uintptr_t)handle;
     fi->keep_cache =
-        !file->written && node_table_is_cached (work->mount->nodes, file->node, attr.version);
-    node_table_last_attr (work->mount->nodes, file->node, &reported);
+        !file->written && node_table_is_cached (request->mount->nodes, file->node, attr.version);
+    node_table_last_attr (request->mount->nodes, file->node, &reported);
     /* The size that the kernel knows limits its reads. */
     if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
-        invalidate_attr (work->mount, file->node);
+        invalidate_attr (request->mount, file->node);
     return 0;
 }
 
@@ -132,25 +132,25 @@ static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
 
 static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     open_file_t *file = NULL;
 
-    request_begin (&work, req, id);
-    mount_t *mount = work.mount;
+    request_begin (&request, req, id);
+    mount_t *mount = request.mount;
     readahead_raise (&mount->readahead);
-    bool second_walk = walk_retry_reached (mount->walk_retry, work.caller, work.node, true);
+    bool second_walk = walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
     int rc =
-        second_walk ? open_node (&work, work.node, &file) : open_path (&work, &file);
+        second_walk ? open_node (&request, request.node, &file) : open_path (&request, &file);
     if (rc == 0)
-        rc = make_handle (&work, file, fi->flags & O_TRUNC, fi);
+        rc = make_handle (&request, file, fi->flags & O_TRUNC, fi);
     if (rc < 0 && file)
         open_files_put (mount->open_files, file);
     if (rc == DFS_ESTALE && !second_walk)
-        request_reply_retry (&work, work.node, 1);
+        request_reply_retry (&request, request.node, 1);
     else if (rc < 0)
-        request_reply (&work, rc);
+        request_reply (&request, rc);
     else {
-        request_end (&work);
+        request_end (&request);
         if (fuse_reply_open (req, fi) < 0)
             drop_handle (mount, fi);
     }
@@ -166,66 +166,66 @@ typedef struct created {
     bool existed;
 } created_t;
 
-static int create_new (request_t *work, dfs_at_t at, mode_t mode, created_t *out)
+static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *out)
 {
-    mount_t *mount = work->mount;
-    const struct fuse_ctx *caller = fuse_req_ctx (work->req);
+    mount_t *mount = request->mount;
+    const struct fuse_ctx *caller = fuse_req_ctx (request->req);
     dfs_attr_t attr = {
         .mode = S_IFREG | (mode & 07777), .uid = caller->uid, .gid = caller->gid};
-    dfs_file_t *made =
-        dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL, &attr, &work->err);
+    dfs_file_t *opened =
+        dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL, &attr, &request->err);
 
-    name_cache_invalidate (mount->known, at.inode);
-    name_cache_invalidate_name (mount->known, at);
-    if (!made) {
+    name_cache_invalidate (mount->name_cache, at.inode);
+    name_cache_invalidate_name (mount->name_cache, at);
+    if (!opened) {
         dir_attr_cache_invalidate (mount->dir_attr_cache, at.inode);
-        return work->err.code;
+        return request->err.code;
     }
-    dfs_file_stat (made, &attr, NULL);
+    dfs_file_stat (opened, &attr, NULL);
     dir_attr_cache_note_create (mount->dir_attr_cache, at.inode, &attr);
     entry_fill (mount, at, attr, mount->cache_ns, &out->entry);
     out->node = node_of (mount, out->entry.ino);
-    out->file = open_files_add (mount->open_files, out->node, made, work->since);
+    out->file = open_files_add (mount->open_files, out->node, opened, request->started_at);
     out->file->written = true; /* or soon */
     return 0;
 }
 
 /* Opens the file that another machine has created since the kernel's lookup. The kernel
  * skips its permission check after a create, so this function does it. */
-static int open_existing (request_t *work, dfs_at_t at, int flags, created_t *out)
+static int open_existing (request_t *request, dfs_at_t at, int flags, created_t *out)
 {
-    mount_t *mount = work->mount;
+    mount_t *mount = request->mount;
     struct stat dir, file;
     dfs_attr_t attr;
 
-    node_table_last_attr (mount->nodes, work->node, &attr);
+    node_table_last_attr (mount->nodes, request->node, &attr);
     entry_fill_stat (mount, &attr, &dir);
-    int rc = dfs_at_stat (mount->dfs, at, false, &attr, &work->err);
+    int rc = dfs_at_stat (mount->dfs, at, false, &attr, &request->err);
     if (rc < 0)
         return rc;
     if (!S_ISREG (attr.mode))
         return S_ISDIR (attr.mode) ? DFS_EISDIR : DFS_ESTALE;
     entry_fill_stat (mount, &attr, &file);
-    if (!caller_may_open (work->req, &dir, &file, flags))
+    if (!caller_may_open (request->req, &dir, &file, flags))
         return DFS_EPERM;
     out->existed = true;
     entry_fill (mount, at, attr, 0, &out->entry);
     out->node = node_of (mount, out->entry.ino);
-    return open_node (work, out->node, &out->file);
+    return open_node (request, out->node, &out->file);
 }
 
 /* If the name exists after all, the kernel is asked to walk the path again and to open
  * the file with its own checks. It does that only once. */
-static int create (request_t *work, dfs_at_t at, mode_t mode, int flags, bool second_walk,
+static int create (request_t *request, dfs_at_t at, mode_t mode, int flags, bool second_walk,
                    created_t *out)
 {
     int rc = DFS_ENOENT;
 
     for (int i = 0; i < CREATE_TRIES && rc == DFS_ENOENT && !out->node; i++) {
-        rc = create_new (work, at, mode, out);
+        rc = create_new (request, at, mode, out);
         if (rc != DFS_EEXIST || flags & O_EXCL)
             return rc;
-        rc = second_walk ? open_existing (work, at, flags, out) : DFS_ESTALE;
+        rc = second_walk ? open_existing (request, at, flags, out) : DFS_ESTALE;
     }
     return rc;
 }
@@ -233,24 +233,24 @@ static int create (request_t *work, dfs_at_t at, mode_t mode, int flags, bool se
 static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
                        struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     created_t new = {0};
 
-    request_begin (&work, req, parent);
-    mount_t *mount = work.mount;
-    bool second_walk = walk_retry_reached (mount->walk_retry, work.caller, NULL, true);
+    request_begin (&request, req, parent);
+    mount_t *mount = request.mount;
+    bool second_walk = walk_retry_reached (mount->walk_retry, request.caller, NULL, true);
     int rc =
-        create (&work, at_name (work.node, name), mode, fi->flags, second_walk, &new);
+        create (&request, at_name (request.node, name), mode, fi->flags, second_walk, &new);
     if (rc == 0)
-        rc = make_handle (&work, new.file, new.existed && fi->flags &O_TRUNC, fi);
+        rc = make_handle (&request, new.file, new.existed && fi->flags &O_TRUNC, fi);
     if (rc < 0 && new.file)
         open_files_put (mount->open_files, new.file);
     if (rc == DFS_ESTALE && !second_walk)
-        request_reply_retry (&work, NULL, 1);
+        request_reply_retry (&request, NULL, 1);
     else if (rc < 0)
-        request_reply (&work, rc);
+        request_reply (&request, rc);
     else {
-        request_end (&work);
+        request_end (&request);
         if ((rc = fuse_reply_create (req, &new.entry, fi)) < 0)
             drop_handle (mount, fi);
     }

@@ -13,15 +13,15 @@
 #include "common/clock.h"
 #include "common/memory.h"
 
-#define FIRST 2 /* entries before the names: . and .. */
+#define DOT_ENTRIES 2 /* entries before the names: . and .. */
 #define PAGE_BACK                                                                      \
     256 /* names fetched at once after a step back, as more steps follow */
 
 typedef struct dir {
     pthread_mutex_t lock;
-    readdir_index_t *listed;
+    readdir_index_t *name_index;
     dfs_dir_t *cursor;        /* NULL: none yet */
-    name_cache_stamp_t asked;            /* when the cursor was opened */
+    name_cache_stamp_t stamp;            /* when the cursor was opened */
     const dfs_entry_t *entry; /* the cursor's last; NULL: none */
     uint64_t from;          /* numbers from here up to the entry's have no names now */
     uint64_t next;          /* the entry's number plus 1 */
@@ -42,58 +42,58 @@ typedef struct reply {
 
 /* Opens the cursor before the name with NUMBER, or after the last one that is listed.
  */
-static int go_to (request_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
+static int seek_cursor (request_t *request, dir_t *self, dfs_t *dfs, uint64_t number)
 {
-    uint64_t count = readdir_index_count (self->listed);
+    uint64_t count = readdir_index_count (self->name_index);
     dfs_dir_options_t options = {.page = number < count ? PAGE_BACK : 0};
 
     dfs_dir_close (&self->cursor);
     self->entry = NULL;
     self->from = self->next = number < count ? number : count;
-    if (self->next > 0 && !(options.after = readdir_index_get (self->listed, self->next - 1)))
+    if (self->next > 0 && !(options.after = readdir_index_get (self->name_index, self->next - 1)))
         return DFS_EIO;
-    self->asked = name_cache_stamp (work->mount->known);
-    self->cursor = dfs_dir_open (dfs, at_name (work->node, ""), &options, &work->err);
-    return self->cursor ? 0 : work->err.code;
+    self->stamp = name_cache_stamp (request->mount->name_cache);
+    self->cursor = dfs_dir_open (dfs, at_name (request->node, ""), &options, &request->err);
+    return self->cursor ? 0 : request->err.code;
 }
 
 /* Advances self->next past NAME. Returns 0 if NAME was created among the names that are
  * numbered already; it is left out, as POSIX allows. */
-static int give_number (dir_t *self, const char *name)
+static int assign_number (dir_t *self, const char *name)
 {
-    for (; self->next < readdir_index_count (self->listed); self->next++) {
-        const char *listed = readdir_index_get (self->listed, self->next);
-        if (!listed)
+    for (; self->next < readdir_index_count (self->name_index); self->next++) {
+        const char *numbered = readdir_index_get (self->name_index, self->next);
+        if (!numbered)
             return DFS_EIO;
-        int order = strcmp (listed, name);
+        int order = strcmp (numbered, name);
         if (order > 0)
             return 0;
         if (order == 0)
             break;
     }
-    if (self->next++ == readdir_index_count (self->listed))
-        readdir_index_add (self->listed, name);
+    if (self->next++ == readdir_index_count (self->name_index))
+        readdir_index_add (self->name_index, name);
     return 1;
 }
 
 /* Makes self->entry the first entry whose number is at least NUMBER. Returns 1, 0 at
  * the end, or an error. */
-static int find (request_t *work, dir_t *self, dfs_t *dfs, uint64_t number)
+static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t number)
 {
-    if (work->node->origin.time_id == TIME_ID_AT_DIR) {
+    if (request->node->origin.time_id == TIME_ID_AT_DIR) {
         self->entry = number < self->n_snapshots ? &self->snapshots[number] : NULL;
         self->next = number + 1;
         return self->entry != NULL;
     }
-    int rc = self->cursor && number >= self->from ? 0 : go_to (work, self, dfs, number);
+    int rc = self->cursor && number >= self->from ? 0 : seek_cursor (request, self, dfs, number);
     while (rc >= 0 && (!self->entry || self->next <= number)) {
         const dfs_entry_t *entry;
         if (self->entry)
             self->from = self->next;
         self->entry = NULL;
-        if ((rc = dfs_dir_read (self->cursor, &entry, &work->err)) <= 0)
+        if ((rc = dfs_dir_read (self->cursor, &entry, &request->err)) <= 0)
             return rc;
-        if ((rc = give_number (self, entry->path)) > 0)
+        if ((rc = assign_number (self, entry->path)) > 0)
             self->entry = entry;
     }
     if (rc < 0)
@@ -118,7 +118,7 @@ static int add_snapshot (const dfs_snapshot_t *snapshot, void *arg)
 static void free_dir (dir_t *self)
 {
     dfs_dir_close (&self->cursor);
-    readdir_index_destroy (&self->listed);
+    readdir_index_destroy (&self->name_index);
     for (size_t i = 0; i < self->n_snapshots; i++)
         free ((char *)(uintptr_t)self->snapshots[i].path);
     free (self->snapshots);
@@ -128,26 +128,26 @@ static void free_dir (dir_t *self)
 
 static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
-    request_t work;
+    request_t request;
     dir_t *self = memory_zalloc (sizeof *self);
     dfs_t *dfs;
     int rc = 0;
 
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     pthread_mutex_init (&self->lock, NULL);
-    self->listed = readdir_index_new ();
-    if (work.node->origin.time_id == TIME_ID_AT_DIR &&
-        (rc = history_reader_acquire (&work, work.node->origin, &dfs)) == 0) {
-        rc = dfs_snapshots (dfs, add_snapshot, self, &work.err);
-        history_reader_release (&work, dfs);
+    self->name_index = readdir_index_new ();
+    if (request.node->origin.time_id == TIME_ID_AT_DIR &&
+        (rc = history_reader_acquire (&request, request.node->origin, &dfs)) == 0) {
+        rc = dfs_snapshots (dfs, add_snapshot, self, &request.err);
+        history_reader_release (&request, dfs);
     }
     if (rc < 0) {
         free_dir (self);
-        request_reply (&work, rc);
+        request_reply (&request, rc);
         return;
     }
     fi->fh = (uintptr_t)self;
-    request_end (&work);
+    request_end (&request);
     if (fuse_reply_open (req, fi) < 0)
         free_dir (self); /* interrupted: nobody will release it */
 }
@@ -162,68 +162,68 @@ static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info 
 /* --- the reply --- */
 
 /* Returns a node for the kernel's caches, with a reference. */
-static node_t *make_entry (const request_t *work, const dir_t *self, const char *name,
+static node_t *make_entry (const request_t *request, const dir_t *self, const char *name,
                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
 {
-    mount_t *mount = work->mount;
+    mount_t *mount = request->mount;
     /* All names are of the moment at which the first was asked for. */
-    uint64_t age = clock_mono () - self->asked.at;
+    uint64_t age = clock_mono () - self->stamp.at;
 
-    if (work->node->origin.time_id != 0)
-        return entry_fill_history (mount, work->node->origin, attr, entry);
-    if (name_cache_is_unchanged (mount->known, &self->asked, work->node->inode, attr->inode))
+    if (request->node->origin.time_id != 0)
+        return entry_fill_history (mount, request->node->origin, attr, entry);
+    if (name_cache_is_unchanged (mount->name_cache, &self->stamp, request->node->inode, attr->inode))
         age = 0;
-    entry_fill (mount, at_name (work->node, name), *attr,
+    entry_fill (mount, at_name (request->node, name), *attr,
                 age < mount->cache_ns ? mount->cache_ns - age : 0, entry);
     return node_of (mount, entry->ino);
 }
 
 /* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
  */
-static bool put (request_t *work, const dir_t *self, reply_t *reply, const char *name,
+static bool add_entry (request_t *request, const dir_t *self, reply_t *reply, const char *name,
                  const dfs_attr_t *attr, uint64_t next)
 {
     struct fuse_entry_param entry = {0};
     char *at = reply->buf + reply->len;
     size_t len = reply->plus
-                     ? fuse_add_direntry_plus (work->req, NULL, 0, name, &entry, 0)
-                     : fuse_add_direntry (work->req, NULL, 0, name, NULL, 0);
+                     ? fuse_add_direntry_plus (request->req, NULL, 0, name, &entry, 0)
+                     : fuse_add_direntry (request->req, NULL, 0, name, NULL, 0);
 
     if (len > reply->size - reply->len)
         return false;
     /* The kernel knows . and .., and looks a snapshot up. */
-    if (reply->plus && next > FIRST && attr->inode != 0) {
+    if (reply->plus && next > DOT_ENTRIES && attr->inode != 0) {
         ARRAY_ROOM (reply->nodes, reply->cap_nodes, reply->n_nodes);
-        reply->nodes[reply->n_nodes++] = make_entry (work, self, name, attr, &entry);
-    } else if (work->node->origin.time_id != 0)
-        entry_fill_history_stat (work->mount, work->node->origin, attr, &entry.attr);
+        reply->nodes[reply->n_nodes++] = make_entry (request, self, name, attr, &entry);
+    } else if (request->node->origin.time_id != 0)
+        entry_fill_history_stat (request->mount, request->node->origin, attr, &entry.attr);
     else
-        entry_fill_stat (work->mount, attr, &entry.attr);
+        entry_fill_stat (request->mount, attr, &entry.attr);
     if (reply->plus)
-        fuse_add_direntry_plus (work->req, at, len, name, &entry, (off_t)next);
+        fuse_add_direntry_plus (request->req, at, len, name, &entry, (off_t)next);
     else
-        fuse_add_direntry (work->req, at, len, name, &entry.attr, (off_t)next);
+        fuse_add_direntry (request->req, at, len, name, &entry.attr, (off_t)next);
     reply->len += len;
     return true;
 }
 
 /* Fills REPLY with entries from OFFSET on. Returns an error if one has ended that. */
-static int fill (request_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
+static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
 {
-    const dfs_attr_t own = {.mode = S_IFDIR, .inode = work->node->inode};
+    const dfs_attr_t dot_attr = {.mode = S_IFDIR, .inode = request->node->inode};
 
-    for (; offset < FIRST; offset++)
-        if (!put (work, self, reply, offset == 0 ? "." : "..", &own, offset + 1))
+    for (; offset < DOT_ENTRIES; offset++)
+        if (!add_entry (request, self, reply, offset == 0 ? "." : "..", &dot_attr, offset + 1))
             return 0;
-    for (;; offset = FIRST + self->next) {
-        int rc = find (work, self, dfs, offset - FIRST);
+    for (;; offset = DOT_ENTRIES + self->next) {
+        int rc = find_entry (request, self, dfs, offset - DOT_ENTRIES);
         if (rc <= 0)
             return rc;
         const dfs_entry_t *entry = self->entry;
-        if (work->node->origin.time_id == 0)
-            name_cache_add (work->mount->known, &self->asked,
-                       at_name (work->node, entry->path), &entry->attr);
-        if (!put (work, self, reply, entry->path, &entry->attr, FIRST + self->next))
+        if (request->node->origin.time_id == 0)
+            name_cache_add (request->mount->name_cache, &self->stamp,
+                       at_name (request->node, entry->path), &entry->attr);
+        if (!add_entry (request, self, reply, entry->path, &entry->attr, DOT_ENTRIES + self->next))
             return 0;
     }
 }
@@ -231,31 +231,31 @@ static int fill (request_t *work, dir_t *self, dfs_t *dfs, reply_t *reply, uint6
 static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
                       struct fuse_file_info *fi, bool plus)
 {
-    request_t work;
+    request_t request;
     dir_t *self = (dir_t *)(uintptr_t)fi->fh;
     reply_t reply = {.plus = plus, .buf = malloc (size), .size = size};
     dfs_t *dfs;
 
     assert (reply.buf);
-    request_begin (&work, req, id);
+    request_begin (&request, req, id);
     pthread_mutex_lock (&self->lock);
     if (offset == 0) { /* rewinddir: the directory is read as it is now */
         dfs_dir_close (&self->cursor);
-        readdir_index_destroy (&self->listed);
-        self->listed = readdir_index_new ();
+        readdir_index_destroy (&self->name_index);
+        self->name_index = readdir_index_new ();
     }
-    int rc = history_reader_acquire (&work, work.node->origin, &dfs);
+    int rc = history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
-        rc = fill (&work, self, dfs, &reply, (uint64_t)offset);
-        history_reader_release (&work, dfs);
+        rc = fill_reply (&request, self, dfs, &reply, (uint64_t)offset);
+        history_reader_release (&request, dfs);
     }
     pthread_mutex_unlock (&self->lock);
-    request_end (&work);
+    request_end (&request);
     if (rc < 0 && reply.len == 0)
-        request_reply (&work, rc);
+        request_reply (&request, rc);
     else if (fuse_reply_buf (req, reply.buf, reply.len) < 0)
         for (size_t i = 0; i < reply.n_nodes; i++)
-            node_table_put (work.mount->nodes, reply.nodes[i], 1);
+            node_table_put (request.mount->nodes, reply.nodes[i], 1);
     free (reply.nodes);
     free (reply.buf);
 }

@@ -16,7 +16,7 @@
 #define NAME ".dfs-stats"
 #define INODE ((ino_t)TIME_ID_AT_DIR << TIME_ID_SHIFT)
 
-static struct fuse_lowlevel_ops others; /* what serves all other nodes */
+static struct fuse_lowlevel_ops next_ops; /* what serves all other nodes */
 
 /* As it was when it was opened. */
 typedef struct text {
@@ -47,7 +47,7 @@ static void write_text (const mount_t *mount, text_t *text)
     metrics_one (file, "dfs_mount_names_known_total", "counter",
                  "Number of lookups served from the mount's cache without a request to "
                  "a broker.",
-                 (double)counters->known);
+                 (double)counters->name_cache_hits);
     metrics_process (file);
     fclose (file);
 }
@@ -68,7 +68,7 @@ static struct stat attributes (void)
 static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
 {
     if (parent != FUSE_ROOT_ID || strcmp (name, NAME) != 0) {
-        others.lookup (req, parent, name);
+        next_ops.lookup (req, parent, name);
         return;
     }
     mount_t *mount = fuse_req_userdata (req);
@@ -85,13 +85,13 @@ static void stats_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_inf
     if (is_stats (req, node))
         fuse_reply_attr (req, &st, 0);
     else
-        others.getattr (req, node, fi);
+        next_ops.getattr (req, node, fi);
 }
 
 static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     if (!is_stats (req, node)) {
-        others.open (req, node, fi);
+        next_ops.open (req, node, fi);
         return;
     }
     if ((fi->flags & O_ACCMODE) != O_RDONLY) {
@@ -110,7 +110,7 @@ static void stats_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offs
                         struct fuse_file_info *fi)
 {
     if (!is_stats (req, node)) {
-        others.read (req, node, size, offset, fi);
+        next_ops.read (req, node, size, offset, fi);
         return;
     }
     const text_t *text = (const text_t *)(uintptr_t)fi->fh;
@@ -125,13 +125,13 @@ static void stats_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int when
     if (is_stats (req, node))
         fuse_reply_err (req, EINVAL);
     else
-        others.lseek (req, node, offset, whence, fi);
+        next_ops.lseek (req, node, offset, whence, fi);
 }
 
 static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)
 {
     if (!is_stats (req, node)) {
-        others.release (req, node, fi);
+        next_ops.release (req, node, fi);
         return;
     }
     text_t *text = (text_t *)(uintptr_t)fi->fh;
@@ -142,7 +142,7 @@ static void stats_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_inf
 
 void stats_register (struct fuse_lowlevel_ops *ops)
 {
-    others = *ops;
+    next_ops = *ops;
     ops->lookup = stats_lookup;
     ops->getattr = stats_getattr;
     ops->open = stats_open;

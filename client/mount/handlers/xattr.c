@@ -13,68 +13,68 @@
 
 /* Programs' own. The others would have to mean something here, as lists of rights do,
  * and are asked for all the time: before each write, and for each name of ls -l. */
-static bool is_kept (const char *name)
+static bool is_supported (const char *name)
 {
     return strncmp (name, "user.", 5) == 0 || strncmp (name, "trusted.", 8) == 0;
 }
 
 /* Reads the attribute NAME of the request's node, or all names if NAME is NULL. */
-static ssize_t read_xattr (request_t *work, const char *name, char *buf, size_t size)
+static ssize_t read_xattr (request_t *request, const char *name, char *buf, size_t size)
 {
-    const dfs_at_t at = at_name (work->node, "");
+    const dfs_at_t at = at_name (request->node, "");
     dfs_t *dfs;
 
-    if (work->node->origin.time_id == TIME_ID_AT_DIR)
+    if (request->node->origin.time_id == TIME_ID_AT_DIR)
         return name ? DFS_ENOATTR : 0;
-    ssize_t n = history_reader_acquire (work, work->node->origin, &dfs);
+    ssize_t n = history_reader_acquire (request, request->node->origin, &dfs);
     if (n < 0)
         return n;
-    n = name ? dfs_xattr_get (dfs, at, name, buf, size, &work->err)
-             : dfs_xattr_list (dfs, at, buf, size, &work->err);
-    history_reader_release (work, dfs);
+    n = name ? dfs_xattr_get (dfs, at, name, buf, size, &request->err)
+             : dfs_xattr_list (dfs, at, buf, size, &request->err);
+    history_reader_release (request, dfs);
     return n;
 }
 
-static void answer_size (request_t *work, ssize_t n, const char *buf, size_t size)
+static void reply_value (request_t *request, ssize_t n, const char *buf, size_t size)
 {
     if (n < 0) {
-        request_reply (work, (int)n);
+        request_reply (request, (int)n);
         return;
     }
-    request_end (work);
+    request_end (request);
     if (size == 0)
-        fuse_reply_xattr (work->req, (size_t)n);
+        fuse_reply_xattr (request->req, (size_t)n);
     else if ((size_t)n > size)
-        fuse_reply_err (work->req, ERANGE);
+        fuse_reply_err (request->req, ERANGE);
     else
-        fuse_reply_buf (work->req, buf, (size_t)n);
+        fuse_reply_buf (request->req, buf, (size_t)n);
 }
 
 static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t size)
 {
-    request_t work;
+    request_t request;
 
-    if (!is_kept (name)) {
+    if (!is_supported (name)) {
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
     char *buf = malloc (size + 1);
     assert (buf);
-    request_begin (&work, req, id);
-    ssize_t n = read_xattr (&work, name, buf, size);
-    answer_size (&work, n, buf, size);
+    request_begin (&request, req, id);
+    ssize_t n = read_xattr (&request, name, buf, size);
+    reply_value (&request, n, buf, size);
     free (buf);
 }
 
 /* Only an administrator may learn of trusted attributes: see xattr(7). */
 static bool is_listed (fuse_req_t req, const char *name)
 {
-    return is_kept (name) &&
+    return is_supported (name) &&
            (strncmp (name, "trusted.", 8) != 0 || caller_has (req, CAP_SYS_ADMIN));
 }
 
 /* Filters N bytes of NAMES in place. Returns the length of the rest. */
-static ssize_t choose_names (fuse_req_t req, char *names, ssize_t n)
+static ssize_t filter_names (fuse_req_t req, char *names, ssize_t n)
 {
     ssize_t kept = 0;
 
@@ -90,33 +90,33 @@ static ssize_t choose_names (fuse_req_t req, char *names, ssize_t n)
 
 static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
 {
-    request_t work;
+    request_t request;
     char *buf = malloc (XATTR_LIST_MAX);
 
     assert (buf);
-    request_begin (&work, req, id);
-    ssize_t n = read_xattr (&work, NULL, buf, XATTR_LIST_MAX);
+    request_begin (&request, req, id);
+    ssize_t n = read_xattr (&request, NULL, buf, XATTR_LIST_MAX);
     if (n > 0)
-        n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : choose_names (req, buf, n);
-    answer_size (&work, n, buf, size);
+        n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : filter_names (req, buf, n);
+    reply_value (&request, n, buf, size);
     free (buf);
 }
 
 static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
                        const char *value, size_t size, int flags)
 {
-    request_t work;
+    request_t request;
 
-    if (!is_kept (name)) {
+    if (!is_supported (name)) {
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
-    request_begin (&work, req, id);
-    int rc = dfs_xattr_set (work.mount->dfs, at_name (work.node, ""), name, value, size,
-                            flags, &work.err);
-    dir_attr_cache_invalidate (work.mount->dir_attr_cache, work.node->inode);
-    name_cache_invalidate (work.mount->known, work.node->inode);
-    request_end (&work);
+    request_begin (&request, req, id);
+    int rc = dfs_xattr_set (request.mount->dfs, at_name (request.node, ""), name, value, size,
+                            flags, &request.err);
+    dir_attr_cache_invalidate (request.mount->dir_attr_cache, request.node->inode);
+    name_cache_invalidate (request.mount->name_cache, request.node->inode);
+    request_end (&request);
     fuse_reply_err (req, rc == DFS_ETOOBIG ? ENOSPC : dfs_error_errno (rc));
 }
 

@@ -88,5 +88,5 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
     entry->ino = id_of (mount, node);
     entry->entry_timeout = seconds (cache_ns);
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
-    return renamed.refuse;
+    return renamed.needs_retry;
 }

@@ -10,7 +10,7 @@
 #define TIME_ID_SHIFT 48     /* st_ino has the moment above so many bits of the inode */
 
 /* HOW and its texts are borrowed: a connection is made with it when somebody looks. */
-history_reader_t *history_reader_new (const dfs_options_t *how);
+history_reader_t *history_reader_new (const dfs_options_t *options);
 void history_reader_destroy (history_reader_t **self_p);
 /* OPS serves what is now: makes it serve the past as well. */
 void history_register (struct fuse_lowlevel_ops *ops);
@@ -18,8 +18,8 @@ void history_register (struct fuse_lowlevel_ops *ops);
 /* Sets *DFS to the handle that reads at ORIGIN, which may be the present. The history
  * has one handle, which serves one request at a time: call history_reader_release after a success.
  */
-int history_reader_acquire (request_t *work, node_origin_t origin, dfs_t **dfs);
-void history_reader_release (request_t *work, const dfs_t *dfs);
+int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs);
+void history_reader_release (request_t *request, const dfs_t *dfs);
 /* As dfs_interrupt, for the handle of the history. */
 void history_reader_interrupt (history_reader_t *self, pthread_t thread);
 
@@ -29,6 +29,6 @@ node_t *entry_fill_history (mount_t *mount, node_origin_t origin, const dfs_attr
 void entry_fill_history_stat (const mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
                      struct stat *st);
 /* As dfs_at_readlink of the request's node at VERSION, into PATH_MAX bytes. */
-ssize_t history_reader_readlink (request_t *work, uint64_t version, char *target);
+ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target);
 
 #endif

@@ -71,6 +71,6 @@ void invalidate_name (mount_t *mount, dfs_at_t former)
     drop_name_t *self = memory_zalloc (sizeof *self);
 
     *self = (drop_name_t){mount, former};
-    name_cache_invalidate_name (mount->known, former);
+    name_cache_invalidate_name (mount->name_cache, former);
     async_tasks_start (mount->tasks, drop_name, self);
 }

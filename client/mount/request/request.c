@@ -9,77 +9,77 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define CHECK_EVERY (200 * MS)
+#define CANCEL_CHECK_INTERVAL (200 * MS)
 
-void request_begin_cancelable (request_t *work, fuse_req_t req, fuse_ino_t id,
+void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
                             const atomic_bool *canceled)
 {
-    memset (work, 0, sizeof *work);
-    work->req = req;
-    work->mount = fuse_req_userdata (req);
-    work->node = node_of (work->mount, id);
-    work->caller = fuse_req_ctx (req)->pid;
-    work->thread = pthread_self ();
-    work->canceled = canceled;
-    work->since = clock_mono ();
-    watchdog_add (work->mount->watchdog, work);
+    memset (request, 0, sizeof *request);
+    request->req = req;
+    request->mount = fuse_req_userdata (req);
+    request->node = node_of (request->mount, id);
+    request->caller = fuse_req_ctx (req)->pid;
+    request->thread = pthread_self ();
+    request->canceled = canceled;
+    request->started_at = clock_mono ();
+    watchdog_add (request->mount->watchdog, request);
 }
 
-void request_begin (request_t *work, fuse_req_t req, fuse_ino_t id)
+void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id)
 {
-    request_begin_cancelable (work, req, id, NULL);
+    request_begin_cancelable (request, req, id, NULL);
 }
 
 /* The thread goes on with something else: nobody may interrupt that. */
-void request_end (request_t *work)
+void request_end (request_t *request)
 {
-    if (work->since == 0)
+    if (request->started_at == 0)
         return;
-    watchdog_remove (work->mount->watchdog, work);
-    work->mount->counters.requests++;
-    work->mount->counters.ns += clock_mono () - work->since;
-    work->since = 0;
+    watchdog_remove (request->mount->watchdog, request);
+    request->mount->counters.requests++;
+    request->mount->counters.ns += clock_mono () - request->started_at;
+    request->started_at = 0;
 }
 
-bool request_is_canceled (const request_t *work)
+bool request_is_canceled (const request_t *request)
 {
-    return (work->canceled && *work->canceled) || caller_is_dying (work->caller);
+    return (request->canceled && *request->canceled) || caller_is_dying (request->caller);
 }
 
-int request_lock (const request_t *work, pthread_mutex_t *mutex)
+int request_lock (const request_t *request, pthread_mutex_t *mutex)
 {
     for (;;) {
-        uint64_t end = clock_mono () + CHECK_EVERY;
+        uint64_t end = clock_mono () + CANCEL_CHECK_INTERVAL;
         const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
         if (pthread_mutex_clocklock (mutex, CLOCK_MONOTONIC, &until) == 0)
             return 0;
-        if (request_is_canceled (work))
+        if (request_is_canceled (request))
             return DFS_ECANCELED;
     }
 }
 
-void request_reply (request_t *work, int code)
+void request_reply (request_t *request, int code)
 {
-    int number = dfs_error_errno (code);
+    int errnum = dfs_error_errno (code);
 
-    request_end (work);
-    work->mount->counters.failures += number == EIO;
-    if (number == ESTALE) /* the kernel will look the name up again */
-        name_cache_invalidate (work->mount->known, work->node->inode);
-    fuse_reply_err (work->req, number);
+    request_end (request);
+    request->mount->counters.failures += errnum == EIO;
+    if (errnum == ESTALE) /* the kernel will look the name up again */
+        name_cache_invalidate (request->mount->name_cache, request->node->inode);
+    fuse_reply_err (request->req, errnum);
 }
 
-void request_reply_retry (request_t *work, const node_t *node, unsigned paths)
+void request_reply_retry (request_t *request, const node_t *node, unsigned paths)
 {
-    walk_retry_begin (work->mount->walk_retry, work->caller, node, paths);
-    request_reply (work, DFS_ESTALE);
+    walk_retry_begin (request->mount->walk_retry, request->caller, node, paths);
+    request_reply (request, DFS_ESTALE);
 }
 
-void request_reply_entry (request_t *work, const struct fuse_entry_param *entry)
+void request_reply_entry (request_t *request, const struct fuse_entry_param *entry)
 {
-    request_end (work);
-    if (fuse_reply_entry (work->req, entry) < 0)
-        node_table_put (work->mount->nodes, node_of (work->mount, entry->ino), 1);
+    request_end (request);
+    if (fuse_reply_entry (request->req, entry) < 0)
+        node_table_put (request->mount->nodes, node_of (request->mount, entry->ino), 1);
 }
 
 bool is_path_error (int code)

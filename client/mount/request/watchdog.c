@@ -12,9 +12,9 @@
 
 struct watchdog {
     mount_t *mount;
-    periodic_task_t *thread;
+    periodic_task_t *task;
     pthread_mutex_t lock;                /* of what follows */
-    TAILQ_HEAD (request_queue, work) works; /* the oldest first */
+    TAILQ_HEAD (request_queue, request) requests; /* the oldest first */
     bool used;                           /* since the last tick */
     bool asleep;                         /* an idle mount does not wake up */
 };
@@ -22,20 +22,20 @@ struct watchdog {
 static uint64_t tick (void *arg)
 {
     watchdog_t *self = arg;
-    const request_t *work;
+    const request_t *request;
 
     pthread_mutex_lock (&self->lock);
     uint64_t now = clock_mono ();
-    TAILQ_FOREACH (work, &self->works, link)
+    TAILQ_FOREACH (request, &self->requests, link)
     {
-        if (now - work->since < TICK)
+        if (now - request->started_at < TICK)
             break;
-        if (request_is_canceled (work)) {
-            dfs_interrupt (self->mount->dfs, work->thread);
-            history_reader_interrupt (self->mount->past, work->thread);
+        if (request_is_canceled (request)) {
+            dfs_interrupt (self->mount->dfs, request->thread);
+            history_reader_interrupt (self->mount->history, request->thread);
         }
     }
-    bool asleep = self->asleep = !self->used && TAILQ_EMPTY (&self->works);
+    bool asleep = self->asleep = !self->used && TAILQ_EMPTY (&self->requests);
     self->used = false;
     pthread_mutex_unlock (&self->lock);
     return asleep ? PERIODIC_TASK_SLEEP : TICK;
@@ -47,8 +47,8 @@ watchdog_t *watchdog_new (mount_t *mount)
 
     self->mount = mount;
     pthread_mutex_init (&self->lock, NULL);
-    TAILQ_INIT (&self->works);
-    self->thread = periodic_task_new (mount->dfs, tick, self);
+    TAILQ_INIT (&self->requests);
+    self->task = periodic_task_new (mount->dfs, tick, self);
     return self;
 }
 
@@ -58,27 +58,27 @@ void watchdog_destroy (watchdog_t **self_p)
 
     if (!self)
         return;
-    periodic_task_destroy (&self->thread);
+    periodic_task_destroy (&self->task);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-void watchdog_add (watchdog_t *self, request_t *work)
+void watchdog_add (watchdog_t *self, request_t *request)
 {
     pthread_mutex_lock (&self->lock);
-    TAILQ_INSERT_TAIL (&self->works, work, link);
+    TAILQ_INSERT_TAIL (&self->requests, request, link);
     bool wake = self->asleep;
     self->asleep = false;
     self->used = true;
     pthread_mutex_unlock (&self->lock);
     if (wake)
-        periodic_task_wake (self->thread);
+        periodic_task_wake (self->task);
 }
 
-void watchdog_remove (watchdog_t *self, request_t *work)
+void watchdog_remove (watchdog_t *self, request_t *request)
 {
     pthread_mutex_lock (&self->lock);
-    TAILQ_REMOVE (&self->works, work, link);
+    TAILQ_REMOVE (&self->requests, request, link);
     pthread_mutex_unlock (&self->lock);
 }

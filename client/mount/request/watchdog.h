@@ -9,8 +9,8 @@
 
 watchdog_t *watchdog_new (mount_t *mount);
 void watchdog_destroy (watchdog_t **self_p);
-void watchdog_add (watchdog_t *self, request_t *work);
+void watchdog_add (watchdog_t *self, request_t *request);
 /* The thread of WORK is not interrupted after this call. */
-void watchdog_remove (watchdog_t *self, request_t *work);
+void watchdog_remove (watchdog_t *self, request_t *request);
 
 #endif

@@ -7,21 +7,21 @@
 
 #include "common/clock.h"
 
-#define PLACES 1024
+#define SLOTS 1024
 
 /* The latest of the directories that share it. */
-typedef struct place {
+typedef struct slot {
     uint64_t inode; /* 0: none */
-    uint64_t asked;
+    uint64_t fetched_at;
     uint64_t changes; /* made here, in any of them: an answer from before is too old */
-    uint64_t all;     /* the others then */
+    uint64_t global_changes;     /* the others then */
     dfs_attr_t attr;
-} place_t;
+} slot_t;
 
 struct dir_attr_cache {
     pthread_mutex_t lock;
     uint64_t changes; /* in any directory: places from before are too old */
-    place_t places[PLACES];
+    slot_t slots[SLOTS];
 };
 
 dir_attr_cache_t *dir_attr_cache_new (void)
@@ -48,40 +48,40 @@ uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t
     uint64_t age = UINT64_MAX;
 
     pthread_mutex_lock (&self->lock);
-    const place_t *place = &self->places[inode % PLACES];
-    *changes = self->changes + place->changes;
-    if (place->inode == inode && place->all == self->changes) {
-        *attr = place->attr;
-        age = clock_mono () - place->asked;
+    const slot_t *slot = &self->slots[inode % SLOTS];
+    *changes = self->changes + slot->changes;
+    if (slot->inode == inode && slot->global_changes == self->changes) {
+        *attr = slot->attr;
+        age = clock_mono () - slot->fetched_at;
     }
     pthread_mutex_unlock (&self->lock);
     return age;
 }
 
-void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t asked,
+void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t fetched_at,
                    uint64_t changes)
 {
     pthread_mutex_lock (&self->lock);
-    place_t *place = &self->places[attr->inode % PLACES];
-    if (self->changes + place->changes == changes) {
-        place->all = self->changes;
-        place->inode = attr->inode;
-        place->attr = *attr;
-        place->asked = asked;
+    slot_t *slot = &self->slots[attr->inode % SLOTS];
+    if (self->changes + slot->changes == changes) {
+        slot->global_changes = self->changes;
+        slot->inode = attr->inode;
+        slot->attr = *attr;
+        slot->fetched_at = fetched_at;
     }
     pthread_mutex_unlock (&self->lock);
 }
 
 /* The entry that made it gave the directory its time, too. */
-void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *made)
+void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *created)
 {
     pthread_mutex_lock (&self->lock);
-    place_t *place = &self->places[inode % PLACES];
-    place->changes++;
-    if (place->inode == inode && made->ctime_ns > place->attr.ctime_ns) {
-        if (place->attr.atime_ns == place->attr.mtime_ns) /* nobody has set it */
-            place->attr.atime_ns = made->ctime_ns;
-        place->attr.mtime_ns = place->attr.ctime_ns = made->ctime_ns;
+    slot_t *slot = &self->slots[inode % SLOTS];
+    slot->changes++;
+    if (slot->inode == inode && created->ctime_ns > slot->attr.ctime_ns) {
+        if (slot->attr.atime_ns == slot->attr.mtime_ns) /* nobody has set it */
+            slot->attr.atime_ns = created->ctime_ns;
+        slot->attr.mtime_ns = slot->attr.ctime_ns = created->ctime_ns;
     }
     pthread_mutex_unlock (&self->lock);
 }
@@ -89,12 +89,12 @@ void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const d
 void dir_attr_cache_invalidate (dir_attr_cache_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
-    place_t *place = &self->places[inode % PLACES];
+    slot_t *slot = &self->slots[inode % SLOTS];
     if (inode == 0)
         self->changes++;
     else
-        place->changes++;
-    if (place->inode == inode)
-        place->inode = 0;
+        slot->changes++;
+    if (slot->inode == inode)
+        slot->inode = 0;
     pthread_mutex_unlock (&self->lock);
 }

@@ -17,10 +17,10 @@ void dir_attr_cache_destroy (dir_attr_cache_t **self_p);
 uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t *attr,
                        uint64_t *changes);
 /* The cluster, asked after that and at ASKED (monotonic), told ATTR of a directory. */
-void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t asked,
+void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t fetched_at,
                    uint64_t changes);
 /* MADE, no directory, got a name in directory INODE. */
-void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *made);
+void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *created);
 /* Something else happened to INODE, or in it; 0: to any directory. */
 void dir_attr_cache_invalidate (dir_attr_cache_t *self, uint64_t inode);
 

@@ -8,7 +8,7 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct owner {
+typedef struct lock_owner {
     uint64_t id;
     bool flock;
     bool holds;         /* it has been granted a lock since it last held none */
@@ -16,7 +16,7 @@ typedef struct owner {
     const void *handle; /* that it used last; NULL: its locks are abandoned */
 } lock_owner_t;
 
-typedef struct owners {
+typedef struct lock_owners {
     pthread_mutex_t lock;
     lock_owner_t *list;
     size_t n, cap;

@@ -7,10 +7,10 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct known name_cache_t;
+typedef struct name_cache name_cache_t;
 
 /* When a question was asked: its answer does not know what was changed since. */
-typedef struct asked {
+typedef struct name_cache_stamp {
     uint64_t at;      /* monotonic */
     uint64_t changes; /* so many were known of */
 } name_cache_stamp_t;
@@ -26,10 +26,10 @@ uint64_t name_cache_find (name_cache_t *self, dfs_at_t at, dfs_attr_t *attr);
 name_cache_stamp_t name_cache_stamp (name_cache_t *self);
 /* An answer about INODE, or names in PARENT, is as good as when it was ASKED for: to be
  * used while the cluster goes on answering. */
-bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *asked, uint64_t parent,
+bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp, uint64_t parent,
                       uint64_t inode);
 /* The cluster has answered what was ASKED; ATTR NULL: there is no such name. */
-void name_cache_add (name_cache_t *self, const name_cache_stamp_t *asked, dfs_at_t at,
+void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at_t at,
                 const dfs_attr_t *attr);
 /* It is, or was, changed here: the attributes of INODE; what the name AT means. */
 void name_cache_invalidate (name_cache_t *self, uint64_t inode);

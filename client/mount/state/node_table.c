@@ -14,7 +14,7 @@
 #include "common/units.h"
 
 /* The longest expected time between the kernel's use of a name and its next request. */
-#define SLACK (2 * SEC)
+#define WALK_SLACK (2 * SEC)
 
 typedef struct entry {
     node_t node; /* first: callers get a pointer to it */
@@ -31,12 +31,12 @@ typedef struct entry {
     bool retired, open;
     bool renamed;        /* rename_effect_t.refuse is still to be reported */
     uint64_t generation; /* of the open file */
-    uint64_t cached;     /* see node_table_set_cached */
-    uint64_t hidden;     /* the last version that changed neither size nor mtime */
+    uint64_t cached_version;     /* see node_table_set_cached */
+    uint64_t silent_change;     /* the last version that changed neither size nor mtime */
     char *target;
 } entry_t;
 
-struct nodes {
+struct node_table {
     uint64_t cache_ns, seed;
     entry_t *root;
     pthread_mutex_t lock;
@@ -81,7 +81,7 @@ static uint64_t hash_name (const node_table_t *self, dfs_at_t at)
 }
 
 /* Takes the name AT from the node that has it, and returns that node or NULL. */
-static entry_t *take_name (node_table_t *self, dfs_at_t at)
+static entry_t *detach_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = map_take (self->named, hash_name (self, at), &at);
 
@@ -95,13 +95,13 @@ static entry_t *take_name (node_table_t *self, dfs_at_t at)
 static void clear_name (node_table_t *self, entry_t *entry)
 {
     if (entry->name)
-        take_name (self, (dfs_at_t){entry->parent, entry->name});
+        detach_name (self, (dfs_at_t){entry->parent, entry->name});
 }
 
 /* AT no longer leads to its node. A path walk may have passed it just before. */
-static bool end_name (node_table_t *self, dfs_at_t at)
+static bool expire_name (node_table_t *self, dfs_at_t at)
 {
-    entry_t *entry = take_name (self, at);
+    entry_t *entry = detach_name (self, at);
 
     if (entry && entry->named_until > entry->ambiguous_until)
         entry->ambiguous_until = entry->named_until;
@@ -111,7 +111,7 @@ static bool end_name (node_table_t *self, dfs_at_t at)
 static void set_name (node_table_t *self, entry_t *entry, dfs_at_t at)
 {
     clear_name (self, entry);
-    end_name (self, at);
+    expire_name (self, at);
     entry->parent = at.inode;
     entry->name = strdup (at.path);
     assert (entry->name);
@@ -213,10 +213,10 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
     if (new_name)
         set_name (self, entry, name);
     if (!(new_name && revalidates)) {
-        renamed->refuse = entry->renamed && now < entry->ambiguous_until;
+        renamed->needs_retry = entry->renamed && now < entry->ambiguous_until;
         entry->renamed = false;
     }
-    entry->named_until = self->cache_ns ? now + self->cache_ns + SLACK : 0;
+    entry->named_until = self->cache_ns ? now + self->cache_ns + WALK_SLACK : 0;
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
@@ -268,10 +268,10 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count)
 bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to)
 {
     pthread_mutex_lock (&self->lock);
-    entry_t *entry = to ? take_name (self, from) : NULL;
+    entry_t *entry = to ? detach_name (self, from) : NULL;
     if (entry)
         set_name (self, entry, *to);
-    bool had = entry || end_name (self, from);
+    bool had = entry || expire_name (self, from);
     pthread_mutex_unlock (&self->lock);
     return had;
 }
@@ -330,11 +330,11 @@ enum report node_table_report_attr (node_table_t *self, node_t *node, const dfs_
     pthread_mutex_lock (&self->lock);
     if (from_file || !entry->open) {
         /* The kernel drops the pages itself when the size or the mtime changes. */
-        bool hidden = entry->version != attr->version && entry->size == attr->size &&
+        bool silent_change = entry->version != attr->version && entry->size == attr->size &&
                       entry->mtime_ns == attr->mtime_ns;
-        if (entry->open && hidden)
-            entry->hidden = attr->version;
-        result = entry->cached < entry->hidden ? REPORT_STALE_PAGES : REPORT_OK;
+        if (entry->open && silent_change)
+            entry->silent_change = attr->version;
+        result = entry->cached_version < entry->silent_change ? REPORT_STALE_PAGES : REPORT_OK;
         entry->size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
@@ -369,7 +369,7 @@ void node_table_set_open (node_table_t *self, node_t *node, bool open, uint64_t 
     pthread_mutex_lock (&self->lock);
     entry_of (node)->open = open;
     entry_of (node)->generation = generation;
-    entry_of (node)->hidden = 0;
+    entry_of (node)->silent_change = 0;
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -377,7 +377,7 @@ bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)
 {
     pthread_mutex_lock (&self->lock);
     bool same =
-        entry_of (node)->cached == version && entry_of (node)->version == version;
+        entry_of (node)->cached_version == version && entry_of (node)->version == version;
     pthread_mutex_unlock (&self->lock);
     return same;
 }
@@ -385,8 +385,8 @@ bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)
 void node_table_set_cached (node_table_t *self, node_t *node, uint64_t version)
 {
     pthread_mutex_lock (&self->lock);
-    if (version == 0 || version > entry_of (node)->cached)
-        entry_of (node)->cached = version;
+    if (version == 0 || version > entry_of (node)->cached_version)
+        entry_of (node)->cached_version = version;
     pthread_mutex_unlock (&self->lock);
 }
 

@@ -10,10 +10,10 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct nodes node_table_t;
+typedef struct node_table node_table_t;
 
 /* A point in the history, as reached through the .at of one directory. */
-typedef struct origin {
+typedef struct node_origin {
     uint64_t version;
     uint64_t dir_inode;   /* inode of that directory */
     unsigned time_id; /* a short number for the version; 0: the present */
@@ -40,11 +40,11 @@ node_t *node_table_root (node_table_t *self);
  */
 
 /* The consequences of another client's rename of a file. */
-typedef struct renamed {
+typedef struct rename_effect {
     dfs_at_t former; /* the kernel may still have this name; path: owned, or NULL */
     /* The kernel may trust the former name. This is set once, for the first lookup that
      * is not a revalidation, because the kernel ignores the errors of those. */
-    bool refuse;
+    bool needs_retry;
 } rename_effect_t;
 
 /* Returns the node for ATTR, which the kernel is about to get under NAME. */

@@ -11,19 +11,19 @@
 struct open_files {
     dfs_t *dfs;
     node_table_t *nodes;
-    name_cache_t *known;         /* does not hear of what is committed here */
-    atomic_ullong relinked; /* monotonic: a name has gone or come */
+    name_cache_t *name_cache;         /* does not hear of what is committed here */
+    atomic_ullong links_changed_at; /* monotonic: a name has gone or come */
     pthread_mutex_t lock;
     map_t *files; /* by the address of their node */
 };
 
-open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *known)
+open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache)
 {
     open_files_t *self = memory_zalloc (sizeof *self);
 
     self->dfs = dfs;
     self->nodes = nodes;
-    self->known = known;
+    self->name_cache = name_cache;
     pthread_mutex_init (&self->lock, NULL);
     self->files = map_new (0);
     return self;
@@ -63,7 +63,7 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node)
     return file;
 }
 
-open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened, uint64_t asked)
+open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened, uint64_t validated_at)
 {
     dfs_attr_t attr;
 
@@ -74,7 +74,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         file = memory_zalloc (sizeof *file);
         file->node = node;
         file->file = opened;
-        file->asked = asked;
+        file->validated_at = validated_at;
         lock_owners_init (&file->owners);
         pthread_mutex_init (&file->releasing, NULL);
         map_put (self->files, (uintptr_t)node, file);
@@ -110,7 +110,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
 
     /* As long as it is open, that is asked how it is. */
     if (file->written)
-        name_cache_invalidate (self->known, node->inode);
+        name_cache_invalidate (self->name_cache, node->inode);
     pthread_mutex_lock (&self->lock);
     bool last = --file->refs == 0;
     if (last) {
@@ -124,11 +124,11 @@ void open_files_put (open_files_t *self, open_file_t *file)
         return;
     dfs_file_close (&file->file);
     if (file->written)
-        name_cache_invalidate (self->known, node->inode);
-    lock_owner_t *left = lock_owners_take_abandoned (&file->owners, &n);
+        name_cache_invalidate (self->name_cache, node->inode);
+    lock_owner_t *abandoned = lock_owners_take_abandoned (&file->owners, &n);
     for (size_t i = 0; i < n; i++)
-        unlock (self, file, &left[i], NULL);
-    free (left);
+        unlock (self, file, &abandoned[i], NULL);
+    free (abandoned);
     free_file (file);
     node_table_put (self->nodes, node, 1);
 }
@@ -137,7 +137,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
 
 void open_files_links_changed (open_files_t *self)
 {
-    self->relinked = clock_mono ();
+    self->links_changed_at = clock_mono ();
 }
 
 static int revalidate (open_file_t *file, dfs_error_t *err)
@@ -146,25 +146,25 @@ static int revalidate (open_file_t *file, dfs_error_t *err)
     int rc = dfs_file_revalidate (file->file, err);
 
     if (rc == 0)
-        file->asked = now;
+        file->validated_at = now;
     return rc;
 }
 
 int open_files_refresh (open_files_t *self, open_file_t *file, uint64_t age, dfs_error_t *err)
 {
-    uint64_t asked = file->asked;
+    uint64_t validated_at = file->validated_at;
 
-    return clock_mono () - asked < age && asked > self->relinked
+    return clock_mono () - validated_at < age && validated_at > self->links_changed_at
                ? 0
                : revalidate (file, err);
 }
 
 int open_files_catch_up (open_file_t *file, const dfs_attr_t *attr, dfs_error_t *err)
 {
-    dfs_attr_t known;
+    dfs_attr_t cached;
 
-    dfs_file_stat (file->file, &known, NULL);
-    return attr->layout > known.layout || attr->ctime_ns > known.ctime_ns
+    dfs_file_stat (file->file, &cached, NULL);
+    return attr->layout > cached.layout || attr->ctime_ns > cached.ctime_ns
                ? revalidate (file, err)
                : 0;
 }
@@ -202,9 +202,9 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
 
     for (size_t i = 0; i < n; i++)
         commit |= owners[i].exclusive;
-    int synced = commit ? open_files_commit (file, err) : 0;
+    int committed = commit ? open_files_commit (file, err) : 0;
     /* After DFS_ESTALE the changes can never be committed. */
-    int rc = synced == DFS_ESTALE ? 0 : synced;
+    int rc = committed == DFS_ESTALE ? 0 : committed;
     for (size_t i = 0; i < n; i++) {
         if (rc == 0)
             rc = unlock (self, file, &owners[i], err);
@@ -214,7 +214,7 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
     free (owners);
     if (rc < 0)
         open_files_mark_dirty (file, NULL);
-    return synced < 0 ? synced : rc;
+    return committed < 0 ? committed : rc;
 }
 
 open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)
@@ -225,8 +225,8 @@ open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)
 
     pthread_mutex_lock (&self->lock);
     while ((file = map_next (self->files, &cursor))) {
-        uint64_t then = file->dirty_since;
-        if (then != 0 && then + age <= now &&
+        uint64_t dirty_at = file->dirty_since;
+        if (dirty_at != 0 && dirty_at + age <= now &&
             (!file->rewriting || lock_owners_any_abandoned (&file->owners)))
             break;
     }

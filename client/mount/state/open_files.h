@@ -17,7 +17,7 @@ typedef struct open_file {
     node_t *node;
     dfs_file_t *file;
     unsigned refs;
-    atomic_ullong asked; /* monotonic: it was as new as the cluster's then */
+    atomic_ullong validated_at; /* monotonic: it was as new as the cluster's then */
     atomic_bool written; /* through this mount, since it was opened first */
     /* Monotonic: something was written then, or later, and not synced since; 0: no. */
     atomic_ullong dirty_since;
@@ -46,7 +46,7 @@ static inline bool handle_commits (const handle_t *self)
     return self->wrote || (self->writable && !self->file->rewriting);
 }
 
-open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *known);
+open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache);
 /* Nobody asks any more. What programs have still open is committed as it is. */
 void open_files_destroy (open_files_t **self_p);
 
@@ -55,7 +55,7 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node);
 /* Takes OPENED, which was requested at ASKED (monotonic), as the open file of NODE. If
  * another thread was faster, it closes OPENED and returns that thread's file. */
 open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened,
-                        uint64_t asked);
+                        uint64_t validated_at);
 void open_files_ref (open_files_t *self, open_file_t *file);
 void open_files_put (open_files_t *self, open_file_t *file);
 

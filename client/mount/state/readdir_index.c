@@ -20,7 +20,7 @@ typedef struct block {
     size_t len, cap;
 } block_t;
 
-struct listed {
+struct readdir_index {
     block_t *blocks;
     size_t n_blocks, cap_blocks;
     uint64_t count;

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-typedef struct listed readdir_index_t;
+typedef struct readdir_index readdir_index_t;
 
 readdir_index_t *readdir_index_new (void);
 void readdir_index_destroy (readdir_index_t **self_p);

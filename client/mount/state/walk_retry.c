@@ -12,7 +12,7 @@
 #include "common/units.h"
 
 /* A walk that does not end in an open leaves its record behind. */
-#define PURGE_EVERY (600 * SEC)
+#define PURGE_INTERVAL (600 * SEC)
 
 typedef struct walk {
     pid_t thread;
@@ -52,7 +52,7 @@ void walk_retry_destroy (walk_retry_t **self_p)
     *self_p = NULL;
 }
 
-static void forget (walk_retry_t *self, pid_t thread)
+static void remove_walk (walk_retry_t *self, pid_t thread)
 {
     free (map_remove (self->walks, (uint64_t)thread));
     self->n = map_count (self->walks);
@@ -66,12 +66,12 @@ static void purge (walk_retry_t *self)
     for (size_t i = 0; i < n; i++) {
         walk_t *walk = all[i];
         if (walk->idle)
-            forget (self, walk->thread);
+            remove_walk (self, walk->thread);
         else
             walk->idle = true;
     }
     free (all);
-    self->purge_at = clock_mono () + PURGE_EVERY;
+    self->purge_at = clock_mono () + PURGE_INTERVAL;
 }
 
 void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node, unsigned paths)
@@ -82,7 +82,7 @@ void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node, uns
     pthread_mutex_lock (&self->lock);
     if (clock_mono () >= self->purge_at)
         purge (self);
-    forget (self, thread);
+    remove_walk (self, thread);
     map_put (self->walks, (uint64_t)thread, walk);
     self->n = map_count (self->walks);
     pthread_mutex_unlock (&self->lock);
@@ -98,7 +98,7 @@ bool walk_retry_lookup (walk_retry_t *self, pid_t thread, dfs_at_t name)
     walk_t *walk = map_get (self->walks, (uint64_t)thread);
     bool repeated = walk && walk->last && walk->name == hash && !walk->repeated;
     if (walk && walk->last && !repeated && --walk->paths == 0) {
-        forget (self, thread); /* this lookup belongs to a later system call */
+        remove_walk (self, thread); /* this lookup belongs to a later system call */
         walk = NULL;
     }
     if (walk)
@@ -127,7 +127,7 @@ bool walk_retry_reached (walk_retry_t *self, pid_t thread, const node_t *node, b
     const walk_t *walk = map_get (self->walks, (uint64_t)thread);
     bool reached = walk && walk->node == node;
     if (end)
-        forget (self, thread);
+        remove_walk (self, thread);
     pthread_mutex_unlock (&self->lock);
     return reached;
 }
