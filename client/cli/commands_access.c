@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The dfs-client commands for permissions, quotas and keys, with their help text. */
+/* This constant table defines the dfs-client commands for permissions, quotas and keys,
+ * with their help text. */
 #include "client/cli/verbs.h"
 
-static const tool_verb_t key_verbs[] = {
+static const tool_verb_t key_commands[] = {
     {.name = "add",
      .args = "NAME",
      .help = "create a program key or an S3 access key",
@@ -32,7 +33,7 @@ static const tool_verb_t key_verbs[] = {
 };
 
 static const tool_topic_t key_topics[] = {
-    {"Subcommands", "dfs-client-access(1)", key_verbs},
+    {"Subcommands", "dfs-client-access(1)", key_commands},
     {0},
 };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The dfs-client commands for history and snapshots, with their help text. */
+/* This constant table defines the dfs-client commands for history and snapshots, with
+ * their help text. */
 #include "client/cli/verbs.h"
 
-static const tool_verb_t snapshot_verbs[] = {
+static const tool_verb_t snapshot_commands[] = {
     {.name = "create",
      .args = "NAME",
      .help = "create a snapshot",
@@ -34,7 +35,7 @@ static const tool_verb_t snapshot_verbs[] = {
 };
 
 static const tool_topic_t snapshot_topics[] = {
-    {"Subcommands", "dfs-client-history(1)", snapshot_verbs},
+    {"Subcommands", "dfs-client-history(1)", snapshot_commands},
     {0},
 };
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The dfs-client commands for mirrors and other clusters, with their help text. */
+/* This constant table defines the dfs-client commands for mirrors and other clusters,
+ * with their help text. */
 #include "client/cli/verbs.h"
 
-static const tool_verb_t conflicts_verbs[] = {
+static const tool_verb_t conflicts_commands[] = {
     {.name = "keep",
      .args = "PATH this|that|both",
      .help = "resolve one conflict",
@@ -18,7 +19,7 @@ static const tool_verb_t conflicts_verbs[] = {
 };
 
 static const tool_topic_t conflicts_topics[] = {
-    {"Subcommands", "dfs-client-mirrors(1)", conflicts_verbs},
+    {"Subcommands", "dfs-client-mirrors(1)", conflicts_commands},
     {0},
 };
 

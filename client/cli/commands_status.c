@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The dfs-client commands that report on the cluster, with their help text. */
+/* This constant table defines the dfs-client commands that report on the cluster, with
+ * their help text. */
 #include "client/cli/verbs.h"
 
 /* -h and -s are accepted out of habit, and change nothing. */

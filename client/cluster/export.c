@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* export: copies the configuration and only the keys that some nodes need to a local
- * directory, for a container or a sandbox. */
+/* Implements "export", which copies the configuration and keys of some nodes to a local
+ * directory, for a container or a sandbox. The export contains no secret key that these
+ * nodes do not need. The command runs on the main thread. */
 #include <dirent.h>
 #include <getopt.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* rescue: a new key for the user admin, when none is left. */
+/* Implements "rescue", which creates a new key for the user admin after all of its keys
+ * are lost. The command writes the public key to the keys directory and signals the
+ * local brokers, so the key takes effect only if the leader can read that file. The
+ * command runs on the main thread. */
 #include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,13 +16,14 @@
 #include "client/cluster/verbs.h"
 #include "msgs/auth/keys.h"
 
-enum { LOOKS = 100 }; /* each 100 ms */
+enum { POLLS = 100 }; /* at intervals of 100 ms */
 
-/* The broker that leads takes the file away when the key is in the log. */
-static bool is_taken (const cluster_t *cluster)
+/* Waits for the leader to delete the file, which it does once the key is in the
+ * metadata log. Returns false after a timeout. */
+static bool await_accepted (const cluster_t *cluster)
 {
     char *path = node_path (cluster->keys_dir, "rescue-admin", "");
-    int left = LOOKS;
+    int left = POLLS;
 
     while (access (path, F_OK) == 0 && left-- > 0)
         nanosleep (&(struct timespec){.tv_nsec = 100000000}, NULL);
@@ -46,15 +50,15 @@ int verb_rescue (int argc, char **argv)
         rc = keys_save_public (cluster->keys_dir, "rescue", "admin", pair.public_key,
                                &err);
     explicit_bzero (&pair, sizeof pair);
-    int status = rc < 0 ? tool_fail (NULL, &err) : 0, told = 0;
+    int status = rc < 0 ? tool_fail (NULL, &err) : 0, signaled = 0;
     for (size_t i = 0; status == 0 && i < cluster->n_brokers; i++) {
         process_t process;
         if (!nodes->all[i].local || !process_find (cluster, &nodes->all[i], &process))
             continue;
-        told += process_signal (&process, SIGHUP, &err) == 0;
+        signaled += process_signal (&process, SIGHUP, &err) == 0;
         process_close (&process);
     }
-    if (status == 0 && (told == 0 || !is_taken (cluster))) {
+    if (status == 0 && (signaled == 0 || !await_accepted (cluster))) {
         tool_error (NULL,
                     "the new key is not active yet, because no broker on this host is "
                     "the leader: copy %s/rescue-admin to the keys directory of the "

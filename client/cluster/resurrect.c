@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* resurrect: a cluster whose brokers are all lost, from the names that lie on its
- * workers. Each step looks whether it is done, so that the command can be given again.
- */
+/* Implements "resurrect", which recovers a cluster that has lost all of its brokers
+ * from the metadata backups on its workers. The main thread runs the steps of
+ * resurrect.h on the hosts of the nodes. Each step checks whether it is already done,
+ * so the command can be repeated after an interruption. */
 #include "client/cluster/resurrect.h"
 
 #include <getopt.h>
@@ -22,32 +23,32 @@
 #include "client/tool/output.h"
 #include "common/io.h"
 
-#define TRIES 30 /* a second each: a new broker has to be heard first */
+#define TRIES 30 /* one per second, until a new broker has made contact */
 
-enum { KEY_GO = 256, KEY_LOOK, KEY_CHECK, KEY_READ, KEY_WRITE };
+enum { KEY_GO = 256, KEY_SCAN, KEY_CHECK, KEY_READ, KEY_WRITE };
 
 const tool_option_t resurrect_options[] = {
     {KEY_GO, "go", NULL,
      "perform the recovery; without --go, only describe the newest backup"},
     {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    /* Said by another host's dfs-cluster. */
-    {KEY_LOOK, "look", NULL, NULL},
+    /* The coordinating dfs-cluster passes these options to run one step on a host. */
+    {KEY_SCAN, "look", NULL, NULL},
     {KEY_CHECK, "check", NULL, NULL},
     {KEY_READ, "read", NULL, NULL},
     {KEY_WRITE, "write", "VERSION", NULL},
     {0, NULL, NULL, NULL},
 };
 
-/* --- what is there --- */
+/* --- finding the newest backup --- */
 
-typedef struct names {
-    const node_t *worker; /* that has the newest copy; NULL: none has one */
+typedef struct scan {
+    const node_t *worker; /* the worker with the newest backup, or NULL */
     uint64_t index;
-    size_t n;  /* workers that have one */
-    bool *log; /* of each node: a broker that has a log */
-} names_t;
+    size_t n;      /* the number of workers that have a backup */
+    bool *has_log; /* for each node: it is a broker that has a log */
+} scan_t;
 
-static void take_line (const nodes_t *nodes, names_t *self, const char *line)
+static void parse_line (const nodes_t *nodes, scan_t *self, const char *line)
 {
     char name[64], what[8];
     uint64_t index;
@@ -58,7 +59,7 @@ static void take_line (const nodes_t *nodes, names_t *self, const char *line)
         if (strcmp (nodes->all[i].config->name, name) != 0)
             continue;
         if (strcmp (what, "log") == 0) {
-            self->log[i] = true;
+            self->has_log[i] = true;
             continue;
         }
         self->n++;
@@ -75,7 +76,7 @@ static void choose (nodes_t *nodes, const node_t *one)
         nodes->all[i].chosen = !one || &nodes->all[i] == one;
 }
 
-/* The command for the hosts of the chosen nodes, this machine among them. */
+/* Returns the command for each host of the chosen nodes, including this machine. */
 static remote_t *plan (const nodes_t *nodes, const char *options, size_t *n)
 {
     remote_t *all = hosts_plan (nodes, NULL, "resurrect", options, "", n);
@@ -91,20 +92,21 @@ static remote_t *plan (const nodes_t *nodes, const char *options, size_t *n)
     return all;
 }
 
-/* Asks every host. One that does not answer may have the newest: it is named. */
-static int look (nodes_t *nodes, names_t *self)
+/* Scans all hosts. A host that fails is reported, because it may have the newest
+ * backup. */
+static int scan_hosts (nodes_t *nodes, scan_t *self)
 {
     size_t n;
     int status = 0;
 
-    *self = (names_t){.log = calloc (nodes->n, sizeof *self->log)};
+    *self = (scan_t){.has_log = calloc (nodes->n, sizeof *self->has_log)};
     choose (nodes, NULL);
     remote_t *all = plan (nodes, "--look", &n);
     remote_run (all, n, 0);
     for (size_t i = 0; i < n; i++) {
         char *rest = all[i].out, *line;
         while (rest && (line = strsep (&rest, "\n")))
-            take_line (nodes, self, line);
+            parse_line (nodes, self, line);
         if (all[i].err_len)
             fwrite (all[i].err, 1, all[i].err_len, stderr);
         tool_worst (&status, all[i].status);
@@ -113,8 +115,8 @@ static int look (nodes_t *nodes, names_t *self)
     return status;
 }
 
-/* Says what the newest copy holds. */
-static int describe (nodes_t *nodes, const names_t *self)
+/* Verifies the newest backup, and prints a summary of it. */
+static int describe (nodes_t *nodes, const scan_t *self)
 {
     uint64_t time_ns = 0, files = 0;
     char when[64];
@@ -140,7 +142,7 @@ static int describe (nodes_t *nodes, const names_t *self)
     return status;
 }
 
-/* --- bringing it back --- */
+/* --- recovery --- */
 
 static const node_t *first_broker (const nodes_t *nodes, size_t *at)
 {
@@ -150,8 +152,8 @@ static const node_t *first_broker (const nodes_t *nodes, size_t *at)
     return &nodes->all[*at];
 }
 
-/* The names go from the worker's host to the broker's. */
-static int restore_first (nodes_t *nodes, const names_t *self, const node_t *broker)
+/* Pipes the backup from the worker's host to the broker's host, which restores it. */
+static int restore_first (nodes_t *nodes, const scan_t *self, const node_t *broker)
 {
     char options[64];
     size_t n, k;
@@ -176,14 +178,14 @@ static int restore_first (nodes_t *nodes, const names_t *self, const node_t *bro
     return status;
 }
 
-static int keep_quiet (void *arg)
+static int ignore_progress (void *arg)
 {
     (void)arg;
     return 0;
 }
 
-/* One that has a vote is asked in vain, which does no harm. */
-static int take_in (dfs_t *dfs, const char *name)
+/* Makes the broker NAME a voter again. The request is harmless if it already is one. */
+static int readmit (dfs_t *dfs, const char *name)
 {
     dfs_error_t err = {0};
     int rc = DFS_EUNAVAIL;
@@ -191,7 +193,7 @@ static int take_in (dfs_t *dfs, const char *name)
     for (int i = 0; i < TRIES && (rc == DFS_EUNAVAIL || rc == DFS_EAGAIN); i++) {
         if (i)
             process_pause (1000);
-        rc = dfs_broker_replace (dfs, name, keep_quiet, NULL, &err);
+        rc = dfs_broker_replace (dfs, name, ignore_progress, NULL, &err);
     }
     if (rc < 0)
         return tool_fail (name, &err);
@@ -199,7 +201,7 @@ static int take_in (dfs_t *dfs, const char *name)
     return 0;
 }
 
-static int take_others_in (const nodes_t *nodes, const node_t *first)
+static int readmit_others (const nodes_t *nodes, const node_t *first)
 {
     dfs_options_t options = {.config = nodes->cluster->path,
                              .timeout_ms = LIFECYCLE_START_MS};
@@ -209,13 +211,13 @@ static int take_others_in (const nodes_t *nodes, const node_t *first)
 
     for (size_t i = 0; dfs && i < nodes->n; i++)
         if (strcmp (nodes->all[i].role, "broker") == 0 && &nodes->all[i] != first)
-            tool_worst (&status, take_in (dfs, nodes->all[i].config->name));
+            tool_worst (&status, readmit (dfs, nodes->all[i].config->name));
     dfs_close (&dfs);
     return status;
 }
 
-/* What does not run here, and everything elsewhere: there it is looked at. Returns how
- * many these are. */
+/* Chooses the local nodes that are not running, and all remote nodes, whose hosts check
+ * for themselves. Returns the number of chosen nodes. */
 static size_t choose_stopped (nodes_t *nodes)
 {
     size_t n = 0;
@@ -232,14 +234,15 @@ static size_t choose_stopped (nodes_t *nodes)
     return n;
 }
 
-/* Brokers that are new get their marks, and whatever does not run is started. */
-static int start_all (nodes_t *nodes, const names_t *self)
+/* Writes the disk labels of the new brokers, and starts every node that is not
+ * running. */
+static int start_all (nodes_t *nodes, const scan_t *self)
 {
     int status = 0;
 
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen =
-            strcmp (nodes->all[i].role, "broker") == 0 && !self->log[i];
+            strcmp (nodes->all[i].role, "broker") == 0 && !self->has_log[i];
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
         dfs_error_t err = {0};
@@ -255,12 +258,13 @@ static int start_all (nodes_t *nodes, const names_t *self)
     return n ? lifecycle_start (nodes, LIFECYCLE_START_MS) : 0;
 }
 
-/* Another broker that has a log has names, too, and newer ones: unless they are those
- * that this command gave it before it was interrupted. */
-static int refuse_others (const nodes_t *nodes, const names_t *self, bool begun)
+/* Fails if a broker still has a log, because its metadata is newer than the backup.
+ * BEGUN skips the check, because an interrupted run of this command created that
+ * log. */
+static int check_no_metadata (const nodes_t *nodes, const scan_t *self, bool begun)
 {
     for (size_t i = 0; i < nodes->n && !begun; i++)
-        if (self->log[i]) {
+        if (self->has_log[i]) {
             tool_error (nodes->all[i].config->name,
                         "this broker still has metadata in %s: start it and add the "
                         "other brokers with 'dfs-client admin brokers replace', or "
@@ -271,13 +275,13 @@ static int refuse_others (const nodes_t *nodes, const names_t *self, bool begun)
     return 0;
 }
 
-static int go (nodes_t *nodes, names_t *self)
+static int recover (nodes_t *nodes, scan_t *self)
 {
     char *begun = node_path (nodes->cluster->run_dir, "resurrect", "");
     dfs_error_t err = {0};
     size_t at;
     const node_t *first = first_broker (nodes, &at);
-    int status = refuse_others (nodes, self, access (begun, F_OK) == 0);
+    int status = check_no_metadata (nodes, self, access (begun, F_OK) == 0);
 
     if (status != 0) {
         free (begun);
@@ -286,14 +290,14 @@ static int go (nodes_t *nodes, names_t *self)
     mkdir (nodes->cluster->run_dir, 0755);
     if (io_replace (begun, "begun\n", 6, 0644, &err) < 0)
         status = tool_fail (NULL, &err);
-    if (status == 0 && !self->log[at]) {
+    if (status == 0 && !self->has_log[at]) {
         status = restore_first (nodes, self, first);
-        self->log[at] = status == 0;
+        self->has_log[at] = status == 0;
     }
     if (status == 0)
         status = start_all (nodes, self);
     if (status == 0)
-        status = take_others_in (nodes, first);
+        status = readmit_others (nodes, first);
     if (status == 0) {
         io_unlink (begun, NULL);
         tool_say ("the cluster is running again; files written after the backup are "
@@ -308,47 +312,47 @@ static int go (nodes_t *nodes, names_t *self)
 
 int verb_resurrect (int argc, char **argv)
 {
-    bool here = false, really = false;
-    int key, part = 0;
+    bool here = false, confirmed = false;
+    int key, step = 0;
     uint64_t index = 0;
     const char *value;
-    names_t names = {0};
+    scan_t scan = {0};
 
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == NODE_HERE)
             here = true;
         else if (key == KEY_GO)
-            really = true;
+            confirmed = true;
         else {
-            part = key;
+            step = key;
             index = key == KEY_WRITE ? strtoull (value, NULL, 10) : 0;
         }
-    tool_operands (argc, 1, part ? INT32_MAX : 1);
+    tool_operands (argc, 1, step ? INT32_MAX : 1);
     nodes_t *nodes =
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
     int status = 0;
-    if (part == KEY_LOOK)
+    if (step == KEY_SCAN)
         status = resurrect_scan (nodes);
-    else if (part == KEY_CHECK)
+    else if (step == KEY_CHECK)
         status = resurrect_check (nodes);
-    else if (part == KEY_READ)
+    else if (step == KEY_READ)
         status = resurrect_read (nodes);
-    else if (part == KEY_WRITE)
+    else if (step == KEY_WRITE)
         status = resurrect_write (nodes, index);
     else {
-        status = look (nodes, &names);
-        if (!names.worker) {
+        status = scan_hosts (nodes, &scan);
+        if (!scan.worker) {
             tool_error (nodes->cluster->path,
                         "no reachable worker has a metadata backup");
             status = dfs_error_status (DFS_ENOENT);
-        } else if (status == 0 || really)
-            status = describe (nodes, &names);
-        if (status == 0 && really)
-            status = go (nodes, &names);
+        } else if (status == 0 || confirmed)
+            status = describe (nodes, &scan);
+        if (status == 0 && confirmed)
+            status = recover (nodes, &scan);
         else if (status == 0)
             tool_say ("if all brokers have lost their data, recover from this backup: "
                       "run the command again with --go\n");
-        free (names.log);
+        free (scan.has_log);
     }
     nodes_destroy (&nodes);
     return status;

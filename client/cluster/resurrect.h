@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What resurrect does on the host of a node. Main thread. */
+/* Declares the steps of "resurrect" that run on the host of a node. They run on the
+ * main thread, and act only on chosen nodes of this machine. */
 #ifndef CLUSTER_RESURRECT_H
 #define CLUSTER_RESURRECT_H
 
 #include "client/cluster/node.h"
 
-/* Each returns an exit status, having said on stderr what failed. */
-/* A line on stdout for each chosen node of this machine: a worker's copy of the names,
- * "NODE names INDEX"; a broker that has any, "NODE log 0". */
+/* Each function prints its errors on stderr, and returns an exit status. */
+/* Prints "NODE names INDEX" for each worker that has a metadata backup, and "NODE log
+ * 0" for each broker that has metadata. */
 int resurrect_scan (const nodes_t *nodes);
-/* Prints what the copy of the one chosen worker holds, as dfs-broker --check-backup. */
+/* Verifies the backup of the chosen worker, and prints the output of "dfs-broker
+ * --check-backup". */
 int resurrect_check (const nodes_t *nodes);
-/* The copy itself, on stdout. */
+/* Writes the backup of the chosen worker to stdout. */
 int resurrect_read (const nodes_t *nodes);
-/* Marks the one chosen broker as new and restores it from stdin, a backup that ends at
- * INDEX. */
+/* Labels the data directory of the chosen broker as new, and restores the backup on
+ * stdin into it. The backup must end at the log entry INDEX. */
 int resurrect_write (const nodes_t *nodes, uint64_t index);
 
 #endif

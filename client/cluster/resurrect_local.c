@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the data directories of the local nodes directly, and runs dfs-broker to check
+ * or restore a backup. */
 #include "client/cluster/resurrect.h"
 
 #include <fcntl.h>
@@ -15,7 +17,8 @@
 #include "common/io.h"
 #include "msgs/backup/backup.h"
 
-/* Up to where the backup PATH holds everything; 0: it is none. */
+/* Returns the log index up to which the backup PATH is complete, or 0 if PATH is not a
+ * valid backup. */
 static uint64_t index_of (const char *path)
 {
     static const backup_use_t none = {0};
@@ -31,8 +34,9 @@ static uint64_t index_of (const char *path)
     return found.index;
 }
 
-/* The newest copy on the disks of a worker; NULL when it has none. Returns owned. */
-static char *find_names (const cluster_node_t *node, uint64_t *index)
+/* Returns the path of the newest backup on the disks of a worker, or NULL. The caller
+ * frees the result. */
+static char *find_backup (const cluster_node_t *node, uint64_t *index)
 {
     char *best = NULL;
 
@@ -50,16 +54,17 @@ static char *find_names (const cluster_node_t *node, uint64_t *index)
     return best;
 }
 
-/* It took part in a log. A restore puts the names in place last. */
+/* Returns whether the broker has both a log and a namespace. A restore installs the
+ * namespace last, so an interrupted restore does not count. */
 static bool has_log (const cluster_node_t *node)
 {
     char *vote = node_path (node->data[0], "journal/vote", "");
-    char *names = node_path (node->data[0], "namespace/data.mdb", "");
-    bool there = access (vote, F_OK) == 0 && access (names, F_OK) == 0;
+    char *namespace = node_path (node->data[0], "namespace/data.mdb", "");
+    bool exists = access (vote, F_OK) == 0 && access (namespace, F_OK) == 0;
 
     free (vote);
-    free (names);
-    return there;
+    free (namespace);
+    return exists;
 }
 
 int resurrect_scan (const nodes_t *nodes)
@@ -74,7 +79,7 @@ int resurrect_scan (const nodes_t *nodes)
             printf ("%s log 0\n", node->config->name);
         if (strcmp (node->role, "worker") != 0)
             continue;
-        char *path = find_names (node->config, &index);
+        char *path = find_backup (node->config, &index);
         if (path)
             printf ("%s names %" PRIu64 "\n", node->config->name, index);
         free (path);
@@ -82,7 +87,7 @@ int resurrect_scan (const nodes_t *nodes)
     return 0;
 }
 
-static const node_t *the_one (const nodes_t *nodes)
+static const node_t *chosen_node (const nodes_t *nodes)
 {
     for (size_t i = 0; i < nodes->n; i++)
         if (nodes->all[i].chosen && nodes->all[i].local)
@@ -90,7 +95,7 @@ static const node_t *the_one (const nodes_t *nodes)
     return NULL;
 }
 
-/* Runs dfs-broker with ARGS, quoted already, and passes on what it says. */
+/* Runs dfs-broker with the already quoted ARGS, and forwards its output. */
 static int run_broker (const char *args)
 {
     dfs_error_t err = {0};
@@ -116,9 +121,9 @@ static int run_broker (const char *args)
 
 int resurrect_check (const nodes_t *nodes)
 {
-    const node_t *node = the_one (nodes);
+    const node_t *node = chosen_node (nodes);
     uint64_t index;
-    char *path = node ? find_names (node->config, &index) : NULL, *args = NULL;
+    char *path = node ? find_backup (node->config, &index) : NULL, *args = NULL;
 
     if (!path)
         return TOOL_EXIT_FAILED;
@@ -132,7 +137,7 @@ int resurrect_check (const nodes_t *nodes)
     return status;
 }
 
-/* Copies FROM to TO until the end. */
+/* Copies data from FROM to TO until the end of the input. */
 static int copy (int from, int to, dfs_error_t *err)
 {
     static char buf[256 * 1024];
@@ -149,10 +154,10 @@ static int copy (int from, int to, dfs_error_t *err)
 
 int resurrect_read (const nodes_t *nodes)
 {
-    const node_t *node = the_one (nodes);
+    const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
     uint64_t index;
-    char *path = node ? find_names (node->config, &index) : NULL;
+    char *path = node ? find_backup (node->config, &index) : NULL;
     int fd = path ? io_open (path, O_RDONLY, 0, &err) : DFS_ENOENT;
     int rc = fd < 0 ? fd : copy (fd, STDOUT_FILENO, &err);
 
@@ -179,15 +184,15 @@ static int restore (const nodes_t *nodes, const node_t *node, const char *file)
 
 int resurrect_write (const nodes_t *nodes, uint64_t index)
 {
-    const node_t *node = the_one (nodes);
+    const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
 
     if (!node || strcmp (node->role, "broker") != 0)
         return TOOL_EXIT_FAILED;
     if (seed_marks (nodes->cluster, node->role, node->config, true, &err) < 0)
         return tool_fail (node->config->name, &err);
-    /* The helper of an interrupted resurrect may still be running. A file without a name
-     * keeps two helpers from overwriting each other's input. */
+    /* The helper of an interrupted resurrect may still be running. A file without a
+     * name keeps two helpers from overwriting each other's input. */
     char *name = node_path (nodes->cluster->run_dir, node->config->name, ".XXXXXX");
     char file[64];
     int fd = mkostemp (name, O_CLOEXEC);

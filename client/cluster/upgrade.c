@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* upgrade: brings every node to the version of this program, one after the other, while
- * the cluster serves. Run again after trouble it goes on where it was. */
+/* Implements "upgrade", which restarts the nodes with the version of this program while
+ * the cluster keeps serving. The main thread restarts one node at a time, and waits for
+ * a healthy cluster after each. Brokers and workers that already run this version are
+ * skipped, so repeating the command resumes a failed upgrade. */
 #include <assert.h>
 #include <getopt.h>
 #include <stdio.h>
@@ -15,10 +17,10 @@
 #include "common/units.h"
 #include "config.h"
 
-#define ASK_MS  10000
-#define WAIT_MS 600000 /* for a node that starts, and for the health after it */
-#define HEAR_MS 15000  /* until the brokers know what a node runs that serves */
-#define POLL_MS 200
+#define QUERY_MS  10000
+#define WAIT_MS   600000 /* for a node to start, and then for a healthy cluster */
+#define REPORT_MS 15000  /* for a running node to report its version */
+#define POLL_MS   200
 
 enum { KEY_WAIT = 256 };
 
@@ -28,15 +30,15 @@ const tool_option_t upgrade_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-/* What the brokers know of the nodes' programs, and who leads. */
+/* The node versions that the brokers know, and the name of the leader. */
 typedef struct state {
-    node_versions_t programs;
+    node_versions_t versions;
     char leader[64];
 } state_t;
 
-static int ask (const nodes_t *nodes, state_t *state)
+static int query (const nodes_t *nodes, state_t *state)
 {
-    dfs_options_t options = {.config = nodes->cluster->path, .timeout_ms = ASK_MS};
+    dfs_options_t options = {.config = nodes->cluster->path, .timeout_ms = QUERY_MS};
     dfs_error_t err = {0};
     dfs_status_t status;
 
@@ -45,7 +47,7 @@ static int ask (const nodes_t *nodes, state_t *state)
     dfs_t *dfs = dfs_open (&options, &err);
     int rc = dfs ? dfs_status (dfs, &status, &err) : err.code;
     if (rc == 0)
-        rc = node_versions_query (dfs, &state->programs, &err);
+        rc = node_versions_query (dfs, &state->versions, &err);
     for (size_t i = 0; rc == 0 && i < status.n_brokers; i++)
         if (strcmp (status.brokers[i].role, "leader") == 0)
             snprintf (state->leader, sizeof state->leader, "%s",
@@ -55,29 +57,30 @@ static int ask (const nodes_t *nodes, state_t *state)
     return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
-/* "": not known, as where the leader's program is of release 1. */
+/* Returns "" if the version is unknown, as under a leader of release 1. */
 static const char *version_of (const state_t *state, const char *name)
 {
-    for (size_t i = 0; i < state->programs.n; i++)
-        if (strcmp (state->programs.all[i].node, name) == 0)
-            return state->programs.all[i].version;
+    for (size_t i = 0; i < state->versions.n; i++)
+        if (strcmp (state->versions.all[i].node, name) == 0)
+            return state->versions.all[i].version;
     return "";
 }
 
-/* No broker knows what gateways and links run, as they come as users: each is
- * restarted. */
-static bool comes_as_user (const node_t *node)
+/* Gateways and dfs-link connect as clients. The brokers do not know their versions, so
+ * these nodes are always restarted. */
+static bool is_client (const node_t *node)
 {
     return strcmp (node->role, "gateway") == 0 || strcmp (node->role, "link") == 0;
 }
 
-/* Workers first, host by host as cluster.cfg has them, then the brokers that follow,
- * the one that leads after them, so that the lead changes once, gateways and links. */
-static unsigned turn_of (const node_t *node, const state_t *state)
+/* Returns the rank of NODE in the upgrade. Workers come first, host by host in the
+ * order of cluster.cfg. The followers precede the leader, so that leadership changes
+ * only once. Gateways and dfs-link come last. */
+static unsigned upgrade_order (const node_t *node, const state_t *state)
 {
     if (strcmp (node->role, "worker") == 0)
         return 0;
-    if (comes_as_user (node))
+    if (is_client (node))
         return 3;
     return strcmp (node->config->name, state->leader) != 0 ? 1 : 2;
 }
@@ -90,13 +93,14 @@ static node_t *next_node (nodes_t *nodes, const state_t *state, const bool *done
         node_t *node = &nodes->all[i];
         if (!done[i] &&
             strcmp (version_of (state, node->config->name), PACKAGE_VERSION) &&
-            (!next || turn_of (node, state) < turn_of (next, state)))
+            (!next || upgrade_order (node, state) < upgrade_order (next, state)))
             next = node;
     }
     return next;
 }
 
-static void say_left (const nodes_t *nodes, const state_t *state, const bool *done)
+static void print_incomplete (const nodes_t *nodes, const state_t *state,
+                              const bool *done)
 {
     size_t left = 0;
 
@@ -110,28 +114,29 @@ static void say_left (const nodes_t *nodes, const state_t *state, const bool *do
              left, nodes->n, PACKAGE_VERSION);
 }
 
-/* A leader of release 1 hears of no versions: what it cannot tell is looked at when all
- * brokers are new. */
-static bool runs_this (const state_t *state, const node_t *node)
+/* A leader of release 1 collects no versions. A node then counts as upgraded, and is
+ * checked again when all brokers are upgraded. */
+static bool is_upgraded (const state_t *state, const node_t *node)
 {
-    return comes_as_user (node) || state->programs.level.next == 0 ||
+    return is_client (node) || state->versions.level.next == 0 ||
            strcmp (version_of (state, node->config->name), PACKAGE_VERSION) == 0;
 }
 
-/* The brokers hear of a new program a moment after it serves. */
+/* Polls until the brokers know the new version of NODE, which happens shortly after the
+ * node starts to serve. */
 static int confirm (const nodes_t *nodes, const node_t *node, state_t *state)
 {
     const char *name = node->config->name;
-    uint64_t end = clock_mono () + HEAR_MS * MS;
+    uint64_t end = clock_mono () + REPORT_MS * MS;
     state_t now;
 
     do {
-        int status = ask (nodes, &now);
+        int status = query (nodes, &now);
         if (status != 0)
             return status;
-        node_versions_clear (&state->programs);
+        node_versions_clear (&state->versions);
         *state = now;
-        if (runs_this (state, node))
+        if (is_upgraded (state, node))
             return 0;
         process_pause (POLL_MS);
     } while (clock_mono () < end);
@@ -146,7 +151,7 @@ static int confirm (const nodes_t *nodes, const node_t *node, state_t *state)
     return TOOL_EXIT_FAILED;
 }
 
-/* One node; afterwards it must run the new program, and the cluster must be whole. */
+/* Restarts one node, and then requires a healthy cluster and the new version. */
 static int upgrade_node (nodes_t *nodes, node_t *node, state_t *state, unsigned wait_ms)
 {
     const char *name = node->config->name, *old = version_of (state, name);
@@ -169,7 +174,7 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
     assert (done);
     int status = lifecycle_whole (nodes, wait_ms);
     if (status == 0)
-        status = ask (nodes, &state);
+        status = query (nodes, &state);
     if (status != 0) {
         free (done);
         return status;
@@ -179,20 +184,20 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
         done[node - nodes->all] = status == 0;
     }
     for (size_t i = 0; i < nodes->n && status == 0; i++)
-        if (!runs_this (&state, &nodes->all[i])) {
+        if (!is_upgraded (&state, &nodes->all[i])) {
             done[i] = false;
             status = confirm (nodes, &nodes->all[i], &state);
         }
     if (status != 0)
-        say_left (nodes, &state, done);
+        print_incomplete (nodes, &state, done);
     else {
         tool_say ("all %zu nodes run dfs %s\n", nodes->n, PACKAGE_VERSION);
-        if (state.programs.level.next > state.programs.level.now)
+        if (state.versions.level.next > state.versions.level.now)
             tool_say ("to raise the format level to %u, run 'dfs-client admin "
                       "upgrade'; after that, you cannot downgrade\n",
-                      state.programs.level.next);
+                      state.versions.level.next);
     }
-    node_versions_clear (&state.programs);
+    node_versions_clear (&state.versions);
     free (done);
     return status;
 }

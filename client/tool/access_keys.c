@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The legacy file is a JSON array. A removal rewrites the file on the condition that
+ * its version is unchanged, and retries after a conflict. */
 #include "client/tool/access_keys.h"
 
 #include <assert.h>
@@ -7,7 +9,7 @@
 #include <string.h>
 
 #define FILE_MAX (4 * 1024 * 1024)
-#define TRIES    10 /* others may change keys at the same time */
+#define TRIES    10 /* other clients may change the file concurrently */
 
 void access_keys_clear (access_keys_t *keys)
 {
@@ -35,7 +37,7 @@ static void append (access_keys_t *keys, const char *name, const char *id,
     assert (key->name && key->id && key->dir && key->owner);
 }
 
-/* --- the file --- */
+/* --- the legacy file --- */
 
 static int parse (access_keys_t *keys, const char *text, size_t len, dfs_error_t *err)
 {
@@ -100,7 +102,7 @@ static int save (dfs_t *dfs, const access_keys_t *keys, dfs_error_t *err)
     return rc;
 }
 
-static int remove_old (dfs_t *dfs, const char *name, dfs_error_t *err)
+static int remove_legacy (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
     for (int i = 0; i < TRIES && rc == DFS_ECONFLICT; i++) {
@@ -122,15 +124,15 @@ static int remove_old (dfs_t *dfs, const char *name, dfs_error_t *err)
     return rc;
 }
 
-/* --- all of them --- */
+/* --- all keys --- */
 
 typedef struct listing {
     access_keys_t *keys;
-    char **names; /* of users, by number */
+    char **names; /* user names, indexed by user ID */
     size_t n_names;
 } listing_t;
 
-static int take (const dfs_user_t *user, void *arg)
+static int add_user_key (const dfs_user_t *user, void *arg)
 {
     listing_t *listing = arg;
     if (user->id >= listing->n_names) {
@@ -143,7 +145,7 @@ static int take (const dfs_user_t *user, void *arg)
     }
     listing->names[user->id] = strdup (user->name);
     assert (listing->names[user->id]);
-    if (user->dir && !user->removed) /* its owner came before it */
+    if (user->dir && !user->removed) /* the listing has the owner before the key */
         append (listing->keys, user->name, user->access ? user->access : "", user->dir,
                 listing->names[user->owner] ? listing->names[user->owner] : "",
                 user->most);
@@ -154,10 +156,10 @@ int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
 {
     dfs_error_t why = {0};
     int rc = access_keys_load_legacy (dfs, keys, &why);
-    if (rc < 0 && rc != DFS_EPERM) /* the file is for administrators */
+    if (rc < 0 && rc != DFS_EPERM) /* only administrators may read the file */
         return fail (err, rc, "%s", why.text);
     listing_t listing = {.keys = keys};
-    rc = dfs_users (dfs, take, &listing, err);
+    rc = dfs_users (dfs, add_user_key, &listing, err);
     for (size_t i = 0; i < listing.n_names; i++)
         free (listing.names[i]);
     free (listing.names);
@@ -172,7 +174,7 @@ int access_keys_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     int rc = dfs_program_remove (dfs, name, err);
     if (rc != DFS_ENOENT)
         return rc;
-    rc = remove_old (dfs, name, &why);
+    rc = remove_legacy (dfs, name, &why);
     return rc == 0 || rc == DFS_ENOENT || rc == DFS_EPERM
                ? (rc == 0 ? 0 : DFS_ENOENT)
                : fail (err, rc, "%s", why.text);

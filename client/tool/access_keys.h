@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Keys of access for programs that speak S3, with what each may do. The log has them
- * (dfs_program_add); older ones are in a file in the cluster, and their secrets follow
- * from the key of the user for whom gateways speak. Plain functions. */
+/* Lists and removes program keys, including S3 access keys. The cluster stores these
+ * keys in the metadata log (dfs_program_add). Legacy access keys are in a file in the
+ * cluster, and their secrets are derived from the key of the gateway's user. The module
+ * has no state, so any thread may call it. */
 #ifndef CLIENT_TOOL_ACCESS_KEYS_H
 #define CLIENT_TOOL_ACCESS_KEYS_H
 
@@ -12,9 +13,9 @@
 #define ACCESS_KEYS_FILE "/.dfs/s3-keys"
 
 typedef struct access_key {
-    char *name; /* for people */
-    char *id;   /* "": a key file of its own */
-    char *dir;  /* it reaches this directory and what is below */
+    char *name; /* the name that users see */
+    char *id;   /* access key ID, or "" if the key is a key file */
+    char *dir;  /* the key is restricted to this directory tree */
     char *owner;
     enum dfs_right most;
 } access_key_t;
@@ -22,15 +23,15 @@ typedef struct access_key {
 typedef struct access_keys {
     access_key_t *all;
     size_t n;
-    uint64_t version; /* of the file; 0: there is none */
+    uint64_t version; /* version of the legacy file, or 0 if it does not exist */
 } access_keys_t;
 
-/* Those of the file. */
+/* Loads the keys of the legacy file. A missing file yields an empty list. */
 int access_keys_load_legacy (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
-/* All keys of programs that the user of DFS may see, those of the file as well. */
+/* Lists all program keys that the user of DFS may see, including legacy keys. */
 int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err);
 void access_keys_clear (access_keys_t *keys);
-/* DFS_ENOENT: there is no key NAME. */
+/* Removes the key NAME. Returns DFS_ENOENT if there is no such key. */
 int access_keys_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
 
 #endif

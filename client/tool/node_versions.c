@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Copies the results of dfs_programs, and formats them as text or JSON. */
 #include "client/tool/node_versions.h"
 
 #include <assert.h>
@@ -9,10 +10,10 @@
 
 #include "client/tool/output.h"
 
-#define HEAR_MS 5000
-#define POLL_MS 200
+#define REPORT_TIMEOUT_MS 5000
+#define POLL_MS           200
 
-static int take (const dfs_program_t *from, void *arg)
+static int add_node (const dfs_program_t *from, void *arg)
 {
     node_versions_t *self = arg;
 
@@ -32,24 +33,25 @@ static int take (const dfs_program_t *from, void *arg)
 int node_versions_query (dfs_t *dfs, node_versions_t *self, dfs_error_t *err)
 {
     memset (self, 0, sizeof *self);
-    return dfs_programs (dfs, &self->level, take, self, err);
+    return dfs_programs (dfs, &self->level, add_node, self, err);
 }
 
-/* A leader of release 1 never hears. */
-static bool all_heard (const node_versions_t *self)
+/* A leader of release 1 collects no versions, so waiting for them would be useless. */
+static bool all_reported (const node_versions_t *self)
 {
-    size_t heard = 0;
+    size_t reported = 0;
 
     for (size_t i = 0; i < self->n; i++)
-        heard += self->all[i].level > 0;
-    return heard == self->n || self->level.next == 0;
+        reported += self->all[i].level > 0;
+    return reported == self->n || self->level.next == 0;
 }
 
 int node_versions_await (dfs_t *dfs, node_versions_t *self, dfs_error_t *err)
 {
     int rc = node_versions_query (dfs, self, err);
 
-    for (int i = 0; i < HEAR_MS / POLL_MS && rc == 0 && !all_heard (self); i++) {
+    for (int i = 0; i < REPORT_TIMEOUT_MS / POLL_MS && rc == 0 && !all_reported (self);
+         i++) {
         node_versions_clear (self);
         poll (NULL, 0, POLL_MS);
         rc = node_versions_query (dfs, self, err);
@@ -65,7 +67,7 @@ void node_versions_clear (node_versions_t *self)
 
 const char *node_versions_most_common (const node_versions_t *self)
 {
-    const char *usual = NULL;
+    const char *common = NULL;
     size_t most = 0;
 
     for (size_t i = 0; i < self->n; i++) {
@@ -74,26 +76,26 @@ const char *node_versions_most_common (const node_versions_t *self)
             n += strcmp (self->all[i].version, self->all[k].version) == 0;
         if (self->all[i].version[0] && n > most) {
             most = n;
-            usual = self->all[i].version;
+            common = self->all[i].version;
         }
     }
-    return usual;
+    return common;
 }
 
 void node_versions_print (const node_versions_t *self)
 {
-    const char *usual = node_versions_most_common (self);
+    const char *common = node_versions_most_common (self);
 
-    if (self->level.now == 0) /* nobody answered */
+    if (self->level.now == 0) /* no broker replied */
         return;
     printf ("format: level %u", self->level.now);
     if (self->level.next > self->level.now)
         printf (", level %u is available (run 'dfs-client admin upgrade')",
                 self->level.next);
-    if (usual)
-        printf ("; nodes run dfs %s", usual);
-    for (size_t i = 0; usual && i < self->n; i++)
-        if (self->all[i].version[0] && strcmp (self->all[i].version, usual) != 0)
+    if (common)
+        printf ("; nodes run dfs %s", common);
+    for (size_t i = 0; common && i < self->n; i++)
+        if (self->all[i].version[0] && strcmp (self->all[i].version, common) != 0)
             printf (", %s runs %s", self->all[i].node, self->all[i].version);
     putchar ('\n');
     printf ("chunk encryption in transit: %s\n", node_versions_cipher (self));
@@ -111,7 +113,7 @@ const char *node_versions_cipher (const node_versions_t *self)
     return cipher ? cipher : "none";
 }
 
-static void put_program (const node_version_t *program, json_t *array)
+static void add_node_json (const node_version_t *node, json_t *array)
 {
     size_t i;
     json_t *o;
@@ -119,15 +121,14 @@ static void put_program (const node_version_t *program, json_t *array)
     json_array_foreach (array, i, o)
     {
         const char *name = json_string_value (json_object_get (o, "name"));
-        if (!name || strcmp (name, program->node) != 0)
+        if (!name || strcmp (name, node->node) != 0)
             continue;
-        json_object_set_new (o, "version",
-                             program->version[0] ? out_text (program->version)
-                                                 : json_null ());
-        if (program->broker)
+        json_object_set_new (
+            o, "version", node->version[0] ? out_text (node->version) : json_null ());
+        if (node->broker)
             continue;
-        json_object_set_new (o, "cipher", out_text (program->cipher));
-        json_object_set_new (o, "bytes_sealed", out_number (program->bytes_sealed));
+        json_object_set_new (o, "cipher", out_text (node->cipher));
+        json_object_set_new (o, "bytes_sealed", out_number (node->bytes_sealed));
     }
 }
 
@@ -139,7 +140,7 @@ void node_versions_add_json (const node_versions_t *self, json_t *status)
                          self->level.next ? out_number (self->level.next)
                                           : json_null ());
     for (size_t i = 0; i < self->n; i++)
-        put_program (
+        add_node_json (
             &self->all[i],
             json_object_get (status, self->all[i].broker ? "brokers" : "workers"));
 }

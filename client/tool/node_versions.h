@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which version of dfs each node runs, and the level of the cluster's format, for the
- * verbs that show them. Main thread. */
+/* Collects and prints the dfs version of each node and the format level of the cluster.
+ * The main thread calls these functions. A node_versions_t owns its array until
+ * node_versions_clear. */
 #ifndef CLIENT_TOOL_NODE_VERSIONS_H
 #define CLIENT_TOOL_NODE_VERSIONS_H
 
@@ -12,10 +13,10 @@
 
 typedef struct program {
     char node[64];
-    char version[24]; /* "": not heard yet */
+    char version[24]; /* "" if the node has not reported yet */
     uint32_t level;
     bool broker;
-    char cipher[24]; /* workers: as in dfs_program_t */
+    char cipher[24]; /* for workers only; see dfs_program_t */
     uint64_t bytes_sealed;
 } node_version_t;
 
@@ -25,19 +26,20 @@ typedef struct programs {
     size_t n;
 } node_versions_t;
 
-/* Asks the brokers. */
+/* Requests the versions from the brokers. */
 int node_versions_query (dfs_t *dfs, node_versions_t *self, dfs_error_t *err);
-/* Likewise, and gives nodes that have just been started some seconds to be heard. */
+/* Works like node_versions_query, but waits up to 5 seconds for newly started nodes to
+ * report. */
 int node_versions_await (dfs_t *dfs, node_versions_t *self, dfs_error_t *err);
 void node_versions_clear (node_versions_t *self);
-/* The version of the most nodes: NULL when none was heard. */
+/* Returns the version that the most nodes run, or NULL if no node has reported. */
 const char *node_versions_most_common (const node_versions_t *self);
-/* By which cipher chunk bytes travel between programs of today; "mixed" when workers
- * differ. */
+/* Returns the cipher that protects chunks in transit between up-to-date programs, or
+ * "mixed" if the workers differ. */
 const char *node_versions_cipher (const node_versions_t *self);
-/* Prints the level, who runs what, and how chunk bytes travel. */
+/* Prints the format level, the versions of the nodes, and the cipher. */
 void node_versions_print (const node_versions_t *self);
-/* Puts the same into STATUS, the object of status --json. */
+/* Adds the same information to STATUS, the object that "status --json" prints. */
 void node_versions_add_json (const node_versions_t *self, json_t *status);
 
 #endif

@@ -96,7 +96,7 @@ static const char *missing_operand (const char *args, int n)
     return *args && *args != '[' ? args : NULL;
 }
 
-static int most_operands (const char *args)
+static int max_operands (const char *args)
 {
     int n = 0;
 
@@ -110,7 +110,7 @@ static int most_operands (const char *args)
 static bool accepts (const tool_verb_t *entry, int n)
 {
     return !tool_is_group (entry) && !missing_operand (entry->args, n) &&
-           n <= most_operands (entry->args);
+           n <= max_operands (entry->args);
 }
 
 static bool has_subcommands (const tool_choice_t *choice)
@@ -127,7 +127,7 @@ void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
 {
     const tool_verb_t *sub = choice->sub, *entry = sub ? sub : choice->verb;
     const int used = sub ? match (sub->name, words, n) : 0, rest = n - used;
-    const int most = tool_is_group (entry) ? 0 : most_operands (entry->args);
+    const int most = tool_is_group (entry) ? 0 : max_operands (entry->args);
     const char *missing = missing_operand (entry->args, rest);
 
     /* The last word can also be an operand: "admin backup check" writes to "check". */

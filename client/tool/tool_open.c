@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Handles for the cluster that a command line names. */
+/* Opens libdfs handles for the cluster that the command line selects. Any thread may
+ * call tool_options and tool_try, and the other functions belong to the main thread.
+ * The option --at is resolved only once, so that all handles read the same version. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,9 +53,9 @@ dfs_t *tool_open_now (void)
     return dfs;
 }
 
-static dfs_moment_t moment; /* what --at means, once for all handles of this run */
+static dfs_moment_t moment; /* the resolved --at, shared by all handles */
 
-static uint64_t find_moment (dfs_t *dfs)
+static uint64_t resolve_at (dfs_t *dfs)
 {
     const tool_info_t *info = tool_program ();
     dfs_error_t err = {0};
@@ -78,7 +80,7 @@ dfs_t *tool_open (void)
 {
     dfs_t *dfs = tool_open_now ();
     if (tool_common.at)
-        dfs_read_at (dfs, find_moment (dfs));
+        dfs_read_at (dfs, resolve_at (dfs));
     return dfs;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Shared by the option parser (tool.c), the lookup in command tables (tool_commands.c) and
- * the help printer (tool_help.c). Main thread only. */
+/* Declares the interface between the option parser (tool.c), the lookup in command
+ * tables (tool_commands.c) and the help printer (tool_help.c). Only the main thread
+ * calls these functions, and the tables are constant. */
 #ifndef CLIENT_TOOL_TOOL_PRIVATE_H
 #define CLIENT_TOOL_TOOL_PRIVATE_H
 
@@ -11,8 +12,8 @@
 /* The program, command and subcommand that a command line selects. */
 typedef struct tool_choice {
     const tool_info_t *info;
-    const tool_verb_t *verb; /* NULL until it is known */
-    const tool_verb_t *sub;  /* NULL if there is none */
+    const tool_verb_t *verb; /* NULL until the command is known */
+    const tool_verb_t *sub;  /* NULL if there is no subcommand */
 } tool_choice_t;
 
 /* Returns entry I of TOPICS, counted across all topics, or NULL past the end. */
@@ -21,9 +22,10 @@ const tool_verb_t *tool_entry (const tool_topic_t *topics, size_t i);
 const tool_option_t *tool_option (const tool_verb_t *entry, int key);
 /* Returns the subcommand of VERB that matches the most of the N WORDS, or NULL. */
 const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, int n);
-/* Whether ENTRY only groups subcommands, as "admin" and "admin user" do. */
+/* Returns whether ENTRY only groups subcommands, as "admin" and "admin user" do. */
 bool tool_is_group (const tool_verb_t *entry);
-/* Whether SUB is a subcommand below PARENT. A NULL PARENT is above all of them. */
+/* Returns whether SUB is a subcommand below PARENT. A NULL PARENT is above all
+ * subcommands. */
 bool tool_is_below (const tool_verb_t *sub, const tool_verb_t *parent);
 /* Exits with a usage error unless CHOICE accepts OPTION, or the N WORDS that follow the
  * name of the command. */

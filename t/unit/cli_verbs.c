@@ -17,6 +17,7 @@
 
 #include <jansson.h>
 
+#include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "t/unit/cli_client.h"
 #include "t/unit/cli_fake.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin audit: who changed users, rights, quotas, members, policies and holds. */
+/* Prints the records of dfs_audit as a table or as JSON. */
 #include "client/cli/access/audit.h"
 
 #include <inttypes.h>
@@ -48,7 +48,7 @@ int audit_show (const char *since)
         table_row (lister.table, "TIME", "USER", "CHANGE", NULL);
     }
     int rc = since ? dfs_moment (dfs, since, &from, &err) : 0;
-    if (rc == DFS_EPRUNED) /* all that there is came later */
+    if (rc == DFS_EPRUNED) /* SINCE predates the history, so all records are shown */
         rc = 0;
     if (rc == 0)
         rc = dfs_audit (dfs, from.time_ns, show, &lister, &err);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* If cluster.cfg sets no port for a gateway, the port is read from its ready file. */
 #include "client/cli/access/gateways.h"
 
 #include <stdio.h>
@@ -34,31 +35,32 @@ const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *nam
 }
 
 static unsigned port_of (const cluster_t *cluster, const cluster_node_t *node,
-                         enum gateways_endpoint door, dfs_error_t *err)
+                         enum gateways_endpoint endpoint, dfs_error_t *err)
 {
     cluster_ready_t ready;
     if (node->port)
-        return node->port + (unsigned)door;
+        return node->port + (unsigned)endpoint;
     if (cluster_ready_read (cluster, node->name, &ready, err) < 0)
         return 0;
-    if (ready.n_ports <= (size_t)door) {
+    if (ready.n_ports <= (size_t)endpoint) {
         fail (err, DFS_EUNAVAIL, "gateway %s is not listening", node->name);
         return 0;
     }
-    return ready.ports[door];
+    return ready.ports[endpoint];
 }
 
-/* Without a certificate it listens on the host's own address alone. */
-static bool is_hidden (const cluster_node_t *node)
+/* A gateway without a certificate listens only on the loopback address, unless plain
+ * HTTP is enabled. */
+static bool is_loopback_only (const cluster_node_t *node)
 {
     return !node->gateway.certificate && !node->gateway.plain;
 }
 
 char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
-                    enum gateways_endpoint door, dfs_error_t *err)
+                    enum gateways_endpoint endpoint, dfs_error_t *err)
 {
-    unsigned port = port_of (cluster, node, door, err);
-    const char *host = is_hidden (node) ? "127.0.0.1" : node->host;
+    unsigned port = port_of (cluster, node, endpoint, err);
+    const char *host = is_loopback_only (node) ? "127.0.0.1" : node->host;
     bool bare6 = strchr (host, ':') && *host != '[';
     char *url = NULL;
     if (port && asprintf (&url, bare6 ? "%s://[%s]:%u" : "%s://%s:%u",
@@ -68,9 +70,9 @@ char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
 }
 
 unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *node,
-                          enum gateways_endpoint door)
+                               enum gateways_endpoint endpoint)
 {
-    return is_hidden (node) && strncmp (node->host, "127.", 4) != 0
-               ? port_of (cluster, node, door, NULL)
+    return is_loopback_only (node) && strncmp (node->host, "127.", 4) != 0
+               ? port_of (cluster, node, endpoint, NULL)
                : 0;
 }

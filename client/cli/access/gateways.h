@@ -1,25 +1,30 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Gateways as verbs need them: which one, where it listens. Main thread. */
+/* Finds gateways in cluster.cfg and builds their URLs, for "login" and "key". The
+ * functions run on the main thread and contact no server. */
 #ifndef CLIENT_CLI_ACCESS_GATEWAYS_H
 #define CLIENT_CLI_ACCESS_GATEWAYS_H
 
 #include "msgs/config/cluster.h"
 
-/* The configuration of the common options; returns owned, NULL on failure. */
+/* Loads the configuration that the common options select. The caller owns the result,
+ * which is NULL on failure. */
 cluster_t *gateways_load_config (dfs_error_t *err);
-/* The one called NAME, or the first one (NULL). Returns borrowed; NULL: there is
- * none. */
+/* Returns the gateway NAME, or the first gateway if NAME is NULL. The result is
+ * borrowed, and is NULL if there is no such gateway. */
 const cluster_node_t *gateways_find (const cluster_t *cluster, const char *name);
-/* The same; NULL: said so. */
+/* Works like gateways_find, but prints an error before it returns NULL. */
 const cluster_node_t *gateways_choose (const cluster_t *cluster, const char *name);
 
-enum gateways_endpoint { GATEWAYS_S3, GATEWAYS_WEB }; /* as in its ready file */
+/* in the order of the ports in the gateway's ready file */
+enum gateways_endpoint { GATEWAYS_S3, GATEWAYS_WEB };
 
-/* "http://127.0.0.1:9081"; returns owned, NULL on failure. */
+/* Returns a URL such as "http://127.0.0.1:9081", or NULL on failure. The caller frees
+ * it. */
 char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
-                    enum gateways_endpoint door, dfs_error_t *err);
-/* Its port when others cannot reach it, else 0. */
+                    enum gateways_endpoint endpoint, dfs_error_t *err);
+/* Returns the port if other hosts can reach it only through a tunnel, and otherwise
+ * 0. */
 unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *node,
-                          enum gateways_endpoint door);
+                               enum gateways_endpoint endpoint);
 
 #endif

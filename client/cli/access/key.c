@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* key: keys for programs, which may do less than who makes them. */
+/* Implements "key", which manages program keys and S3 access keys. A key never has more
+ * permissions than its owner. The command runs on the main thread, and wipes a secret
+ * from memory after printing it. */
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,14 +29,15 @@ const tool_option_t key_add_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const char *const rights[] = {"nothing", "read", "add", "write", "manage"};
+static const char *const permission_names[] = {"nothing", "read", "add", "write",
+                                               "manage"};
 
 static json_t *key_json (const access_key_t *key)
 {
     return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o}", "name", out_text (key->name),
                       "id", key->id, "dir", out_text (key->dir), "read_only",
-                      key->most == DFS_RIGHT_READ, "right", rights[key->most], "owner",
-                      out_text (key->owner));
+                      key->most == DFS_RIGHT_READ, "right", permission_names[key->most],
+                      "owner", out_text (key->owner));
 }
 
 static int list_keys (dfs_t *dfs, dfs_error_t *err)
@@ -55,8 +58,9 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
         for (size_t i = 0; i < keys.n; i++) {
             const access_key_t *key = &keys.all[i];
             char *name = tool_shown (key->name), *dir = tool_shown (key->dir);
-            table_row (table, name, *key->id ? key->id : "-", rights[key->most], dir,
-                       *key->owner ? key->owner : "-", NULL);
+            table_row (table, name, *key->id ? key->id : "-",
+                       permission_names[key->most], dir, *key->owner ? key->owner : "-",
+                       NULL);
             free (name);
             free (dir);
         }
@@ -66,7 +70,7 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
     return 0;
 }
 
-/* Where a program reaches the cluster by S3; NULL when this machine does not know. */
+/* Returns the URL of the S3 endpoint, or NULL if this machine does not know it. */
 static char *find_gateway (void)
 {
     dfs_error_t err;
@@ -78,8 +82,8 @@ static char *find_gateway (void)
     return url;
 }
 
-static void show_access (const char *name, const dfs_program_options_t *options,
-                         const dfs_access_t *access)
+static void show_access_key (const char *name, const dfs_program_options_t *options,
+                             const dfs_access_t *access)
 {
     char *url = find_gateway ();
     if (tool_common.json)
@@ -104,14 +108,15 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
     if (rc < 0)
         return rc;
     if (options->access)
-        show_access (name, options, &access);
+        show_access_key (name, options, &access);
     else if (tool_common.json)
         out_json (json_pack ("{s:o, s:o, s:s}", "name", out_text (name), "dir",
-                             out_text (options->dir), "right", rights[options->most]));
+                             out_text (options->dir), "right",
+                             permission_names[options->most]));
     else
         tool_say (
             "created key %s with %s permission on %s; to use it, pass --user %s\n",
-            name, rights[options->most], options->dir, name);
+            name, permission_names[options->most], options->dir, name);
     explicit_bzero (access.secret, sizeof access.secret);
     free (access.dir);
     return 0;
@@ -140,8 +145,9 @@ int verb_key (int argc, char **argv)
     }
     options.dir = dir;
     tool_check (argc, argv);
-    const char *what = argv[optind], *name = argv[optind + 1];
-    bool list = strcmp (what, "list") == 0, adds = strcmp (what, "add") == 0;
+    const char *subcommand = argv[optind], *name = argv[optind + 1];
+    bool list = strcmp (subcommand, "list") == 0,
+         adds = strcmp (subcommand, "add") == 0;
     if (options.access && options.mount)
         tool_usage ("--s3 and --mount cannot be used together");
     dfs_t *dfs = tool_open ();

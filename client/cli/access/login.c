@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* login: a link that opens the page of a gateway for who asks, or the token for its
- * figures. A broker makes the first, the key of the gateway's user the second. */
+/* Implements "login", which prints a login link for the web interface of a gateway, or
+ * the token for its metrics. A broker issues the login token, while the metrics token
+ * is derived from the key of the gateway's user. The command runs on the main
+ * thread. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,8 +38,10 @@ static int print_link (const cluster_t *cluster, const cluster_node_t *node,
     return 0;
 }
 
-/* What this machine does not know of the gateway the brokers tell. */
-static int let_in (const cluster_t *cluster, const char *name, dfs_error_t *err)
+/* If the local configuration lacks the gateway, the broker's reply supplies its
+ * address. */
+static int print_login_link (const cluster_t *cluster, const char *name,
+                             dfs_error_t *err)
 {
     const cluster_node_t *node = gateways_find (cluster, name);
     dfs_login_t login;
@@ -48,13 +52,13 @@ static int let_in (const cluster_t *cluster, const char *name, dfs_error_t *err)
         rc = fail (err, DFS_ENOENT, "no such gateway");
     if (rc < 0)
         return rc;
-    const cluster_node_t told = {
+    const cluster_node_t reported = {
         .name = login.gateway,
         .host = login.host,
         .port = login.port,
         .gateway = {.certificate = login.tls ? login.host : NULL,
                     .plain = login.plain}};
-    rc = print_link (cluster, node ? node : &told, login.token, err);
+    rc = print_link (cluster, node ? node : &reported, login.token, err);
     explicit_bzero (login.token, sizeof login.token);
     return rc;
 }
@@ -86,11 +90,11 @@ int verb_login (int argc, char **argv)
     cluster_t *cluster = gateways_load_config (&err);
     if (!cluster)
         return tool_fail (NULL, &err);
-    int rc =
-        metrics ? print_metrics (cluster, name, &err) : let_in (cluster, name, &err);
+    int rc = metrics ? print_metrics (cluster, name, &err)
+                     : print_login_link (cluster, name, &err);
     int status = rc == 0    ? 0
                  : err.code ? tool_fail (name, &err)
-                            : dfs_error_status (rc); /* it was said */
+                            : dfs_error_status (rc); /* the error is already printed */
     cluster_destroy (&cluster);
     return status;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* quota, and df of a place. */
+/* Shows and sets the quotas of directories and users. A limit of 0 means no limit. */
 #include "client/cli/access/quota.h"
 
 #include <getopt.h>
@@ -14,7 +14,7 @@
 #include "client/tool/table.h"
 #include "common/units.h"
 
-#define SAME UINT64_MAX /* a limit that stays */
+#define UNCHANGED UINT64_MAX /* keeps the current limit */
 
 const tool_option_t quota_options[] = {
     {'n', "files", "N",
@@ -60,7 +60,7 @@ static int show_one (const dfs_quota_t *quota, void *arg)
     show_t *show = arg;
     const dfs_usage_t *usage = &quota->usage;
     const char *path = quota->path    ? quota->path
-                       : quota->inode ? "?" /* behind a symlink */
+                       : quota->inode ? "?" /* reached through a symlink */
                                       : "(your files)";
     char a[32], b[32], c[32];
 
@@ -127,7 +127,7 @@ static int set (dfs_t *dfs, const char *path, uint64_t bytes, uint64_t files)
     return 0;
 }
 
-/* --- of a user --- */
+/* --- user quotas --- */
 
 typedef struct owner {
     const char *name;
@@ -154,7 +154,7 @@ static int run_owner (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t fil
     dfs_error_t err = {0};
     int rc;
 
-    if (bytes != SAME || files != SAME)
+    if (bytes != UNCHANGED || files != UNCHANGED)
         rc = dfs_user_quota (dfs, name, bytes, files, &err);
     else {
         rc = dfs_users (dfs, show_user, &owner, &err);
@@ -167,7 +167,7 @@ static int run_owner (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t fil
     return rc < 0 ? tool_fail (name, &err) : 0;
 }
 
-/* --- one that is nearly used up --- */
+/* --- warnings --- */
 
 static int warn (const dfs_quota_t *quota, void *arg)
 {
@@ -191,7 +191,7 @@ void quota_warn (dfs_t *dfs, const char *path)
         dfs_quotas (dfs, (dfs_at_t){0, path}, warn, NULL, NULL);
 }
 
-/* "none": 0, no limit. */
+/* The value "none" removes a limit. */
 static bool is_none (const char *text)
 {
     return strcmp (text, "none") == 0;
@@ -200,7 +200,7 @@ static bool is_none (const char *text)
 int verb_quota (int argc, char **argv)
 {
     const char *value, *owner = NULL;
-    uint64_t bytes = SAME, files = SAME;
+    uint64_t bytes = UNCHANGED, files = UNCHANGED;
     int key;
 
     while ((key = tool_next (argc, argv, &value)) != -1)
@@ -217,9 +217,10 @@ int verb_quota (int argc, char **argv)
     }
     char *path = path_remote (argc > optind && !owner ? argv[optind] : "/");
     dfs_t *dfs = tool_open ();
-    int status = owner                            ? run_owner (dfs, owner, bytes, files)
-                 : bytes == SAME && files == SAME ? show (dfs, path)
-                                                  : set (dfs, path, bytes, files);
+    int status = owner ? run_owner (dfs, owner, bytes, files)
+                 : bytes == UNCHANGED && files == UNCHANGED
+                     ? show (dfs, path)
+                     : set (dfs, path, bytes, files);
     dfs_close (&dfs);
     free (path);
     return status;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* share, unshare: who may do what with a directory and all below it. */
+/* Implements "share" and "unshare", which show, grant and revoke permissions on a
+ * directory tree. The commands run on the main thread. The broker evaluates the
+ * permissions, and the client only displays them. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,52 +33,53 @@ const tool_option_t unshare_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const char *const names[] = {"nothing", "read", "add", "write", "manage"};
+static const char *const permission_names[] = {"nothing", "read", "add", "write",
+                                               "manage"};
 
-/* --- what is said --- */
+/* --- listing permissions --- */
 
-typedef struct said {
+typedef struct listing {
     const char *path;
-    const char *why; /* about whom; NULL: all is shown */
+    const char *why; /* the user or group of --why, or NULL to show all */
     table_t *table;
     json_t *rows;
-} said_t;
+} listing_t;
 
-static void begin_table (said_t *said)
+static void begin_table (listing_t *listing)
 {
-    if (said->table || said->rows)
+    if (listing->table || listing->rows)
         return;
-    said->table = table_new ("lllll", stdout);
-    table_row (said->table, "USER/GROUP", "PERMISSION", "SET ON", "GRANTED BY", "SINCE",
-               NULL);
+    listing->table = table_new ("lllll", stdout);
+    table_row (listing->table, "USER/GROUP", "PERMISSION", "SET ON", "GRANTED BY",
+               "SINCE", NULL);
 }
 
 static int show (const dfs_grant_t *grant, void *arg)
 {
-    said_t *said = arg;
+    listing_t *listing = arg;
     char when[64];
 
-    if (said->why && !grant->counts)
+    if (listing->why && !grant->counts)
         return 0;
     out_time (grant->time_ns, when, sizeof when);
-    begin_table (said);
-    if (said->rows)
+    begin_table (listing);
+    if (listing->rows)
         json_array_append_new (
-            said->rows,
-            json_pack ("{s:o, s:o, s:s, s:o, s:s}", "path", out_text (said->path),
-                       "who", out_text (grant->who), "right", names[grant->right], "by",
-                       out_text (grant->by), "time",
-                       out_time_json (grant->time_ns, when, sizeof when)));
+            listing->rows,
+            json_pack ("{s:o, s:o, s:s, s:o, s:s}", "path", out_text (listing->path),
+                       "who", out_text (grant->who), "right",
+                       permission_names[grant->right], "by", out_text (grant->by),
+                       "time", out_time_json (grant->time_ns, when, sizeof when)));
     else {
-        char *path = tool_shown (said->path);
-        table_row (said->table, grant->who, names[grant->right], path,
+        char *path = tool_shown (listing->path);
+        table_row (listing->table, grant->who, permission_names[grant->right], path,
                    *grant->by ? grant->by : "-", when, NULL);
         free (path);
     }
     return 0;
 }
 
-/* The directory above PATH, in its place; false: PATH is the root. */
+/* Truncates PATH to its parent directory. Returns false if PATH is the root. */
 static bool ascend (char *path)
 {
     char *slash = strrchr (path, '/');
@@ -87,19 +90,20 @@ static bool ascend (char *path)
     return true;
 }
 
-/* What holds at PATH, from there up to where something private begins anew. */
+/* Lists the permissions that apply at PATH, from PATH up to the root or to the nearest
+ * private directory. */
 static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
 {
-    said_t said = {.path = path, .why = why};
+    listing_t listing = {.path = path, .why = why};
     dfs_rights_t first = {0}, here = {0};
     bool up = false;
     int rc = 0;
 
     if (tool_common.json)
-        said.rows = json_array ();
+        listing.rows = json_array ();
     do {
-        rc = dfs_rights (dfs, path, why, &here, show, &said, err);
-        if (rc == DFS_EPERM && up) { /* what is said above is not ours to see */
+        rc = dfs_rights (dfs, path, why, &here, show, &listing, err);
+        if (rc == DFS_EPERM && up) { /* the user may not see this ancestor */
             rc = 0;
             break;
         }
@@ -108,14 +112,14 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         up = true;
     } while (rc == 0 && !here.is_private && ascend (path));
     if (rc == 0)
-        begin_table (&said);
-    table_destroy (&said.table);
+        begin_table (&listing);
+    table_destroy (&listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:o, s:s, s:b, s:b}", "shares", said.rows, "right",
-                             names[first.right], "admin", first.admin, "private",
-                             first.is_private));
+        out_json (json_pack ("{s:o, s:s, s:b, s:b}", "shares", listing.rows, "right",
+                             permission_names[first.right], "admin", first.admin,
+                             "private", first.is_private));
     else
-        json_decref (said.rows);
+        json_decref (listing.rows);
     if (rc == 0 && here.is_private && !tool_common.json) {
         char *shown = tool_shown (path);
         printf (
@@ -128,24 +132,24 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
             tool_say ("%s is an administrator and has all permissions\n", why);
         else
             tool_say ("%s has %s permission here\n", why,
-                      first.right ? names[first.right] : "no");
+                      first.right ? permission_names[first.right] : "no");
     }
     return rc;
 }
 
-/* --- verbs --- */
+/* --- commands --- */
 
 int verb_share (int argc, char **argv)
 {
     enum dfs_right right = DFS_RIGHT_READ;
     const char *value, *why = NULL;
-    bool closes = false, says = false;
+    bool make_private = false, right_given = false;
     dfs_error_t err = {0};
     int key, rc = 0;
 
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_PRIVATE)
-            closes = true;
+            make_private = true;
         else if (key == KEY_WHY)
             why = value;
         else {
@@ -153,18 +157,18 @@ int verb_share (int argc, char **argv)
                                    : key == KEY_WRITE ? DFS_RIGHT_WRITE
                                                       : DFS_RIGHT_MANAGE;
             right = asked > right ? asked : right; /* each includes the lower ones */
-            says = true;
+            right_given = true;
         }
     tool_operands (argc, 1, INT32_MAX);
     int n = argc - optind - 1;
-    if ((says && n == 0) || (why && (n > 0 || closes)))
-        tool_usage (says && !why
+    if ((right_given && n == 0) || (why && (n > 0 || make_private)))
+        tool_usage (right_given && !why
                         ? "missing operand WHO: name a user, a group or 'everyone'"
                         : "--why accepts only a PATH, without other operands or "
                           "permission options");
     char *path = path_remote (argv[optind]);
     dfs_t *dfs = tool_open ();
-    if (closes)
+    if (make_private)
         rc = dfs_share_private (dfs, path, true, &err);
     else if (n == 0)
         rc = explain (dfs, path, why, &err);
@@ -186,22 +190,22 @@ static void warn_remaining (dfs_t *dfs, const char *path, const char *who)
         tool_error (path,
                     "%s still has %s permission here; 'dfs-client share %s --why %s' "
                     "shows its origin",
-                    who, names[rights.right], quoted, who);
+                    who, permission_names[rights.right], quoted, who);
     free (quoted);
 }
 
 int verb_unshare (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    bool opens = false;
+    bool make_inherit = false;
     int rc = 0;
 
     while (tool_next (argc, argv, NULL) != -1)
-        opens = true;
-    tool_operands (argc, opens ? 1 : 2, INT32_MAX);
+        make_inherit = true;
+    tool_operands (argc, make_inherit ? 1 : 2, INT32_MAX);
     char *path = path_remote (argv[optind]);
     dfs_t *dfs = tool_open ();
-    if (opens)
+    if (make_inherit)
         rc = dfs_share_private (dfs, path, false, &err);
     for (int i = optind + 1; rc == 0 && i < argc; i++)
         rc = dfs_share (dfs, path, argv[i], DFS_RIGHT_NONE, &err);

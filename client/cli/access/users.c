@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each subcommand calls libdfs once for each operand, and formats the result. */
 #include "client/cli/access/users.h"
 
 #include <stdio.h>
@@ -12,53 +13,54 @@
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 
-void users_parse_option (users_options_t *wish, int key, const char *value)
+void users_parse_option (users_options_t *args, int key, const char *value)
 {
     dfs_error_t err;
 
     switch (key) {
     case USERS_WRITE:
-        wish->write = value;
+        args->write = value;
         break;
     case USERS_READ:
-        wish->read = value;
+        args->read = value;
         break;
     case USERS_ADMIN:
-        wish->admin = true;
+        args->admin = true;
         break;
     case USERS_GATEWAY:
-        wish->gateway = true;
+        args->gateway = true;
         break;
     case USERS_KEY:
-        wish->key = value;
+        args->key = value;
         break;
     case USERS_SINCE:
-        wish->since = value;
+        args->since = value;
         break;
     case USERS_HERE:
-        wish->here = true;
+        args->here = true;
         break;
     case USERS_REMOTE:
-        wish->users = true;
+        args->users = true;
         break;
     default:
-        if (units_parse_duration (value, &wish->for_ns, &err) < 0)
+        if (units_parse_duration (value, &args->for_ns, &err) < 0)
             tool_usage ("--for: %s", err.text);
-        if (wish->for_ns == 0)
+        if (args->for_ns == 0)
             tool_usage (
                 "--for: the lifetime of an invitation must be greater than zero");
     }
 }
 
-/* --- who there is --- */
+/* --- listing users --- */
 
 static const char *state_of (const dfs_user_t *user)
 {
     return user->removed ? "removed" : user->disabled ? "disabled" : "active";
 }
 
-/* "laptop-7, nas; invited until 2026-12-26 14:00:00" */
-static char *ways_in (const dfs_user_t *user)
+/* Returns the machines and open invitations of USER, such as "laptop-7, invited until
+ * 2026-12-26 14:00:00". The caller frees the text. */
+static char *format_machines (const dfs_user_t *user)
 {
     char *text = NULL, when[64];
     size_t len, n = 0;
@@ -66,14 +68,14 @@ static char *ways_in (const dfs_user_t *user)
 
     for (size_t i = 0; file && i < user->n_keys; i++) {
         const dfs_key_t *key = &user->keys[i];
-        bool waits = key->invitation && !key->used_ns && key->ends_ns > clock_wall ();
-        if (key->invitation && !waits)
+        bool pending = key->invitation && !key->used_ns && key->ends_ns > clock_wall ();
+        if (key->invitation && !pending)
             continue;
         fprintf (file, "%s%s%s", n++ ? ", " : "",
-                 waits         ? "invited until "
+                 pending       ? "invited until "
                  : *key->label ? key->label
                                : "a key file",
-                 waits ? out_time (key->ends_ns, when, sizeof when) : "");
+                 pending ? out_time (key->ends_ns, when, sizeof when) : "");
     }
     if (file)
         fclose (file);
@@ -108,7 +110,7 @@ static int show (const dfs_user_t *user, void *arg)
 {
     lister_t *lister = arg;
 
-    if (user->owner) /* 'key list' has those */
+    if (user->owner) /* "key list" shows program keys */
         return 0;
 
     if (tool_common.json) {
@@ -121,13 +123,14 @@ static int show (const dfs_user_t *user, void *arg)
                                   "gateway", user->gateway, "state", state_of (user),
                                   "keys", keys));
     } else if (!user->removed && !user->group) {
-        char *ways = ways_in (user), *shown = tool_shown (ways && *ways ? ways : "-");
+        char *machines = format_machines (user),
+             *shown = tool_shown (machines && *machines ? machines : "-");
         table_row (lister->table, user->name,
                    user->admin     ? "administrator"
                    : user->gateway ? "gateway"
                                    : "user",
                    state_of (user), shown, NULL);
-        free (ways);
+        free (machines);
         free (shown);
     }
     return 0;
@@ -148,21 +151,22 @@ static int list (dfs_t *dfs, dfs_error_t *err)
     return rc;
 }
 
-/* --- changing them --- */
+/* --- changing users --- */
 
-/* The line is all that goes to standard output: it can be piped into a letter. */
-static void show_invitation (const char *name, const char *line, uint64_t for_ns)
+/* Only the join command goes to standard output, so that it can be piped into an
+ * email. */
+static void show_invitation (const char *name, const char *token, uint64_t for_ns)
 {
-    char life[32];
+    char lifetime[32];
 
-    if (!line)
+    if (!token)
         return;
     if (tool_common.json) {
         out_json (
-            json_pack ("{s:o, s:s}", "name", out_text (name), "invitation", line));
+            json_pack ("{s:o, s:s}", "name", out_text (name), "invitation", token));
         return;
     }
-    printf ("dfs-client join %s\n", line);
+    printf ("dfs-client join %s\n", token);
     fflush (stdout);
     if (!tool_common.quiet)
         fprintf (stderr,
@@ -170,40 +174,41 @@ static void show_invitation (const char *name, const char *line, uint64_t for_ns
                  "token works once and expires in %s. Keep it secret: anyone who has "
                  "it can join as this user.\n",
                  name,
-                 units_format_duration (life, sizeof life,
+                 units_format_duration (lifetime, sizeof lifetime,
                                         for_ns ? for_ns : 3ULL * 24 * 3600 * SEC));
 }
 
-static int add (dfs_t *dfs, const users_options_t *wish, bool invite, const char *name,
+static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char *name,
                 dfs_error_t *err)
 {
-    const dfs_user_options_t options = {.admin = wish->admin,
-                                        .gateway = wish->gateway,
-                                        .here = wish->here,
-                                        .key = wish->key,
-                                        .for_ns = wish->for_ns};
-    char *line = NULL;
-    int rc = invite ? dfs_user_invite (dfs, name, &options, &line, err)
-                    : dfs_user_add (dfs, name, &options, &line, err);
+    const dfs_user_options_t options = {.admin = args->admin,
+                                        .gateway = args->gateway,
+                                        .here = args->here,
+                                        .key = args->key,
+                                        .for_ns = args->for_ns};
+    char *token = NULL;
+    int rc = invite ? dfs_user_invite (dfs, name, &options, &token, err)
+                    : dfs_user_add (dfs, name, &options, &token, err);
 
-    if (rc == 0 && wish->read)
-        rc = dfs_share (dfs, wish->read, name, DFS_RIGHT_READ, err);
-    if (rc == 0 && wish->write)
-        rc = dfs_share (dfs, wish->write, name, DFS_RIGHT_WRITE, err);
-    if (line)
-        show_invitation (name, line, wish->for_ns);
-    if (rc == 0 && !invite && !wish->admin && !wish->gateway && !wish->read &&
-        !wish->write)
+    if (rc == 0 && args->read)
+        rc = dfs_share (dfs, args->read, name, DFS_RIGHT_READ, err);
+    if (rc == 0 && args->write)
+        rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
+    if (token)
+        show_invitation (name, token, args->for_ns);
+    if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
+        !args->write)
         tool_say ("no directory is shared with %s yet; to grant access, run: "
                   "dfs-client share PATH %s\n",
                   name, name);
-    if (rc == 0 && wish->here)
+    if (rc == 0 && args->here)
         tool_say ("created a key on this machine; to use it, pass --user %s\n", name);
-    free (line);
+    free (token);
     return rc;
 }
 
-/* A slip in the path of --write or --read makes no user. */
+/* Validates the path of --read or --write in advance, so that a typo does not create a
+ * user. */
 static int check_directory (dfs_t *dfs, const char *path)
 {
     dfs_error_t err = {0};
@@ -218,8 +223,8 @@ static int check_directory (dfs_t *dfs, const char *path)
     return rc < 0 ? tool_fail (path, &err) : 0;
 }
 
-/* Shuts out the MACHINES that USER has lost. */
-static int forget (dfs_t *dfs, const char *user, char **machines, int n)
+/* Revokes the keys that USER has on the N MACHINES. */
+static int revoke_machines (dfs_t *dfs, const char *user, char **machines, int n)
 {
     dfs_error_t err = {0};
     int status = 0;
@@ -230,47 +235,48 @@ static int forget (dfs_t *dfs, const char *user, char **machines, int n)
     return status;
 }
 
-static int run (dfs_t *dfs, const users_options_t *wish, const char *what,
+static int run (dfs_t *dfs, const users_options_t *args, const char *subcommand,
                 const char *name, dfs_error_t *err)
 {
-    if (strchr (name, '@') && strcmp (what, "enable") != 0 &&
-        strcmp (what, "disable") != 0)
+    if (strchr (name, '@') && strcmp (subcommand, "enable") != 0 &&
+        strcmp (subcommand, "disable") != 0)
         return fail (err, DFS_EINVAL,
                      "another cluster manages this user and its keys; to block the "
                      "user here, use 'admin user disable'");
-    if (strcmp (what, "add") == 0 || strcmp (what, "invite") == 0)
-        return add (dfs, wish, *what == 'i', name, err);
-    if (strcmp (what, "remove") == 0)
+    if (strcmp (subcommand, "add") == 0 || strcmp (subcommand, "invite") == 0)
+        return add (dfs, args, *subcommand == 'i', name, err);
+    if (strcmp (subcommand, "remove") == 0)
         return dfs_user_remove (dfs, name, err);
-    return dfs_user_disable (dfs, name, *what == 'd', err);
+    return dfs_user_disable (dfs, name, *subcommand == 'd', err);
 }
 
-int users_run (const users_options_t *wish, char **operands, int n)
+int users_run (const users_options_t *args, char **operands, int n)
 {
-    const char *what = n ? operands[0] : "list";
+    const char *subcommand = n ? operands[0] : "list";
     dfs_error_t err = {0};
     int status = 0;
-    bool lists = strcmp (what, "list") == 0, forgets = strcmp (what, "forget") == 0;
+    bool lists = strcmp (subcommand, "list") == 0,
+         forgets = strcmp (subcommand, "forget") == 0;
 
-    if (wish->gateway && (wish->admin || wish->write || wish->read))
+    if (args->gateway && (args->admin || args->write || args->read))
         tool_usage ("--gateway cannot be used with --admin, --read or --write: a "
                     "gateway has only the permissions of the users that it acts for");
-    if (wish->for_ns && (wish->key || wish->here))
+    if (args->for_ns && (args->key || args->here))
         tool_usage (
             "--for cannot be used with --key or --here, which create no invitation");
-    if ((wish->key || wish->here) && n != 2)
+    if ((args->key || args->here) && n != 2)
         tool_usage ("--key and --here accept only one NAME");
     dfs_t *dfs = tool_open ();
     if (lists && list (dfs, &err) < 0)
         status = tool_fail (NULL, &err);
     if (!status)
-        status = check_directory (dfs, wish->write);
+        status = check_directory (dfs, args->write);
     if (!status)
-        status = check_directory (dfs, wish->read);
+        status = check_directory (dfs, args->read);
     if (forgets)
-        status = forget (dfs, operands[1], operands + 2, n - 2);
+        status = revoke_machines (dfs, operands[1], operands + 2, n - 2);
     for (int k = status || forgets ? n : 1; k < n; k++)
-        if (run (dfs, wish, what, operands[k], &err) < 0)
+        if (run (dfs, args, subcommand, operands[k], &err) < 0)
             tool_worst (&status, tool_fail (operands[k], &err));
     dfs_close (&dfs);
     return status;
@@ -278,32 +284,32 @@ int users_run (const users_options_t *wish, char **operands, int n)
 
 /* --- groups --- */
 
-/* Users and groups, as copies. */
-typedef struct person {
+/* A copy of a user or group record. */
+typedef struct account {
     uint32_t id;
     char name[64];
     uint32_t *members;
     size_t n_members;
     bool group;
-} person_t;
+} account_t;
 
-typedef struct people {
-    person_t *all;
+typedef struct accounts {
+    account_t *all;
     size_t n;
-} people_t;
+} accounts_t;
 
-static int keep (const dfs_user_t *user, void *arg)
+static int add_account (const dfs_user_t *user, void *arg)
 {
-    people_t *people = arg;
+    accounts_t *accounts = arg;
 
     if (user->removed)
         return 0;
-    people->all = realloc (people->all, (people->n + 1) * sizeof *people->all);
-    if (!people->all)
+    accounts->all = realloc (accounts->all, (accounts->n + 1) * sizeof *accounts->all);
+    if (!accounts->all)
         abort ();
-    person_t *to = &people->all[people->n++];
+    account_t *to = &accounts->all[accounts->n++];
     *to =
-        (person_t){.id = user->id, .group = user->group, .n_members = user->n_members};
+        (account_t){.id = user->id, .group = user->group, .n_members = user->n_members};
     snprintf (to->name, sizeof to->name, "%s", user->name);
     to->members = calloc (user->n_members + 1, sizeof *to->members);
     if (!to->members)
@@ -313,25 +319,25 @@ static int keep (const dfs_user_t *user, void *arg)
     return 0;
 }
 
-static const char *name_of (const people_t *people, uint32_t id)
+static const char *name_of (const accounts_t *accounts, uint32_t id)
 {
-    for (size_t i = 0; i < people->n; i++)
-        if (people->all[i].id == id)
-            return people->all[i].name;
+    for (size_t i = 0; i < accounts->n; i++)
+        if (accounts->all[i].id == id)
+            return accounts->all[i].name;
     return NULL;
 }
 
 static int list_groups (dfs_t *dfs, dfs_error_t *err)
 {
-    people_t people = {0};
+    accounts_t accounts = {0};
     json_t *array = json_array ();
-    int rc = dfs_users (dfs, keep, &people, err);
+    int rc = dfs_users (dfs, add_account, &accounts, err);
 
-    for (size_t i = 0; i < people.n; i++) {
-        const person_t *group = &people.all[i];
+    for (size_t i = 0; i < accounts.n; i++) {
+        const account_t *group = &accounts.all[i];
         json_t *members = json_array ();
         for (size_t k = 0; k < group->n_members; k++) {
-            const char *name = name_of (&people, group->members[k]);
+            const char *name = name_of (&accounts, group->members[k]);
             if (name)
                 json_array_append_new (members, out_text (name));
         }
@@ -350,16 +356,17 @@ static int list_groups (dfs_t *dfs, dfs_error_t *err)
         out_json (array);
     else
         json_decref (array);
-    for (size_t i = 0; i < people.n; i++)
-        free (people.all[i].members);
-    free (people.all);
+    for (size_t i = 0; i < accounts.n; i++)
+        free (accounts.all[i].members);
+    free (accounts.all);
     return rc;
 }
 
 int users_run_group (char **operands, int n)
 {
-    const char *what = n ? operands[0] : "list";
-    bool adds = strcmp (what, "add") == 0, lists = strcmp (what, "list") == 0;
+    const char *subcommand = n ? operands[0] : "list";
+    bool adds = strcmp (subcommand, "add") == 0,
+         lists = strcmp (subcommand, "list") == 0;
     dfs_error_t err = {0};
 
     dfs_t *dfs = tool_open ();

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin user: who may come in. Main thread. */
+/* Implements "admin user" and "admin group", which manage the users and groups of the
+ * cluster. "admin audit" and "admin cluster" share the options. The commands run on the
+ * main thread. */
 #ifndef CLIENT_CLI_ACCESS_USERS_H
 #define CLIENT_CLI_ACCESS_USERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* As typed; NULL: not said. */
+/* The parsed options. NULL or 0 means that the option was not given. */
 typedef struct users_parse_option {
     const char *write, *read, *key, *since;
     uint64_t for_ns;
     bool admin, gateway, here, users;
 } users_options_t;
 
-/* Options, and taking them: ends the program with a message when VALUE is wrong. */
+/* These are the option keys. users_parse_option records one option, and exits with a
+ * usage error if VALUE is invalid. */
 enum {
     USERS_WRITE = 320,
     USERS_READ,
@@ -25,10 +28,11 @@ enum {
     USERS_HERE,
     USERS_REMOTE
 };
-void users_parse_option (users_options_t *wish, int key, const char *value);
-/* OPERANDS behind "user", N of them. Returns the exit status. */
-int users_run (const users_options_t *wish, char **operands, int n);
-/* The same behind "group". */
+void users_parse_option (users_options_t *args, int key, const char *value);
+/* Runs "admin user" with the N OPERANDS that follow "user". Returns the exit status. */
+int users_run (const users_options_t *args, char **operands, int n);
+/* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit
+ * status. */
 int users_run_group (char **operands, int n);
 
 #endif

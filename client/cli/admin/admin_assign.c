@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin policy assign: a file, or a directory with what is in it. */
+/* Implements "admin policy assign" for a file or a directory tree, on the main thread.
+ * A recursive assignment lists the tree first and then changes one entry at a time, so
+ * it is not atomic. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -46,7 +48,7 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
         dfs_list (dfs, path, &options, add_path, &tree, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < tree.n; i++) {
-        /* What was removed meanwhile needs none. */
+        /* An entry that was deleted since the listing needs no policy. */
         int rc = dfs_policy_assign (dfs, tree.paths[i], policy, &err);
         if (rc < 0 && rc != DFS_ENOENT)
             tool_worst (&status, tool_fail (tree.paths[i], &err));

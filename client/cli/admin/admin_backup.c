@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin backup: all names of the cluster in a file. */
+/* A new backup is written to FILE.part and then renamed. The check runs dfs-broker. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -24,15 +24,15 @@ extern char **environ;
 
 /* --- writing --- */
 
-typedef struct writing {
+typedef struct writer {
     const char *file;
-    const char *part; /* what it is called until it is whole; NULL: it is */
+    const char *part; /* temporary name, or NULL once the file is complete */
     bool follow;
-    bool told;
+    bool reported;
     int status;
-} writing_t;
+} writer_t;
 
-static void tell (const writing_t *self, uint64_t version, uint64_t bytes)
+static void report (const writer_t *self, uint64_t version, uint64_t bytes)
 {
     char size[32];
 
@@ -44,8 +44,8 @@ static void tell (const writing_t *self, uint64_t version, uint64_t bytes)
                   self->file, version, units_format_size (size, sizeof size, bytes));
 }
 
-/* The old file goes. */
-static int put_in_place (const writing_t *self, dfs_error_t *err)
+/* Renames the temporary file, which replaces the previous backup. */
+static int put_in_place (const writer_t *self, dfs_error_t *err)
 {
     char *copy = strdup (self->file);
     int rc = io_rename (self->part, self->file, err);
@@ -53,15 +53,16 @@ static int put_in_place (const writing_t *self, dfs_error_t *err)
     if (!copy)
         abort ();
     if (rc == 0)
-        io_sync_dir (dirname (copy), NULL); /* some file systems cannot */
+        /* some file systems cannot sync directories */
+        io_sync_dir (dirname (copy), NULL);
     free (copy);
     return rc;
 }
 
-/* All that there was is written. */
-static int written (uint64_t version, uint64_t bytes, void *arg)
+/* libdfs calls this function whenever the backup has caught up with the cluster. */
+static int on_caught_up (uint64_t version, uint64_t bytes, void *arg)
 {
-    writing_t *self = arg;
+    writer_t *self = arg;
     dfs_error_t err;
 
     if (self->part && put_in_place (self, &err) < 0) {
@@ -69,22 +70,23 @@ static int written (uint64_t version, uint64_t bytes, void *arg)
         return 1;
     }
     self->part = NULL;
-    if (!self->told)
-        tell (self, version, bytes);
-    self->told = true;
+    if (!self->reported)
+        report (self, version, bytes);
+    self->reported = true;
     if (self->follow)
         sleep (FOLLOW_S);
     return !self->follow;
 }
 
-static int write_to (dfs_t *dfs, writing_t *self, int fd, bool add, dfs_error_t *err)
+static int write_to (dfs_t *dfs, writer_t *self, int fd, bool add, dfs_error_t *err)
 {
-    const dfs_backup_options_t options = {.add = add, .each = written, .arg = self};
+    const dfs_backup_options_t options = {
+        .add = add, .each = on_caught_up, .arg = self};
 
     return dfs_backup (dfs, fd, &options, NULL, err);
 }
 
-static int write_new (dfs_t *dfs, writing_t *self)
+static int write_new (dfs_t *dfs, writer_t *self)
 {
     char *part = NULL;
     dfs_error_t err = {0};
@@ -106,8 +108,9 @@ static int write_new (dfs_t *dfs, writing_t *self)
     return rc < 0 ? tool_fail (self->file, &err) : self->status;
 }
 
-/* What follows goes on with a new file when the brokers have forgotten too much. */
-static int write_more (dfs_t *dfs, writing_t *self)
+/* Appends to an existing backup. If the brokers no longer have the required log
+ * entries, --follow starts a new backup. */
+static int write_incremental (dfs_t *dfs, writer_t *self)
 {
     dfs_error_t err = {0};
     int fd = io_open (self->file, O_RDWR, 0, &err);
@@ -124,7 +127,8 @@ static int write_more (dfs_t *dfs, writing_t *self)
 
 /* --- checking --- */
 
-/* Runs dfs-broker, which knows what entries do; returns its exit status. */
+/* Runs dfs-broker, because only the broker can interpret log entries. Returns its exit
+ * status, or -1 if it could not be started. */
 static int run_check (const char *file, char *out, size_t cap)
 {
     char *const argv[] = {(char *)"dfs-broker", (char *)"--check-backup",
@@ -154,7 +158,7 @@ static int run_check (const char *file, char *out, size_t cap)
     return WIFEXITED (status) ? WEXITSTATUS (status) : TOOL_EXIT_FAILED;
 }
 
-static uint64_t figure (const char *text, const char *name)
+static uint64_t parse_field (const char *text, const char *name)
 {
     const char *at = strstr (text, name);
 
@@ -172,17 +176,19 @@ static int check (const char *file)
         return TOOL_EXIT_FAILED;
     }
     if (status != 0) {
-        fputs (text, stderr); /* each fault */
+        fputs (text, stderr); /* the list of faults */
         return status;
     }
-    uint64_t version = figure (text, "version="), ns = figure (text, "time_ns=");
-    uint64_t files = figure (text, "files="), cut = figure (text, "cut=");
+    uint64_t version = parse_field (text, "version="),
+             ns = parse_field (text, "time_ns=");
+    uint64_t files = parse_field (text, "files="), cut = parse_field (text, "cut=");
     if (tool_common.json)
         out_json (json_pack (
             "{s:o,s:I,s:s,s:I,s:I,s:I,s:I}", "file", out_text (file), "version",
             (json_int_t)version, "time", out_time_json (ns, when, sizeof when), "files",
-            (json_int_t)files, "directories", (json_int_t)figure (text, "directories="),
-            "bytes", (json_int_t)figure (text, "bytes="), "cut", (json_int_t)cut));
+            (json_int_t)files, "directories",
+            (json_int_t)parse_field (text, "directories="), "bytes",
+            (json_int_t)parse_field (text, "bytes="), "cut", (json_int_t)cut));
     else
         printf ("%s: valid metadata backup as of %s, version %" PRIu64 ", %" PRIu64
                 " files\n",
@@ -194,21 +200,21 @@ static int check (const char *file)
     return 0;
 }
 
-/* --- */
+/* --- the command --- */
 
 int admin_backup (char **operands, int n, bool add, bool follow)
 {
-    /* A backup may be all that there is. */
+    /* The check does not open the cluster, because only the backup may be left. */
     if (n == 2 && strcmp (operands[0], "check") == 0)
         return check (operands[1]);
-    writing_t self = {.file = operands[0], .follow = follow};
+    writer_t self = {.file = operands[0], .follow = follow};
     bool pipe = strcmp (self.file, "-") == 0;
     if (pipe && (add || tool_common.json))
         tool_usage ("%s cannot be used when the backup goes to standard output",
                     add ? "--add" : "--json");
     dfs_t *dfs = tool_open ();
-    int status =
-        (add || follow) && !pipe ? write_more (dfs, &self) : write_new (dfs, &self);
+    int status = (add || follow) && !pipe ? write_incremental (dfs, &self)
+                                          : write_new (dfs, &self);
     dfs_close (&dfs);
     return status;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin backup: all names of the cluster in a file, and what such a file holds. Main
- * thread. */
+/* Implements "admin backup", which writes the metadata of the cluster to a local file,
+ * and "admin backup check", which verifies such a file. The commands run on the main
+ * thread. A new backup replaces an existing file only when it is complete. */
 #ifndef CLIENT_CLI_ADMIN_ADMIN_BACKUP_H
 #define CLIENT_CLI_ADMIN_ADMIN_BACKUP_H
 
 #include <stdbool.h>
 
-/* OPERANDS: N words behind "backup". Returns the exit status. */
+/* Runs the command with the N OPERANDS that follow "backup". Returns the exit
+ * status. */
 int admin_backup (char **operands, int n, bool add, bool follow);
 
 #endif

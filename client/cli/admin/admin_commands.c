@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The admin subcommands for nodes, policies, space and metadata, with their help text.
- */
+/* Defines the admin subcommands for nodes, policies, space and metadata, with their
+ * help text. */
 #include "client/cli/admin/admin_commands.h"
 
 #include "client/cli/history/retention.h"
@@ -20,7 +20,7 @@ static const tool_option_t upgrade_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const tool_verb_t node_verbs[] = {
+static const tool_verb_t node_commands[] = {
     {.name = "drain",
      .args = "WORKER",
      .help = "move all replicas off a worker",
@@ -149,7 +149,7 @@ static const tool_option_t assign_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const tool_verb_t policy_verbs[] = {
+static const tool_verb_t policy_commands[] = {
     {.name = "policy",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage policies",
@@ -212,7 +212,7 @@ static const tool_option_t prune_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const tool_verb_t space_verbs[] = {
+static const tool_verb_t space_commands[] = {
     {.name = "rebalance",
      .args = "",
      .help = "even out disk usage across the workers",
@@ -287,7 +287,7 @@ static const tool_option_t backup_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static const tool_verb_t backup_verbs[] = {
+static const tool_verb_t backup_commands[] = {
     {.name = "backup",
      .args = "FILE",
      .help = "write the metadata of the cluster to a local file",
@@ -312,10 +312,10 @@ static const tool_verb_t backup_verbs[] = {
 };
 
 const tool_topic_t admin_topics[] = {
-    {"Workers and brokers", "dfs-client-admin(1)", node_verbs},
-    {"Policies", "dfs-client-admin(1)", policy_verbs},
-    {"Disk space", "dfs-client-admin(1)", space_verbs},
-    {"Metadata backups", "dfs-client-admin(1)", backup_verbs},
+    {"Workers and brokers", "dfs-client-admin(1)", node_commands},
+    {"Policies", "dfs-client-admin(1)", policy_commands},
+    {"Disk space", "dfs-client-admin(1)", space_commands},
+    {"Metadata backups", "dfs-client-admin(1)", backup_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
     {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_commands},
     {0},

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The table of the admin subcommands. It supplies their help, and decides which options
- * and how many operands each accepts, so that no subcommand silently ignores one. An
- * option that several subcommands share must have the same key in all of them. */
+/* Declares the constant table of the admin subcommands. The table supplies their help,
+ * and decides which options and how many operands each accepts, so that no subcommand
+ * silently ignores one. An option that several subcommands share must have the same key
+ * in all of them. */
 #ifndef CLIENT_CLI_ADMIN_ADMIN_COMMANDS_H
 #define CLIENT_CLI_ADMIN_ADMIN_COMMANDS_H
 
 #include "client/tool/tool.h"
 
-/* Option keys. retention.h, mirror_admin.h and users.h have the others. */
+/* These are option keys. retention.h, mirror_admin.h and users.h define the others. */
 enum {
     ADMIN_REPLICAS = 256,
     ADMIN_MIN_REPLICAS,
@@ -19,7 +20,7 @@ enum {
 };
 
 extern const tool_topic_t admin_topics[];
-/* The topics that have files of their own. */
+/* These topics have files of their own. */
 extern const tool_verb_t admin_access_commands[], admin_mirror_commands[];
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The admin subcommands for users and groups, with their help text. */
+/* Defines the admin subcommands for users and groups, with their help text. */
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_commands.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The admin subcommands for mirrors and other clusters, with their help text. */
+/* Defines the admin subcommands for mirrors and other clusters, with their help
+ * text. */
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/remote/mirror_admin.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin upgrade: the level of the cluster's format goes up when all programs know the
- * next one. */
+/* Implements "admin upgrade", which shows the versions of the nodes and raises the
+ * format level of the cluster. The level rises only if all nodes support it. The
+ * command runs on the main thread. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,13 +12,13 @@
 #include "config.h"
 #include "msgs/level.h"
 
-static void print_nodes (const node_versions_t *programs)
+static void print_nodes (const node_versions_t *versions)
 {
     table_t *table = table_new ("lllr", stdout);
 
     table_row (table, "NODE", "ROLE", "VERSION", "MAX FORMAT LEVEL", NULL);
-    for (size_t i = 0; i < programs->n; i++) {
-        const node_version_t *p = &programs->all[i];
+    for (size_t i = 0; i < versions->n; i++) {
+        const node_version_t *p = &versions->all[i];
         table_row (table, p->node, p->broker ? "broker" : "worker",
                    p->version[0] ? p->version : "unknown", NULL);
         if (p->level)
@@ -28,15 +29,15 @@ static void print_nodes (const node_versions_t *programs)
     table_destroy (&table);
 }
 
-static void print_json (const node_versions_t *programs, uint32_t before)
+static void print_json (const node_versions_t *versions, uint32_t before)
 {
     json_t *o = json_object (), *nodes = json_array ();
 
-    json_object_set_new (o, "level", out_number (programs->level.now));
+    json_object_set_new (o, "level", out_number (versions->level.now));
     json_object_set_new (o, "level_before", out_number (before));
-    json_object_set_new (o, "level_next", out_number (programs->level.next));
-    for (size_t i = 0; i < programs->n; i++) {
-        const node_version_t *p = &programs->all[i];
+    json_object_set_new (o, "level_next", out_number (versions->level.next));
+    for (size_t i = 0; i < versions->n; i++) {
+        const node_version_t *p = &versions->all[i];
         json_t *row = json_object ();
         json_object_set_new (row, "name", out_text (p->node));
         json_object_set_new (row, "role", out_text (p->broker ? "broker" : "worker"));
@@ -50,18 +51,19 @@ static void print_json (const node_versions_t *programs, uint32_t before)
     out_json (o);
 }
 
-/* A leader that knows no levels cannot say who lacks what. */
-static const node_version_t *old_leader (const node_versions_t *programs)
+/* Detects a leader that predates format levels, and so cannot report which nodes are
+ * outdated. Returns the node to name in the error, or NULL for a newer leader. */
+static const node_version_t *old_leader (const node_versions_t *versions)
 {
-    for (size_t i = 0; i < programs->n; i++)
-        if (programs->all[i].level && programs->level.next == 0)
-            return &programs->all[i];
+    for (size_t i = 0; i < versions->n; i++)
+        if (versions->all[i].level && versions->level.next == 0)
+            return &versions->all[i];
     return NULL;
 }
 
-static int raise_level (dfs_t *dfs, node_versions_t *programs)
+static int raise_level (dfs_t *dfs, node_versions_t *versions)
 {
-    const node_version_t *old = old_leader (programs);
+    const node_version_t *old = old_leader (versions);
     dfs_error_t err = {0};
 
     if (old) {
@@ -71,21 +73,23 @@ static int raise_level (dfs_t *dfs, node_versions_t *programs)
                     LEVEL_MAX, level_version (LEVEL_MAX), old->node, old->version);
         return dfs_error_status (DFS_EVERSION);
     }
-    /* To the highest that all know; when that is in force they say who lacks more. */
-    uint32_t next = programs->level.next;
+    /* Request the highest level that all nodes support. If that level is already in
+     * force, request LEVEL_MAX, so that the broker's refusal names the outdated
+     * nodes. */
+    uint32_t next = versions->level.next;
     if (dfs_upgrade (dfs,
-                     next > programs->level.now && next < LEVEL_MAX ? next : LEVEL_MAX,
+                     next > versions->level.now && next < LEVEL_MAX ? next : LEVEL_MAX,
                      &err) < 0)
         return tool_fail (NULL, &err);
-    node_versions_clear (programs);
-    if (node_versions_query (dfs, programs, &err) < 0)
+    node_versions_clear (versions);
+    if (node_versions_query (dfs, versions, &err) < 0)
         return tool_fail (NULL, &err);
     return 0;
 }
 
-static void explain (const node_versions_t *programs)
+static void explain (const node_versions_t *versions)
 {
-    uint32_t now = programs->level.now;
+    uint32_t now = versions->level.now;
 
     tool_say ("the cluster is at format level %u", now);
     if (now > LEVEL_MAX)
@@ -106,23 +110,23 @@ static void explain (const node_versions_t *programs)
 int admin_upgrade (dfs_t *dfs, bool dry_run)
 {
     dfs_error_t err = {0};
-    node_versions_t programs;
+    node_versions_t versions;
     int status = 0;
 
-    if (node_versions_await (dfs, &programs, &err) < 0)
+    if (node_versions_await (dfs, &versions, &err) < 0)
         return tool_fail (NULL, &err);
-    uint32_t before = programs.level.now;
+    uint32_t before = versions.level.now;
     if (!tool_common.json && !tool_common.quiet) {
-        print_nodes (&programs);
-        explain (&programs);
+        print_nodes (&versions);
+        explain (&versions);
     }
     if (!dry_run && before < LEVEL_MAX) {
-        status = raise_level (dfs, &programs);
+        status = raise_level (dfs, &versions);
         if (status == 0 && !tool_common.json)
-            tool_say ("the cluster is now at format level %u\n", programs.level.now);
+            tool_say ("the cluster is now at format level %u\n", versions.level.now);
     }
     if (tool_common.json)
-        print_json (&programs, before);
-    node_versions_clear (&programs);
+        print_json (&versions, before);
+    node_versions_clear (&versions);
     return status;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Lists the first tree into a sorted array, looks up each entry of the second tree in
+ * that array, and then pairs the remaining entries by inode to detect moves. */
 #include "client/cli/history/diff.h"
 
 #include <assert.h>
@@ -9,16 +11,16 @@
 #include "common/error.h"
 #include "msgs/path.h"
 
-/* What is compared of an entry. */
+/* The attributes of an entry that take part in the comparison. */
 typedef struct entry {
     char *path;
     enum dfs_type type;
     uint32_t mode;
     uint64_t inode, version, size;
-    bool has_tree; /* the digest of its content is known */
+    bool has_tree; /* TREE holds the digest of the content */
     uint8_t tree[32];
-    char *target; /* of a symlink */
-    bool met;     /* the other side has it as well */
+    char *target; /* the target of a symlink */
+    bool matched; /* the other side has this entry, too */
 } entry_t;
 
 typedef struct side {
@@ -27,8 +29,8 @@ typedef struct side {
 } side_t;
 
 typedef struct comparison {
-    side_t before; /* sorted by paths */
-    side_t fresh;  /* what BEFORE does not have */
+    side_t before; /* sorted by path */
+    side_t added;  /* the entries that BEFORE lacks */
     diff_t *out;
     size_t cap;
 } comparison_t;
@@ -53,7 +55,8 @@ static void add_entry (side_t *side, const char *path, const dfs_stat_t *st)
     assert (e->path && (e->target || !st->target));
 }
 
-/* A file that was brought back is another one, with the content of the first. */
+/* A restored file has a new version but the same content, so the digests decide if the
+ * versions differ. */
 static bool same_content (const entry_t *old, const dfs_stat_t *st)
 {
     if (st->type == DFS_DIRECTORY || old->version == st->version)
@@ -73,8 +76,7 @@ static void clear_side (side_t *side)
     free (side->rows);
 }
 
-static diff_entry_t *add (comparison_t *self, enum diff_kind kind,
-                          const entry_t *entry)
+static diff_entry_t *add (comparison_t *self, enum diff_kind kind, const entry_t *entry)
 {
     diff_t *out = self->out;
     if (out->n == self->cap) {
@@ -102,20 +104,21 @@ static int by_inode (const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* A directory, all that is in it, and what is called like it with more behind. */
+/* Sorts a directory first, then its contents, and then the siblings whose names start
+ * with the directory's name. */
 static int by_row (const void *a, const void *b)
 {
     return path_order (((const diff_entry_t *)a)->path,
                        ((const diff_entry_t *)b)->path);
 }
 
-static int take_before (const char *path, const dfs_stat_t *st, void *arg)
+static int visit_before (const char *path, const dfs_stat_t *st, void *arg)
 {
     add_entry (&((comparison_t *)arg)->before, path, st);
     return 0;
 }
 
-static int take_after (const char *path, const dfs_stat_t *st, void *arg)
+static int visit_after (const char *path, const dfs_stat_t *st, void *arg)
 {
     comparison_t *self = arg;
     entry_t key = {.path = (char *)(uintptr_t)path};
@@ -123,10 +126,10 @@ static int take_after (const char *path, const dfs_stat_t *st, void *arg)
                                              sizeof key, by_path)
                                   : NULL;
     if (!old || old->type != st->type) {
-        add_entry (&self->fresh, path, st);
+        add_entry (&self->added, path, st);
         return 0;
     }
-    old->met = true;
+    old->matched = true;
     if (old->mode == st->mode && same_content (old, st))
         return 0;
     add (self, DIFF_CHANGED, old)->size_before = old->size;
@@ -134,69 +137,71 @@ static int take_after (const char *path, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-/* The tree PATH with its top, whose path is "". A missing one has nothing. */
-static int each (dfs_t *dfs, const char *path,
-                 int (*take) (const char *path, const dfs_stat_t *st, void *arg),
-                 void *arg, bool *there, dfs_error_t *err)
+/* Visits the tree PATH, including its root under the path "". A missing tree counts as
+ * empty. */
+static int walk_tree (dfs_t *dfs, const char *path,
+                      int (*visit) (const char *path, const dfs_stat_t *st, void *arg),
+                      void *arg, bool *exists, dfs_error_t *err)
 {
     dfs_list_options_t options = {.recursive = true};
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
-    *there = rc == 0;
+    *exists = rc == 0;
     if (rc == DFS_ENOENT)
         return 0;
     if (rc == 0)
-        rc = take ("", &st, arg);
+        rc = visit ("", &st, arg);
     if (rc == 0 && st.type == DFS_DIRECTORY)
-        rc = dfs_list (dfs, path, &options, take, arg, err);
+        rc = dfs_list (dfs, path, &options, visit, arg, err);
     dfs_stat_clear (&st);
     return rc;
 }
 
-/* What is gone here and new there, and is the same inode, has moved. */
+/* Reports the unmatched entries. A deleted and an added entry with the same inode are
+ * one move. */
 static void find_moved (comparison_t *self)
 {
-    side_t *fresh = &self->fresh;
-    if (fresh->n)
-        qsort (fresh->rows, fresh->n, sizeof *fresh->rows, by_inode);
+    side_t *added = &self->added;
+    if (added->n)
+        qsort (added->rows, added->n, sizeof *added->rows, by_inode);
     for (size_t i = 0; i < self->before.n; i++) {
         const entry_t *old = &self->before.rows[i];
-        entry_t *now = old->met || !fresh->n ? NULL
-                                             : bsearch (old, fresh->rows, fresh->n,
-                                                        sizeof *old, by_inode);
-        if (now && !now->met) {
+        entry_t *now = old->matched || !added->n ? NULL
+                                                 : bsearch (old, added->rows, added->n,
+                                                            sizeof *old, by_inode);
+        if (now && !now->matched) {
             diff_entry_t *d = add (self, DIFF_MOVED, now);
             d->from = strdup (old->path);
             d->size_before = old->size;
             assert (d->from);
-            now->met = true;
-        } else if (!old->met)
+            now->matched = true;
+        } else if (!old->matched)
             add (self, DIFF_DELETED, old)->size_before = old->size;
     }
-    for (size_t i = 0; i < fresh->n; i++)
-        if (!fresh->rows[i].met)
-            add (self, DIFF_ADDED, &fresh->rows[i]);
+    for (size_t i = 0; i < added->n; i++)
+        if (!added->rows[i].matched)
+            add (self, DIFF_ADDED, &added->rows[i]);
 }
 
 int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
-                   dfs_error_t *err)
+                dfs_error_t *err)
 {
     comparison_t self = {.out = out};
-    bool was = false, is = false;
+    bool in_before = false, in_after = false;
     *out = (diff_t){0};
-    int rc = each (before, path, take_before, &self, &was, err);
+    int rc = walk_tree (before, path, visit_before, &self, &in_before, err);
     if (self.before.n)
         qsort (self.before.rows, self.before.n, sizeof *self.before.rows, by_path);
     if (rc == 0)
-        rc = each (after, path, take_after, &self, &is, err);
-    if (rc == 0 && !was && !is)
+        rc = walk_tree (after, path, visit_after, &self, &in_after, err);
+    if (rc == 0 && !in_before && !in_after)
         rc = fail (err, DFS_ENOENT, "%s", dfs_error_text (DFS_ENOENT));
     if (rc == 0)
         find_moved (&self);
     if (out->n)
         qsort (out->rows, out->n, sizeof *out->rows, by_row);
     clear_side (&self.before);
-    clear_side (&self.fresh);
+    clear_side (&self.added);
     return rc;
 }
 

@@ -1,33 +1,32 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is different between two moments of a tree. Main thread. */
+/* Compares a directory tree at two points in time, for "diff" and "restore". The
+ * comparison runs on the main thread, and keeps all entries of the first tree in
+ * memory. */
 #ifndef CLIENT_CLI_HISTORY_DIFF_H
 #define CLIENT_CLI_HISTORY_DIFF_H
 
 #include "client/lib/dfs.h"
 
-enum diff_kind {
-    DIFF_ADDED,
-    DIFF_DELETED,
-    DIFF_CHANGED,
-    DIFF_MOVED
-};
+enum diff_kind { DIFF_ADDED, DIFF_DELETED, DIFF_CHANGED, DIFF_MOVED };
 
-typedef struct difference {
+typedef struct diff_entry {
     enum diff_kind kind;
-    char *path; /* relative to the top, "" for that itself */
-    char *from; /* MOVED: where it was before */
+    char *path; /* relative to the root of the tree; "" for the root */
+    char *from; /* the previous path, for DIFF_MOVED */
     enum dfs_type type;
     uint64_t size, size_before;
 } diff_entry_t;
 
-typedef struct differences {
-    diff_entry_t *rows; /* in order of their paths */
+typedef struct diff {
+    diff_entry_t *rows; /* sorted by path */
     size_t n;
 } diff_t;
 
-/* PATH as BEFORE reads it and as AFTER does. One of them may not have it. */
+/* Compares the tree PATH as read through BEFORE with the same tree as read through
+ * AFTER. PATH may be missing on one side. Free *OUT with diff_clear, even on
+ * failure. */
 int diff_trees (dfs_t *before, dfs_t *after, const char *path, diff_t *out,
-                   dfs_error_t *err);
+                dfs_error_t *err);
 void diff_clear (diff_t *self);
 
 #endif

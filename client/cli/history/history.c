@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* history, ls --deleted, and diff: what happened. */
+/* Implements the commands that show past changes: "history", "ls --deleted" and "diff".
+ * They run on the main thread and only read. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,44 +25,44 @@ const tool_option_t history_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-typedef struct teller {
+typedef struct printer {
     table_t *table;
     out_array_t json;
-    const char *path; /* of the operand */
+    const char *path; /* the operand, as a path in the cluster */
     bool first;
-} teller_t;
+} printer_t;
 
-static int tell_event (const dfs_event_t *event, void *arg)
+static int print_event (const dfs_event_t *event, void *arg)
 {
-    teller_t *teller = arg;
+    printer_t *printer = arg;
     char time[64], size[32];
     if (tool_common.json) {
-        out_array_add (&teller->json, out_event_json (event));
+        out_array_add (&printer->json, out_event_json (event));
         return 0;
     }
-    if (!teller->table) {
-        teller->table = table_new ("rllrl", stdout);
-        table_row (teller->table, "VERSION", "TIME", "USER", "SIZE", "CHANGE", NULL);
+    if (!printer->table) {
+        printer->table = table_new ("rllrl", stdout);
+        table_row (printer->table, "VERSION", "TIME", "USER", "SIZE", "CHANGE", NULL);
     }
     bool sized = event->size || event->what == DFS_WHAT_WRITTEN;
-    table_add (teller->table, "%" PRIu64, event->version);
-    table_add (teller->table, "%s",
+    table_add (printer->table, "%" PRIu64, event->version);
+    table_add (printer->table, "%s",
                event->time_ns ? out_time (event->time_ns, time, sizeof time) : "-");
-    table_add (teller->table, "%s", *event->user ? event->user : "-");
-    table_add (teller->table, "%s",
+    table_add (printer->table, "%s", *event->user ? event->user : "-");
+    table_add (printer->table, "%s",
                sized ? units_format_size (size, sizeof size, event->size) : "");
     if (event->path) {
         char *path = tool_shown (event->path);
-        table_add (teller->table, "%s %s", out_event_name (event->what), path);
+        table_add (printer->table, "%s %s", out_event_name (event->what), path);
         free (path);
-    } else if (teller->first && event->what == DFS_WHAT_REMOVED) {
-        char *path = tool_quoted (teller->path);
-        table_add (teller->table, "removed; to restore it: dfs-client restore %s",
+    } else if (printer->first && event->what == DFS_WHAT_REMOVED) {
+        char *path = tool_quoted (printer->path);
+        table_add (printer->table, "removed; to restore it: dfs-client restore %s",
                    path);
         free (path);
     } else
-        table_add (teller->table, "%s", out_event_name (event->what));
-    teller->first = false;
+        table_add (printer->table, "%s", out_event_name (event->what));
+    printer->first = false;
     return 0;
 }
 
@@ -79,14 +80,14 @@ int verb_history (int argc, char **argv)
     tool_operands (argc, 1, 1);
     dfs_t *dfs = tool_open ();
     char *path = path_remote (argv[optind]);
-    teller_t teller = {.path = path, .first = true};
+    printer_t printer = {.path = path, .first = true};
     dfs_error_t err = {0};
-    int rc = dfs_history (dfs, path, by_name, max, tell_event, &teller, &err);
+    int rc = dfs_history (dfs, path, by_name, max, print_event, &printer, &err);
     int status = 0;
-    table_destroy (&teller.table);
+    table_destroy (&printer.table);
     if (rc == 0) {
         if (tool_common.json)
-            out_array_end (&teller.json);
+            out_array_end (&printer.json);
     } else
         status = tool_fail (path, &err);
     free (path);
@@ -96,25 +97,25 @@ int verb_history (int argc, char **argv)
 
 /* --- ls --deleted --- */
 
-static int tell_removed (const dfs_removed_t *removed, void *arg)
+static int print_deleted (const dfs_removed_t *removed, void *arg)
 {
-    teller_t *teller = arg;
+    printer_t *printer = arg;
     char time[64], size[32];
-    char *path = path_join (teller->path, removed->path);
+    char *path = path_join (printer->path, removed->path);
     if (tool_common.json)
-        out_array_add (&teller->json, out_removed_json (path, removed));
+        out_array_add (&printer->json, out_removed_json (path, removed));
     else {
         char *shown = tool_shown (removed->path);
         bool directory = removed->st.type == DFS_DIRECTORY;
-        table_add (teller->table, "%" PRIu64, removed->version);
-        table_add (teller->table, "%s",
+        table_add (printer->table, "%" PRIu64, removed->version);
+        table_add (printer->table, "%s",
                    removed->time_ns ? out_time (removed->time_ns, time, sizeof time)
                                     : "-");
-        table_add (teller->table, "%s", *removed->user ? removed->user : "-");
-        table_add (teller->table, "%s",
+        table_add (printer->table, "%s", *removed->user ? removed->user : "-");
+        table_add (printer->table, "%s",
                    directory ? ""
                              : units_format_size (size, sizeof size, removed->st.size));
-        table_add (teller->table, "%s%s", shown, directory ? "/" : "");
+        table_add (printer->table, "%s%s", shown, directory ? "/" : "");
         free (shown);
     }
     free (path);
@@ -125,20 +126,20 @@ int history_list_deleted (char **operands, int n, bool recursive)
 {
     int status = 0;
     dfs_t *dfs = tool_open ();
-    teller_t teller = {0};
+    printer_t printer = {0};
     if (!tool_common.json)
-        teller.table = table_new ("rllrl", stdout);
+        printer.table = table_new ("rllrl", stdout);
     for (int i = 0; i < n; i++) {
         char *path = path_remote (operands[i]);
         dfs_error_t err = {0};
-        teller.path = path;
-        if (dfs_removed (dfs, path, recursive, tell_removed, &teller, &err) < 0)
+        printer.path = path;
+        if (dfs_removed (dfs, path, recursive, print_deleted, &printer, &err) < 0)
             tool_worst (&status, tool_fail (path, &err));
         free (path);
     }
-    table_destroy (&teller.table);
+    table_destroy (&printer.table);
     if (tool_common.json)
-        out_array_end (&teller.json);
+        out_array_end (&printer.json);
     dfs_close (&dfs);
     return status;
 }
@@ -156,7 +157,8 @@ static dfs_t *open_at (const char *when)
     return dfs;
 }
 
-static void tell_difference (const diff_entry_t *d, const char *top, out_array_t *array)
+static void print_difference (const diff_entry_t *d, const char *top,
+                              out_array_t *array)
 {
     static const char *const names[] = {"new", "gone", "changed", "moved"};
     char *path = path_join (top, d->path);
@@ -202,7 +204,7 @@ int verb_diff (int argc, char **argv)
     if (diff_trees (before, after, path, &found, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < found.n && !status; i++)
-        tell_difference (&found.rows[i], path, &array);
+        print_difference (&found.rows[i], path, &array);
     if (tool_common.json && !status)
         out_array_end (&array);
     diff_clear (&found);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A failed lookup is treated as the absence of a lock. */
 #include "client/cli/history/history_lock.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "client/tool/tool.h"
 #include "common/units.h"
 
-/* Under which the past of PATH is; 0: nobody knows. */
+/* Returns the policy that governs the history of PATH, or 0 if it is unknown. */
 static uint32_t policy_of (dfs_t *dfs, const char *path)
 {
     dfs_stat_t st = {0};
@@ -26,29 +27,29 @@ static uint32_t policy_of (dfs_t *dfs, const char *path)
 
 int history_lock_check (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    dfs_policy_past_t past = {0};
+    dfs_policy_past_t retention = {0};
     char time[32];
     uint32_t policy = policy_of (dfs, path);
-    if (policy == 0 || dfs_policy_past (dfs, policy, &past, NULL) < 0 ||
-        past.lock_ns == 0)
+    if (policy == 0 || dfs_policy_past (dfs, policy, &retention, NULL) < 0 ||
+        retention.lock_ns == 0)
         return 0;
     err->code = DFS_EPERM;
     /* A dry run must report the same text as the broker's refusal of the real run. */
     snprintf (
         err->text, sizeof err->text,
         "the history is locked: replaced and deleted files must be retained for %s",
-        units_format_duration (time, sizeof time, past.lock_ns));
+        units_format_duration (time, sizeof time, retention.lock_ns));
     return err->code;
 }
 
-static int tell_one (const dfs_snapshot_t *snapshot, void *arg)
+static int print_if_locked (const dfs_snapshot_t *snapshot, void *arg)
 {
     const uint32_t *policy = arg;
     char time[32];
-    bool has = snapshot->n_policies == 0;
+    bool covers = snapshot->n_policies == 0;
     for (size_t i = 0; i < snapshot->n_policies; i++)
-        has = has || snapshot->policies[i] == *policy;
-    if (has && snapshot->locked_ns)
+        covers = covers || snapshot->policies[i] == *policy;
+    if (covers && snapshot->locked_ns)
         tool_say ("the versions in snapshot %s are kept, because it is locked for "
                   "another %s\n",
                   snapshot->name,
@@ -59,5 +60,5 @@ static int tell_one (const dfs_snapshot_t *snapshot, void *arg)
 void history_lock_print_snapshots (dfs_t *dfs, const char *path)
 {
     uint32_t policy = policy_of (dfs, path);
-    dfs_snapshots (dfs, tell_one, &policy, NULL);
+    dfs_snapshots (dfs, print_if_locked, &policy, NULL);
 }

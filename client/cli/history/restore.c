@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* restore: brings back what was. */
+/* Implements "restore", which returns files and trees to an earlier state. The command
+ * runs on the main thread. The broker restores each path in one request. For --dry-run
+ * and --missing, and for the root below format level 3, the client first compares the
+ * two states. */
 #include <assert.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -30,8 +33,8 @@ const tool_option_t restore_options[] = {
 };
 
 typedef struct restorer {
-    dfs_t *dfs, *then;
-    uint64_t at; /* 0: before it was removed */
+    dfs_t *dfs, *source; /* for the current state, and for the state to restore */
+    uint64_t at; /* version to restore, or 0 for the last one before the deletion */
     const char *to;
     bool missing, dry, partial;
 } restorer_t;
@@ -86,7 +89,7 @@ static int report_status (const restorer_t *self, const outcome_t *outcome, int 
     return rc < 0 ? dfs_error_status (rc) : failed ? TOOL_EXIT_FAILED : 0;
 }
 
-/* --- what is different --- */
+/* --- differences --- */
 
 typedef struct sums {
     uint64_t back, changed, gone, bytes, lost;
@@ -100,7 +103,7 @@ static int count_lost (const char *path, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-static sums_t add_up (const restorer_t *self, const char *path, const diff_t *d)
+static sums_t summarize (const restorer_t *self, const char *path, const diff_t *d)
 {
     sums_t sums = {0};
     dfs_list_options_t options = {.recursive = true, .lost = true};
@@ -109,19 +112,18 @@ static sums_t add_up (const restorer_t *self, const char *path, const diff_t *d)
         if (row->type != DFS_FILE)
             continue;
         sums.back += row->kind == DIFF_ADDED;
-        sums.changed +=
-            row->kind == DIFF_CHANGED || row->kind == DIFF_MOVED;
+        sums.changed += row->kind == DIFF_CHANGED || row->kind == DIFF_MOVED;
         sums.gone += row->kind == DIFF_DELETED;
         sums.bytes += row->kind == DIFF_DELETED ? 0 : row->size;
     }
-    dfs_list (self->then, path, &options, count_lost, &sums.lost, NULL);
+    dfs_list (self->source, path, &options, count_lost, &sums.lost, NULL);
     return sums;
 }
 
-static int tell_plan (const restorer_t *self, const char *path, const diff_t *d)
+static int print_plan (const restorer_t *self, const char *path, const diff_t *d)
 {
     char size[32];
-    sums_t sums = add_up (self, path, d);
+    sums_t sums = summarize (self, path, d);
     if (self->missing)
         sums.changed = sums.gone = 0;
     if (tool_common.json) {
@@ -148,16 +150,15 @@ static int tell_plan (const restorer_t *self, const char *path, const diff_t *d)
     return 0;
 }
 
-/* Restores each topmost missing name; a directory comes back with its content. */
-static int restore_missing (const restorer_t *self, const char *path,
-                            const diff_t *d)
+/* Restores each topmost missing entry. A directory is restored with its content. */
+static int restore_missing (const restorer_t *self, const char *path, const diff_t *d)
 {
     const dfs_restore_options_t options = {.at = self->at, .no_replace = true};
     int status = 0;
     uint64_t files = 0;
     const char *top = NULL;
-    bool counted =
-        false; /* the files below TOP are; brokers count from format level 3 on */
+    /* The broker has counted the files below TOP. It counts from format level 3 on. */
+    bool counted = false;
 
     for (size_t i = 0; i < d->n; i++) {
         const diff_entry_t *row = &d->rows[i];
@@ -184,19 +185,19 @@ static int restore_missing (const restorer_t *self, const char *path,
     return status;
 }
 
-static int by_difference (const restorer_t *self, const char *path)
+static int restore_from_diff (const restorer_t *self, const char *path)
 {
     diff_t found;
     dfs_error_t err = {0};
-    int status = diff_trees (self->dfs, self->then, path, &found, &err) < 0
+    int status = diff_trees (self->dfs, self->source, path, &found, &err) < 0
                      ? tool_fail (path, &err)
-                 : self->dry ? tell_plan (self, path, &found)
+                 : self->dry ? print_plan (self, path, &found)
                              : restore_missing (self, path, &found);
     diff_clear (&found);
     return status;
 }
 
-/* --- a path as a whole --- */
+/* --- a complete path --- */
 
 static void print_json (const char *dest, const outcome_t *outcome)
 {
@@ -248,7 +249,7 @@ static void warn_of_settings (dfs_t *dfs, const char *dest)
 
 static int restore_root (const restorer_t *self);
 
-static int restore_whole (const restorer_t *self, const char *path)
+static int restore_tree (const restorer_t *self, const char *path)
 {
     const char *dest = self->to ? self->to : path;
     outcome_t outcome = {.path = path};
@@ -270,8 +271,8 @@ static int restore_whole (const restorer_t *self, const char *path)
     return report_status (self, &outcome, rc, &err);
 }
 
-/* The last version that had PATH, which is not there any more. */
-static int keep_removal (const dfs_event_t *event, void *arg)
+/* Stores the last version in which the deleted path existed. */
+static int store_last_version (const dfs_event_t *event, void *arg)
 {
     *(uint64_t *)arg = event->version - 1;
     return 1;
@@ -279,29 +280,30 @@ static int keep_removal (const dfs_event_t *event, void *arg)
 
 /* --- the root, which brokers below format level 3 cannot restore in one request --- */
 
-/* A name of the root that is different: it comes back whole, or goes. */
-static int restore_name (const restorer_t *self, const char *name, bool then)
+/* Restores the entry NAME of the root if it existed at the chosen point in time, and
+ * otherwise deletes it. */
+static int restore_root_entry (const restorer_t *self, const char *name, bool existed)
 {
     dfs_restore_options_t options = {.at = self->at};
     dfs_error_t err = {0};
     char *path = path_join ("/", name);
-    int rc = then ? dfs_restore (self->dfs, path, &options, NULL, &err)
-                  : dfs_unlink (self->dfs, path, true, &err);
+    int rc = existed ? dfs_restore (self->dfs, path, &options, NULL, &err)
+                     : dfs_unlink (self->dfs, path, true, &err);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
-    if (rc == 0 && then)
+    if (rc == 0 && existed)
         warn_of_settings (self->dfs, path);
     free (path);
     return status;
 }
 
-static bool was_there (const restorer_t *self, const char *name)
+static bool existed_then (const restorer_t *self, const char *name)
 {
     dfs_stat_t st = {0};
     char *path = path_join ("/", name);
-    bool there = dfs_stat (self->then, path, false, &st, NULL) == 0;
+    bool exists = dfs_stat (self->source, path, false, &st, NULL) == 0;
     dfs_stat_clear (&st);
     free (path);
-    return there;
+    return exists;
 }
 
 static int by_name (const void *a, const void *b)
@@ -309,8 +311,8 @@ static int by_name (const void *a, const void *b)
     return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
-/* The names in the root under which something is different; returned owned, as is the
- * array. What moved is different at both ends. */
+/* Returns the sorted names of the root's entries that contain a difference. A move
+ * counts at both of its ends. The caller owns the array and the names. */
 static char **changed_names (const diff_t *found, size_t *n)
 {
     char **names = calloc (2 * found->n + 1, sizeof *names);
@@ -326,7 +328,8 @@ static char **changed_names (const diff_t *found, size_t *n)
     return names;
 }
 
-/* The root stays. What is in it goes back name by name, but for what is as it was. */
+/* Restores the changed entries of the root one by one. The root itself and its
+ * unchanged entries stay. */
 static int restore_root (const restorer_t *self)
 {
     diff_t found;
@@ -340,14 +343,14 @@ static int restore_root (const restorer_t *self)
         return dfs_error_status (DFS_EEXIST);
     }
     if (dfs_moment (self->dfs, "0s", &now, &err) < 0 ||
-        diff_trees (self->dfs, self->then, "/", &found, &err) < 0)
+        diff_trees (self->dfs, self->source, "/", &found, &err) < 0)
         return tool_fail ("/", &err);
     char **names = changed_names (&found, &n);
     for (size_t i = 0; i < n; i++)
         if ((i == 0 || strcmp (names[i], names[i - 1]) != 0) &&
             strcmp (names[i], PATH_SYSTEM_NAME) != 0)
-            tool_worst (&status,
-                        restore_name (self, names[i], was_there (self, names[i])));
+            tool_worst (&status, restore_root_entry (self, names[i],
+                                                     existed_then (self, names[i])));
     for (size_t i = 0; i < n; i++)
         free (names[i]);
     free (names);
@@ -365,7 +368,7 @@ static int find_removal (const restorer_t *self, const char *path, uint64_t *at,
     dfs_stat_t st = {0};
 
     if (dfs_stat (self->dfs, path, false, &st, NULL) < 0)
-        return dfs_history (self->dfs, path, true, 1, keep_removal, at, err);
+        return dfs_history (self->dfs, path, true, 1, store_last_version, at, err);
     dfs_stat_clear (&st);
     return fail (err, DFS_EEXIST,
                  "the path exists; use --at to choose the point in time to restore");
@@ -379,7 +382,7 @@ static int restore_one (const restorer_t *self, const char *path)
     int rc = 0, status = 0;
 
     if (!self->missing && !self->dry)
-        return restore_whole (self, path);
+        return restore_tree (self, path);
     if (!self->missing || !self->at)
         rc = request (
             self, (dfs_restore_options_t){.at = self->at, .flags = DFS_RESTORE_DRY_RUN},
@@ -394,9 +397,9 @@ static int restore_one (const restorer_t *self, const char *path)
         own.at = trial.report.at;
         if (!answered && find_removal (self, path, &own.at, &err) < 0)
             return tool_fail (path, &err);
-        dfs_read_at (self->then, own.at);
+        dfs_read_at (self->source, own.at);
     }
-    tool_worst (&status, by_difference (&own, path));
+    tool_worst (&status, restore_from_diff (&own, path));
     return status;
 }
 
@@ -420,7 +423,7 @@ int verb_restore (int argc, char **argv)
         tool_usage ("--to cannot be used with --missing or --dry-run");
     self.to = to;
     self.dfs = tool_open_now ();
-    self.then = tool_open ();
+    self.source = tool_open ();
     self.at = tool_moment ();
     for (; optind < argc; optind++) {
         char *path = path_remote (argv[optind]);
@@ -428,7 +431,7 @@ int verb_restore (int argc, char **argv)
         free (path);
     }
     dfs_close (&self.dfs);
-    dfs_close (&self.then);
+    dfs_close (&self.source);
     free (to);
     return status;
 }

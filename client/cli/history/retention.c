@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A duration of UINT64_MAX stands for an option that was not given. */
 #include "client/cli/history/retention.h"
 
 #include <inttypes.h>
@@ -24,12 +25,12 @@ static uint64_t duration (const char *option, const char *text)
 
 static const char *const keep_names[] = {"hourly", "daily", "weekly", "monthly"};
 
-/* "hourly=24,daily=14"; "none". */
-static void parse_keep (const char *text, dfs_policy_past_t *past)
+/* Parses a snapshot schedule, such as "hourly=24,daily=14" or "none". */
+static void parse_keep (const char *text, dfs_policy_past_t *retention)
 {
-    uint32_t *const counts[] = {&past->hourly, &past->daily, &past->weekly,
-                                &past->monthly};
-    past->keep = true;
+    uint32_t *const counts[] = {&retention->hourly, &retention->daily,
+                                &retention->weekly, &retention->monthly};
+    retention->keep = true;
     if (strcmp (text, "none") == 0)
         return;
     while (*text) {
@@ -49,67 +50,68 @@ static void parse_keep (const char *text, dfs_policy_past_t *past)
     }
 }
 
-static dfs_policy_past_t take (const retention_options_t *wish)
+static dfs_policy_past_t parse_all (const retention_options_t *args)
 {
-    dfs_policy_past_t past = {.history_ns = duration ("--history", wish->history),
-                              .history_max_ns =
-                                  duration ("--history-max", wish->history_max),
-                              .lock_ns = duration ("--lock", wish->lock)};
-    if (wish->keep)
-        parse_keep (wish->keep, &past);
-    return past;
+    dfs_policy_past_t retention = {.history_ns = duration ("--history", args->history),
+                                   .history_max_ns =
+                                       duration ("--history-max", args->history_max),
+                                   .lock_ns = duration ("--lock", args->lock)};
+    if (args->keep)
+        parse_keep (args->keep, &retention);
+    return retention;
 }
 
-void retention_parse_option (retention_options_t *wish, int key, const char *value)
+void retention_parse_option (retention_options_t *args, int key, const char *value)
 {
     if (key == RETENTION_HISTORY)
-        wish->history = value;
+        args->history = value;
     else if (key == RETENTION_HISTORY_MAX)
-        wish->history_max = value;
+        args->history_max = value;
     else if (key == RETENTION_KEEP)
-        wish->keep = value;
+        args->keep = value;
     else if (key == RETENTION_OLDER)
-        wish->older = value;
+        args->older = value;
     else
-        wish->lock = value;
-    take (wish);
+        args->lock = value;
+    parse_all (args);
 }
 
-void retention_init_policy (dfs_policy_t *policy, const retention_options_t *wish)
+void retention_init_policy (dfs_policy_t *policy, const retention_options_t *args)
 {
-    const dfs_policy_past_t past = take (wish);
+    const dfs_policy_past_t retention = parse_all (args);
 
-    if (wish->history)
-        policy->history_ns = past.history_ns;
-    if (wish->lock && past.lock_ns > policy->history_ns)
+    if (args->history)
+        policy->history_ns = retention.history_ns;
+    if (args->lock && retention.lock_ns > policy->history_ns)
         tool_usage ("--lock must not be longer than the history retention; set "
                     "--history to at least the same time");
 }
 
-bool retention_is_given (const retention_options_t *wish)
+bool retention_is_given (const retention_options_t *args)
 {
-    return wish->history || wish->history_max || wish->keep || wish->lock;
+    return args->history || args->history_max || args->keep || args->lock;
 }
 
-int retention_set (dfs_t *dfs, const dfs_policy_t *policy, const retention_options_t *wish)
+int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
+                   const retention_options_t *args)
 {
-    dfs_policy_past_t past = take (wish);
+    dfs_policy_past_t retention = parse_all (args);
     dfs_error_t err = {0};
-    if (!retention_is_given (wish))
+    if (!retention_is_given (args))
         return 0;
-    return dfs_policy_past_set (dfs, policy->id, &past, &err) < 0
+    return dfs_policy_past_set (dfs, policy->id, &retention, &err) < 0
                ? tool_fail (policy->name, &err)
                : 0;
 }
 
-/* One that has just been removed has none. */
-static dfs_policy_past_t past_of (dfs_t *dfs, const dfs_policy_t *policy)
+/* Returns zeros on failure, because the policy may just have been removed. */
+static dfs_policy_past_t load_retention (dfs_t *dfs, const dfs_policy_t *policy)
 {
-    dfs_policy_past_t past = {0};
+    dfs_policy_past_t retention = {0};
     dfs_error_t err;
-    if (dfs_policy_past (dfs, policy->id, &past, &err) < 0)
-        past = (dfs_policy_past_t){0};
-    return past;
+    if (dfs_policy_past (dfs, policy->id, &retention, &err) < 0)
+        retention = (dfs_policy_past_t){0};
+    return retention;
 }
 
 static void add_duration (table_t *table, uint64_t ns)
@@ -120,38 +122,42 @@ static void add_duration (table_t *table, uint64_t ns)
 
 void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
 {
-    const dfs_policy_past_t past = past_of (dfs, policy);
-    const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
+    const dfs_policy_past_t retention = load_retention (dfs, policy);
+    const uint32_t counts[] = {retention.hourly, retention.daily, retention.weekly,
+                               retention.monthly};
     char keep[128] = "";
     size_t len = 0;
     for (int i = 0; i < 4; i++)
         if (counts[i])
             len += (size_t)snprintf (keep + len, sizeof keep - len, "%s%s=%u",
                                      len ? "," : "", keep_names[i], counts[i]);
-    add_duration (table, past.history_ns);
-    add_duration (table,
-                  past.history_max_ns > past.history_ns ? past.history_max_ns : 0);
-    add_duration (table, past.lock_ns);
-    if (past.variant_of)
-        table_add (table, "same as policy %" PRIu64, past.variant_of);
+    add_duration (table, retention.history_ns);
+    add_duration (table, retention.history_max_ns > retention.history_ns
+                             ? retention.history_max_ns
+                             : 0);
+    add_duration (table, retention.lock_ns);
+    if (retention.variant_of)
+        table_add (table, "same as policy %" PRIu64, retention.variant_of);
     else
         table_row (table, len ? keep : "-", NULL);
 }
 
 void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
 {
-    const dfs_policy_past_t past = past_of (dfs, policy);
-    const uint32_t counts[] = {past.hourly, past.daily, past.weekly, past.monthly};
+    const dfs_policy_past_t retention = load_retention (dfs, policy);
+    const uint32_t counts[] = {retention.hourly, retention.daily, retention.weekly,
+                               retention.monthly};
     json_t *keep = json_object ();
     for (int i = 0; i < 4; i++)
         json_object_set_new (keep, keep_names[i], out_number (counts[i]));
-    json_object_set_new (object, "history_seconds", out_number (past.history_ns / SEC));
+    json_object_set_new (object, "history_seconds",
+                         out_number (retention.history_ns / SEC));
     json_object_set_new (object, "history_max_seconds",
-                         out_number (past.history_max_ns / SEC));
-    json_object_set_new (object, "lock_seconds", out_number (past.lock_ns / SEC));
+                         out_number (retention.history_max_ns / SEC));
+    json_object_set_new (object, "lock_seconds", out_number (retention.lock_ns / SEC));
     json_object_set_new (object, "keep", keep);
-    if (past.variant_of)
-        json_object_set_new (object, "variant_of", out_number (past.variant_of));
+    if (retention.variant_of)
+        json_object_set_new (object, "variant_of", out_number (retention.variant_of));
 }
 
 typedef struct removed_sum {
@@ -198,14 +204,14 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
     return 0;
 }
 
-int retention_prune (const char *operand, const retention_options_t *wish, bool dry_run)
+int retention_prune (const char *operand, const retention_options_t *args, bool dry_run)
 {
     dfs_moment_t moment = {0};
     dfs_error_t err = {0};
     dfs_t *dfs = tool_open ();
     char *path = path_remote (operand);
-    int status = wish->older && dfs_moment (dfs, wish->older, &moment, &err) < 0
-                     ? tool_fail (wish->older, &err)
+    int status = args->older && dfs_moment (dfs, args->older, &moment, &err) < 0
+                     ? tool_fail (args->older, &err)
                      : prune (dfs, path, moment.version, dry_run);
     free (path);
     dfs_close (&dfs);

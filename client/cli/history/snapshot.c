@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* snapshot create, list, remove. */
+/* Implements "snapshot create", "snapshot list" and "snapshot remove". The commands run
+ * on the main thread, and keep no state in the client. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,7 +40,8 @@ static uint64_t duration (const char *option, const char *text)
     return ns;
 }
 
-/* The policy of PATH has a past of its own; the default's is that of everything. */
+/* Returns the policy for --tree. Exits if the path has the default policy, because a
+ * snapshot of that policy would not be limited to the tree. */
 static uint32_t policy_of (dfs_t *dfs, const char *operand)
 {
     char *path = path_remote (operand);
@@ -167,9 +169,10 @@ int verb_snapshot (int argc, char **argv)
             options.lock_ns = duration ("--lock", value);
     }
     tool_check (argc, argv);
-    const char *what = argv[optind];
+    const char *subcommand = argv[optind];
     int n = argc - optind - 1;
-    if (strcmp (what, "create") == 0)
+    if (strcmp (subcommand, "create") == 0)
         return create (argv[optind + 1], &options, tree);
-    return strcmp (what, "list") == 0 ? list () : remove_all (argv + optind + 1, n);
+    return strcmp (subcommand, "list") == 0 ? list ()
+                                            : remove_all (argv + optind + 1, n);
 }

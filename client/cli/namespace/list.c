@@ -201,7 +201,7 @@ int verb_ls (int argc, char **argv)
         tool_usage ("--deleted cannot be used with -d, -t, -S or -r");
     if (deleted)
         return history_list_deleted (n ? argv + optind : nothing, n ? n : 1,
-                             lister.options.recursive);
+                                     lister.options.recursive);
     lister.whole_paths = n > 1;
     lister.sort = lister.sorted.by != LIST_SORT_NAME || lister.sorted.reverse;
     lister.options.brief = !lister.details && !lister.sort && !tool_common.json;

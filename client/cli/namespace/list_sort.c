@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Entries with equal sort keys are ordered by path. */
 #include "client/cli/namespace/list_sort.h"
 
 #include <assert.h>
@@ -13,7 +14,7 @@ static char *copy (const char *text)
 }
 
 void list_sort_add (list_sort_t *self, const char *path, const char *name,
-                 const dfs_stat_t *st)
+                    const dfs_stat_t *st)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 64;
@@ -26,24 +27,25 @@ void list_sort_add (list_sort_t *self, const char *path, const char *name,
         entry->st.target = copy (st->target);
 }
 
-/* Times before 1970 are two's complement. */
+/* Times are compared as signed numbers, because those before 1970 are negative. */
 static int compare (const void *left, const void *right, void *arg)
 {
     const list_sort_entry_t *a = left, *b = right;
     const list_sort_t *self = arg;
     int64_t ta = (int64_t)a->st.mtime_ns, tb = (int64_t)b->st.mtime_ns;
-    int way = 0;
+    int order = 0;
     if (self->by == LIST_SORT_TIME)
-        way = (ta < tb) - (ta > tb);
+        order = (ta < tb) - (ta > tb);
     else if (self->by == LIST_SORT_SIZE)
-        way = (a->st.size < b->st.size) - (a->st.size > b->st.size);
-    if (way == 0)
-        way = strcmp (a->path, b->path);
-    return self->reverse ? -way : way;
+        order = (a->st.size < b->st.size) - (a->st.size > b->st.size);
+    if (order == 0)
+        order = strcmp (a->path, b->path);
+    return self->reverse ? -order : order;
 }
 
-void list_sort_drain (list_sort_t *self, void (*each) (const list_sort_entry_t *entry, void *arg),
-                  void *arg)
+void list_sort_drain (list_sort_t *self,
+                      void (*each) (const list_sort_entry_t *entry, void *arg),
+                      void *arg)
 {
     if (self->n)
         qsort_r (self->entries, self->n, sizeof *self->entries, compare, self);

@@ -164,7 +164,7 @@ static void move_done (const dfs_change_t *change, void *arg)
     run_t *move = arg;
     if (change->err.code < 0)
         tool_worst (&move->status, error_path_report (move->dfs, change->path,
-                                                  change->other, &change->err));
+                                                      change->other, &change->err));
     else
         claims_take (&move->claims, change->other);
 }
@@ -183,9 +183,9 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
         tool_worst (&move->status, tool_fail (from, &err));
     else
         change_batch_add (batch, &(dfs_change_t){.kind = DFS_CHANGE_RENAME,
-                                          .path = from,
-                                          .other = to,
-                                          .option = no_replace});
+                                                 .path = from,
+                                                 .other = to,
+                                                 .option = no_replace});
 }
 
 int verb_mv (int argc, char **argv)
@@ -261,10 +261,11 @@ int verb_mkdir (int argc, char **argv)
         dfs_error_t err = {0};
         if (!parents)
             change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
-                                               .path = paths[i],
-                                               .mode = mode});
+                                                      .path = paths[i],
+                                                      .mode = mode});
         else if (path_make (make.dfs, paths[i], mode, &err) < 0)
-            tool_worst (&make.status, error_path_report (make.dfs, NULL, paths[i], &err));
+            tool_worst (&make.status,
+                        error_path_report (make.dfs, NULL, paths[i], &err));
     }
     change_batch_finish (&batch);
     path_free (paths, n);
@@ -288,7 +289,8 @@ int verb_rmdir (int argc, char **argv)
     change_batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
     for (; optind < argc; optind++) {
         char *path = path_remote (argv[optind]);
-        change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
+        change_batch_add (&batch,
+                          &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
         free (path);
     }
     change_batch_finish (&batch);

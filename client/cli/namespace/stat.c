@@ -84,10 +84,10 @@ int verb_stat (int argc, char **argv)
     char **paths = path_remotes (argv + optind, n);
     dfs_t *dfs = tool_open ();
     stat_batch_t lookups = {.dfs = dfs,
-                         .operands = argv + optind,
-                         .paths = paths,
-                         .n = (size_t)n,
-                         .follow = follow};
+                            .operands = argv + optind,
+                            .paths = paths,
+                            .n = (size_t)n,
+                            .follow = follow};
     for (int i = 0; i < n; i++) {
         const char *path = paths[i];
         dfs_stat_t st = {0};

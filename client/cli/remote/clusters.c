@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Issues and redeems cluster invitations (cards), and manages the files of known
+ * clusters. */
 #include "client/cli/remote/clusters.h"
 
 #include <assert.h>
@@ -21,7 +23,7 @@
 #include "msgs/config/cluster.h"
 
 #define CARD_MAX  16384
-#define CARD_USER "clusters" /* as whom others come in, unless it is said */
+#define CARD_USER "clusters" /* the default user for other clusters */
 #define BOM       "\xef\xbb\xbf"
 
 static char *dirname_of (const char *path)
@@ -34,7 +36,7 @@ static char *dirname_of (const char *path)
 
 /* --- opening --- */
 
-/* Where this cluster's own cluster.cfg is; ends the program when there is none. */
+/* Returns the path of this cluster's cluster.cfg. Exits if there is none. */
 static char *own_config (void)
 {
     dfs_error_t err = {0};
@@ -105,9 +107,10 @@ dfs_t *clusters_open (const char *name)
     return dfs;
 }
 
-/* --- cards --- */
+/* --- cluster invitations --- */
 
-/* NAME is there: another card makes no administrator of them. */
+/* Fails unless the existing user NAME is an administrator, because a further invitation
+ * does not promote a user. */
 static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     dfs_rights_t rights = {0};
@@ -120,47 +123,48 @@ static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
                        "name with 'admin cluster card --admin NAME'");
 }
 
-/* The user as whom another cluster comes in: NAME, made if need be. */
-static int invite (dfs_t *dfs, const users_options_t *wish, const char *name, char **line,
-                   dfs_error_t *err)
+/* Creates an invitation for the user NAME, as whom another cluster authenticates. The
+ * user is created if necessary. */
+static int invite (dfs_t *dfs, const users_options_t *args, const char *name,
+                   char **token, dfs_error_t *err)
 {
-    const dfs_user_options_t options = {.admin = wish->admin, .for_ns = wish->for_ns};
-    int rc = dfs_user_add (dfs, name, &options, line, err);
+    const dfs_user_options_t options = {.admin = args->admin, .for_ns = args->for_ns};
+    int rc = dfs_user_add (dfs, name, &options, token, err);
     bool made = rc == 0;
 
     if (rc == DFS_EEXIST)
-        rc = wish->admin ? check_admin (dfs, name, err) : 0;
+        rc = args->admin ? check_admin (dfs, name, err) : 0;
     if (rc == 0 && !made)
-        rc = dfs_user_invite (dfs, name, &options, line, err);
+        rc = dfs_user_invite (dfs, name, &options, token, err);
     const char *read =
-        wish->read || wish->write || wish->admin || !made ? wish->read : "/";
+        args->read || args->write || args->admin || !made ? args->read : "/";
     if (rc == 0 && read)
         rc = dfs_share (dfs, read, name, DFS_RIGHT_READ, err);
-    if (rc == 0 && wish->write)
-        rc = dfs_share (dfs, wish->write, name, DFS_RIGHT_WRITE, err);
+    if (rc == 0 && args->write)
+        rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
     return rc;
 }
 
-static int card (const users_options_t *wish, const char *name)
+static int card (const users_options_t *args, const char *name)
 {
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
-    char *line = NULL;
+    char *token = NULL;
     int status = 0;
 
     dfs_rights_t rights = {0};
-    /* With an administrator's card the other cluster can take over, and this one then
-     * follows. */
-    if (invite (dfs, wish, name, &line, &err) < 0 ||
+    /* An administrator's invitation lets the other cluster take over. This cluster then
+     * becomes a mirror, so it needs the user of dfs-link. */
+    if (invite (dfs, args, name, &token, &err) < 0 ||
         dfs_rights (dfs, "/", name, &rights, NULL, NULL, &err) < 0 ||
         (rights.admin && mirror_admin_ensure_user (dfs, &err) < 0))
         status = tool_fail (name, &err);
     else {
         if (tool_common.json)
             out_json (json_pack ("{s:o, s:b, s:s}", "name", out_text (name), "admin",
-                                 rights.admin, "card", line));
+                                 rights.admin, "card", token));
         else
-            printf ("%s\n", line);
+            printf ("%s\n", token);
         fflush (stdout);
         if (!tool_common.quiet)
             fprintf (stderr,
@@ -172,12 +176,13 @@ static int card (const users_options_t *wish, const char *name)
                                   : "a user with access only to the directories shared "
                                     "with that name");
     }
-    free (line);
+    free (token);
     dfs_close (&dfs);
     return status;
 }
 
-/* What is in the file OPERAND ("-": standard input); or the card itself. */
+/* Reads the invitation from OPERAND, which is a file, "-" for standard input, or the
+ * invitation itself. */
 static int read_card (const char *operand, char card[CARD_MAX], dfs_error_t *err)
 {
     if (strncmp (operand, "dfs1_", 5) == 0) {
@@ -196,13 +201,14 @@ static int read_card (const char *operand, char card[CARD_MAX], dfs_error_t *err
     return 0;
 }
 
-/* NAME is free, or that very cluster; and not the one that takes it in. */
+/* Checks that NAME is valid, that no different cluster has that name, and that this
+ * cluster did not issue the invitation. */
 static int check_name (const char *config, const char *name,
                        const Dfs__Invitation *invitation, dfs_error_t *err)
 {
     char *path = cluster_known (config, name);
     cluster_t *own = cluster_load_client (config, err);
-    cluster_t *there =
+    cluster_t *existing =
         access (path, F_OK) == 0 ? cluster_load_client (path, NULL) : NULL;
     int rc = own ? 0 : err->code;
 
@@ -214,19 +220,20 @@ static int check_name (const char *config, const char *name,
     if (rc == 0 && memcmp (own->id, invitation->cluster_id.data, 16) == 0)
         rc = fail (err, DFS_EINVAL,
                    "this cluster issued the invitation; add it on the other cluster");
-    if (rc == 0 && there && memcmp (there->id, invitation->cluster_id.data, 16) != 0)
+    if (rc == 0 && existing &&
+        memcmp (existing->id, invitation->cluster_id.data, 16) != 0)
         rc = fail (err, DFS_EEXIST,
                    "a different cluster is already named '%s' here; choose another "
                    "name, as in 'admin cluster add CARD %s2'",
                    name, name);
     cluster_destroy (&own);
-    cluster_destroy (&there);
+    cluster_destroy (&existing);
     free (path);
     return rc;
 }
 
-/* This cluster was not let in: what it needed for that goes. */
-static void drop (const char *path, const Dfs__Invitation *invitation)
+/* Removes the keys and directories that a failed join has left behind. */
+static void remove_unused_keys (const char *path, const Dfs__Invitation *invitation)
 {
     char *dir = dirname_of (path), *keys = NULL;
 
@@ -260,7 +267,7 @@ static int add_card (const char *operand, const char *as, bool users)
     else if (!good || dfs_join (text, path, NULL, NULL, &err) < 0) {
         status = tool_fail (strncmp (operand, "dfs1_", 5) == 0 ? NULL : operand, &err);
         if (path)
-            drop (path, invitation);
+            remove_unused_keys (path, invitation);
     } else
         tool_say (
             "added cluster %s; to copy from it, try: dfs-client cp -r %s:/docs /docs\n",
@@ -275,17 +282,17 @@ static int add_card (const char *operand, const char *as, bool users)
     return status;
 }
 
-/* One that is known needs no card to have its users let in. */
-static int add (const users_options_t *wish, const char *operand, const char *as)
+/* The users of a known cluster can be admitted without an invitation. */
+static int add (const users_options_t *args, const char *operand, const char *as)
 {
     char *config = own_config ();
-    bool known = wish->users && remote_clusters_check (config, operand, NULL) == 0;
+    bool known = args->users && remote_clusters_check (config, operand, NULL) == 0;
 
     free (config);
-    return known ? clusters_users_admit (operand) : add_card (operand, as, wish->users);
+    return known ? clusters_users_admit (operand) : add_card (operand, as, args->users);
 }
 
-/* --- those that are known --- */
+/* --- known clusters --- */
 
 static int list (void)
 {
@@ -307,8 +314,9 @@ static int list (void)
     return 0;
 }
 
-/* Its brokers' keys, this cluster's own there, and its cluster.cfg. */
-static void forget (const char *path)
+/* Deletes the files of a known cluster: the keys of its brokers, this cluster's key for
+ * it, and its cluster.cfg. */
+static void remove_files (const char *path)
 {
     cluster_t *cluster = cluster_load_client (path, NULL);
     char *dir = dirname_of (path);
@@ -325,7 +333,7 @@ static void forget (const char *path)
     free (dir);
 }
 
-static int forget_cluster (const char *name)
+static int remove_cluster (const char *name)
 {
     char *config = own_config (), *path = cluster_known (config, name);
     dfs_error_t err = {0};
@@ -334,7 +342,7 @@ static int forget_cluster (const char *name)
     if (remote_clusters_check (config, name, &err) < 0)
         status = tool_fail (NULL, &err);
     else if ((status = clusters_users_revoke (name)) == 0) {
-        forget (path);
+        remove_files (path);
         tool_say (
             "removed cluster %s; to revoke the key that was used there, run "
             "'dfs-client admin user remove' or 'admin user forget' on that cluster\n",
@@ -345,15 +353,15 @@ static int forget_cluster (const char *name)
     return status;
 }
 
-int clusters_run (const users_options_t *wish, char **operands, int n)
+int clusters_run (const users_options_t *args, char **operands, int n)
 {
-    const char *what = n ? operands[0] : "list";
+    const char *subcommand = n ? operands[0] : "list";
 
-    if (strcmp (what, "list") == 0)
+    if (strcmp (subcommand, "list") == 0)
         return list ();
-    if (strcmp (what, "card") == 0)
-        return card (wish, n > 1 ? operands[1] : CARD_USER);
-    if (strcmp (what, "add") == 0)
-        return add (wish, operands[1], n > 2 ? operands[2] : NULL);
-    return forget_cluster (operands[1]);
+    if (strcmp (subcommand, "card") == 0)
+        return card (args, n > 1 ? operands[1] : CARD_USER);
+    if (strcmp (subcommand, "add") == 0)
+        return add (args, operands[1], n > 2 ? operands[2] : NULL);
+    return remove_cluster (operands[1]);
 }

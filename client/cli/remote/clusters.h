@@ -1,28 +1,35 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Other clusters that this one knows, and admin cluster. Main thread. */
+/* Gives access to the other clusters that this machine knows, and implements "admin
+ * cluster". The configuration and keys of a known cluster are stored next to the local
+ * cluster.cfg. clusters_run belongs to the main thread. The other functions keep no
+ * state, and helper threads call them too. */
 #ifndef CLIENT_CLI_REMOTE_CLUSTERS_H
 #define CLIENT_CLI_REMOTE_CLUSTERS_H
 
 #include "client/cli/access/users.h"
 #include "client/lib/dfs.h"
 
-/* The cluster NAME, which must be known; ends the program with a message. */
+/* Opens the known cluster NAME. Exits with a message on failure. */
 dfs_t *clusters_open (const char *name);
-/* Where the cluster.cfg of NAME is, or that of this cluster (NULL). Returns owned. */
+/* Returns the path of the cluster.cfg of NAME, or of this cluster if NAME is NULL. The
+ * caller frees the result. */
 char *clusters_config (const char *name);
-/* What this cluster calls itself; ends the program when there is none. Returns owned. */
+/* Returns the name of this cluster, which the caller frees. Exits if the configuration
+ * cannot be loaded. */
 char *clusters_own_name (void);
-/* Its id, or that of cluster NAME, in hexadecimal digits. */
+/* Stores the hexadecimal ID of the cluster NAME, or of this cluster if NAME is NULL. */
 int clusters_id (const char *name, char id[33], dfs_error_t *err);
-/* Whether NAME is known, and if not, why not. */
+/* Returns 0 if the cluster NAME is known, and otherwise fails with the reason. */
 int clusters_check (const char *name, dfs_error_t *err);
 
-/* Of those in NAMES, between spaces, which this cluster knows or is, the one for something
- * new: well, with the most room; of several with nearly as much the nearest. Returns owned;
- * NULL: none answers that has room. */
+/* Chooses the cluster for a new directory from the space-separated NAMES, which may
+ * include this cluster. Healthy clusters come first, and then those with the most free
+ * space. Among clusters with similar free space, the lowest latency wins. Returns a
+ * name that the caller frees, or NULL if no reachable cluster has free space. */
 char *clusters_choose (const char *names);
 
-/* OPERANDS behind "cluster", N of them. Returns the exit status. */
-int clusters_run (const users_options_t *wish, char **operands, int n);
+/* Runs "admin cluster" with the N OPERANDS that follow "cluster". Returns the exit
+ * status. */
+int clusters_run (const users_options_t *args, char **operands, int n);
 
 #endif

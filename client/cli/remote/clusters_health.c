@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How this cluster and those that it knows get on: clusters shows it, and what is new
- * goes by it. All are asked at once, so that one that is silent holds up nobody. */
+/* Queries the health of this cluster and of all known clusters. The command "clusters"
+ * prints the results, and clusters_choose places new directories by them. Each cluster
+ * is queried by its own thread, so that an unreachable one does not delay the others. A
+ * thread writes only to its own row, and the caller reads the rows after the join. */
 #include <assert.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -18,49 +20,49 @@
 #include "common/units.h"
 #include "msgs/config/cluster.h"
 
-#define BEST_MS 3000 /* for the answer of one that something new may go to */
-#define ALIKE   5    /* room that differs by less than a fifth */
+#define CHOOSE_TIMEOUT_MS 3000 /* for the reply of a candidate cluster */
+#define SIMILAR_PARTS     5    /* free space within a fifth counts as similar */
 
 typedef struct row {
-    char *name, *config, *user; /* USER NULL: of this cluster */
-    bool here, skipped;
+    char *name, *config, *user; /* USER is NULL for this cluster */
+    bool local, skipped;
     pthread_t thread;
-    uint32_t timeout_ms; /* for its answer; 0: some seconds */
-    /* what the thread finds */
-    bool answered;
+    uint32_t timeout_ms; /* 0 selects the default of status_of */
+    /* The thread stores its results in the following members. */
+    bool replied;
     dfs_status_t status;
-    uint64_t answer_ns; /* that a question takes */
+    uint64_t latency_ns; /* duration of one status request */
     dfs_error_t err;
 } row_t;
 
-static void *ask (void *arg)
+static void *query (void *arg)
 {
     row_t *row = arg;
     dfs_options_t options = tool_options (row->timeout_ms);
     dfs_status_t again = {0};
 
     options.config = row->config;
-    options.user = row->here ? tool_common.user : row->user;
-    options.trace = NULL; /* it is for one call at a time */
+    options.user = row->local ? tool_common.user : row->user;
+    options.trace = NULL; /* tracing supports only one call at a time */
     dfs_t *dfs = status_of (&options, &row->status, &row->err);
-    row->answered = dfs != NULL;
+    row->replied = dfs != NULL;
     uint64_t begun = clock_mono ();
     if (dfs && dfs_status (dfs, &again, &row->err) == 0)
-        row->answer_ns = clock_mono () - begun;
+        row->latency_ns = clock_mono () - begun;
     dfs_status_clear (&again);
     dfs_close (&dfs);
     return NULL;
 }
 
-/* --- what is told of each --- */
+/* --- output --- */
 
 typedef struct sums {
     const char *leader; /* borrowed, or NULL */
     size_t up;
-    uint64_t cpu, disk, used, left; /* thousandths on average, and bytes */
+    uint64_t cpu, disk, used, left; /* averages in thousandths; totals in bytes */
 } sums_t;
 
-static sums_t add_up (const dfs_status_t *status)
+static sums_t summarize (const dfs_status_t *status)
 {
     sums_t sums = {0};
 
@@ -87,12 +89,12 @@ static sums_t add_up (const dfs_status_t *status)
 static void show (table_t *table, const row_t *row)
 {
     const dfs_status_t *status = &row->status;
-    sums_t sums = add_up (status);
+    sums_t sums = summarize (status);
     uint64_t size = sums.used + sums.left;
-    char room[32];
+    char available[32];
 
-    table_add (table, "%s%s", row->name, row->here ? " (local)" : "");
-    if (!row->answered) {
+    table_add (table, "%s%s", row->name, row->local ? " (local)" : "");
+    if (!row->replied) {
         table_row (table, "unreachable", "-", "-", "-", "-", "-", "-", "-", NULL);
         return;
     }
@@ -102,8 +104,9 @@ static void show (table_t *table, const row_t *row)
     table_add (table, "%" PRIu64 "%%", sums.disk / 10);
     table_add (table, "%u%%",
                size ? (unsigned)((double)sums.used / (double)size * 100) : 0);
-    table_row (table, units_format_size (room, sizeof room, df_room (status)), NULL);
-    table_add (table, "%.1f ms", (double)row->answer_ns / (double)MS);
+    table_row (table, units_format_size (available, sizeof available, df_room (status)),
+               NULL);
+    table_add (table, "%.1f ms", (double)row->latency_ns / (double)MS);
 }
 
 static json_t *as_json (const row_t *row)
@@ -112,14 +115,14 @@ static json_t *as_json (const row_t *row)
     json_t *o = json_object ();
 
     json_object_set_new (o, "name", out_text (row->name));
-    json_object_set_new (o, "here", json_boolean (row->here));
+    json_object_set_new (o, "here", json_boolean (row->local));
     json_object_set_new (o, "health",
-                         out_text (row->answered ? status->health : "silent"));
-    if (!row->answered) {
+                         out_text (row->replied ? status->health : "silent"));
+    if (!row->replied) {
         json_object_set_new (o, "reason", out_text (row->err.text));
         return o;
     }
-    sums_t sums = add_up (status);
+    sums_t sums = summarize (status);
     json_object_set_new (o, "leader",
                          sums.leader ? out_text (sums.leader) : json_null ());
     json_object_set_new (o, "workers", out_number (status->n_workers));
@@ -129,7 +132,7 @@ static json_t *as_json (const row_t *row)
     json_object_set_new (o, "bytes_used", out_number (sums.used));
     json_object_set_new (o, "bytes_free", out_number (sums.left));
     json_object_set_new (o, "bytes_available", out_number (df_room (status)));
-    json_object_set_new (o, "answer_ns", out_number (row->answer_ns));
+    json_object_set_new (o, "answer_ns", out_number (row->latency_ns));
     return o;
 }
 
@@ -143,7 +146,7 @@ static void print_text (const row_t *rows, size_t n)
         show (table, &rows[i]);
     table_destroy (&table);
     for (size_t i = 0; i < n; i++)
-        if (!rows[i].answered)
+        if (!rows[i].replied)
             printf ("%s: %s\n", rows[i].name, rows[i].err.text);
 }
 
@@ -156,9 +159,10 @@ static void print_json (const row_t *rows, size_t n)
     out_json (array);
 }
 
-/* --- all of them --- */
+/* --- querying all clusters --- */
 
-/* This cluster, and behind it those that it knows. Returns owned. */
+/* Returns a row for this cluster, followed by one for each known cluster. The caller
+ * owns the rows. */
 static row_t *find_all (size_t *n)
 {
     dfs_error_t err = {0};
@@ -172,25 +176,26 @@ static row_t *find_all (size_t *n)
         known++;
     row_t *rows = calloc (known + 1, sizeof *rows);
     assert (rows);
-    rows[0] = (row_t){.name = strdup (own->name), .config = config, .here = true};
+    rows[0] = (row_t){.name = strdup (own->name), .config = config, .local = true};
     assert (rows[0].name);
     for (size_t i = 0; i < known; i++) {
         rows[i + 1].name = names[i];
         rows[i + 1].config = cluster_known (config, names[i]);
         rows[i + 1].user = cluster_user (rows[i + 1].config);
     }
-    free (names); /* the rows have the names themselves */
+    free (names); /* the rows now own the names */
     cluster_destroy (&own);
     *n = known + 1;
     return rows;
 }
 
-static void ask_all (row_t *rows, size_t n, uint32_t timeout_ms)
+static void query_all (row_t *rows, size_t n, uint32_t timeout_ms)
 {
     for (size_t i = 0; i < n; i++) {
         rows[i].timeout_ms = timeout_ms;
-        int rc =
-            rows[i].skipped ? 0 : pthread_create (&rows[i].thread, NULL, ask, &rows[i]);
+        int rc = rows[i].skipped
+                     ? 0
+                     : pthread_create (&rows[i].thread, NULL, query, &rows[i]);
         assert (rc == 0);
         (void)rc;
     }
@@ -210,7 +215,7 @@ static void free_all (row_t *rows, size_t n)
     free (rows);
 }
 
-/* Whether NAME is one of NAMES, which have spaces between them. */
+/* Returns whether NAME is in the space-separated list NAMES. */
 static bool is_among (const char *name, const char *names)
 {
     size_t len = strlen (name);
@@ -226,15 +231,17 @@ static bool is_among (const char *name, const char *names)
 
 static bool is_better (const row_t *row, const row_t *best)
 {
-    uint64_t room = df_room (&row->status), most = best ? df_room (&best->status) : 0;
-    bool well = strcmp (row->status.health, "ok") == 0;
-    bool best_well = best && strcmp (best->status.health, "ok") == 0;
+    uint64_t available = df_room (&row->status),
+             best_available = best ? df_room (&best->status) : 0;
+    bool healthy = strcmp (row->status.health, "ok") == 0;
+    bool best_healthy = best && strcmp (best->status.health, "ok") == 0;
 
-    if (room == 0 || !best || well != best_well)
-        return room > 0 && (!best || well);
-    if (room > most / ALIKE * (ALIKE - 1) && most > room / ALIKE * (ALIKE - 1))
-        return row->answer_ns < best->answer_ns;
-    return room > most;
+    if (available == 0 || !best || healthy != best_healthy)
+        return available > 0 && (!best || healthy);
+    if (available > best_available / SIMILAR_PARTS * (SIMILAR_PARTS - 1) &&
+        best_available > available / SIMILAR_PARTS * (SIMILAR_PARTS - 1))
+        return row->latency_ns < best->latency_ns;
+    return available > best_available;
 }
 
 char *clusters_choose (const char *names)
@@ -245,9 +252,9 @@ char *clusters_choose (const char *names)
 
     for (size_t i = 0; i < n; i++)
         rows[i].skipped = !is_among (rows[i].name, names);
-    ask_all (rows, n, BEST_MS);
+    query_all (rows, n, CHOOSE_TIMEOUT_MS);
     for (size_t i = 0; i < n; i++)
-        if (rows[i].answered && is_better (&rows[i], best))
+        if (rows[i].replied && is_better (&rows[i], best))
             best = &rows[i];
     char *name = best ? strdup (best->name) : NULL;
     assert (name || !best);
@@ -263,12 +270,12 @@ int verb_clusters (int argc, char **argv)
         continue;
     tool_operands (argc, 0, 0);
     row_t *rows = find_all (&n);
-    ask_all (rows, n, tool_common.timeout_ms);
+    query_all (rows, n, tool_common.timeout_ms);
     if (tool_common.json)
         print_json (rows, n);
     else
         print_text (rows, n);
-    int status = rows[0].answered ? 0 : dfs_error_status (rows[0].err.code);
+    int status = rows[0].replied ? 0 : dfs_error_status (rows[0].err.code);
     free_all (rows, n);
     return status;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A special mirror record for each admitted cluster tells dfs-link to synchronize its
+ * users. */
 #include "client/cli/remote/clusters_users.h"
 
 #include <stdio.h>
@@ -17,8 +19,9 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-/* How the record is called: no directory has such a name. Returns owned. */
-static char *record_of (const char *name)
+/* Returns the path of the record for the cluster NAME, which no directory can have. The
+ * caller frees the result. */
+static char *record_path (const char *name)
 {
     char *path = NULL;
 
@@ -27,8 +30,9 @@ static char *record_of (const char *name)
     return path;
 }
 
-/* A dfs-link asks the other cluster from then on who is there. */
-static int note (dfs_t *dfs, const char *name, const char *path, dfs_error_t *err)
+/* Saves the record that makes dfs-link poll the other cluster for its users. */
+static int save_record (dfs_t *dfs, const char *name, const char *path,
+                        dfs_error_t *err)
 {
     mirror_record_t tree = {0};
     char id[33];
@@ -43,18 +47,18 @@ static int note (dfs_t *dfs, const char *name, const char *path, dfs_error_t *er
         mirror_record_set_text (&tree.cluster, name);
         mirror_record_set_text (&tree.source, "");
         mirror_record_set_text (&tree.id, id);
-        tree.people = true;
+        tree.syncs_users = true;
         tree.time_ns = clock_wall ();
         rc = mirror_record_save (dfs, &tree, err);
     }
     mirror_record_clear (&tree);
-    return rc == DFS_ECONFLICT ? 0
-                               : rc; /* a dfs-link has noted something: it was there */
+    /* A conflict means that dfs-link has updated the record, so the record exists. */
+    return rc == DFS_ECONFLICT ? 0 : rc;
 }
 
 int clusters_users_admit (const char *name)
 {
-    char *config = clusters_config (NULL), *path = record_of (name), *line = NULL;
+    char *config = clusters_config (NULL), *path = record_path (name), *token = NULL;
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     size_t n = 0;
@@ -63,8 +67,8 @@ int clusters_users_admit (const char *name)
     if (rc == 0)
         rc = mirror_admin_ensure_user (dfs, &err);
     if (rc == 0)
-        rc = note (dfs, name, path, &err);
-    if (rc == 0 && !(line = guest_card (dfs, name, &err)))
+        rc = save_record (dfs, name, path, &err);
+    if (rc == 0 && !(token = guest_card (dfs, name, &err)))
         rc = err.code;
     if (rc == 0) {
         tool_say (
@@ -72,11 +76,11 @@ int clusters_users_admit (const char *name)
             "permissions granted to that name or to everyone. dfs-link keeps the list "
             "of users up to date. Each user must run this command once:\n",
             n, n == 1 ? "" : "s", name, name);
-        printf ("dfs-client admin cluster add %s\n", line);
+        printf ("dfs-client admin cluster add %s\n", token);
     }
     int status = rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
-    free (line);
+    free (token);
     free (path);
     free (config);
     return status;
@@ -84,26 +88,26 @@ int clusters_users_admit (const char *name)
 
 int clusters_users_revoke (const char *name)
 {
-    char *path = record_of (name);
+    char *path = record_path (name);
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     mirror_record_t tree = {0};
     int rc = mirror_record_load (dfs, path, &tree, &err);
 
     mirror_record_clear (&tree);
-    /* Who may not read that has let nobody in. */
-    bool some = rc != DFS_ENOENT && rc != DFS_EPERM;
+    /* A user who may not read the record has not admitted any remote users. */
+    bool had_users = rc != DFS_ENOENT && rc != DFS_EPERM;
     if (rc == 0)
         rc = mirror_record_remove (dfs, path, &err);
     if (rc == 0)
         rc = remote_users_remove_all (dfs, name, &err);
-    int status = some && rc < 0 ? tool_fail (name, &err) : 0;
+    int status = had_users && rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
     free (path);
     return status;
 }
 
-/* --- coming in elsewhere --- */
+/* --- joining as a remote user --- */
 
 int clusters_users_join (const Dfs__Invitation *card, const char *name)
 {

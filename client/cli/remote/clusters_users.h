@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* People of other clusters that this one knows: they come in here by their own keys. Main
- * thread. */
+/* Manages remote users, who belong to a known cluster and authenticate here with the
+ * keys that they already have. The functions run on the main thread, and return an exit
+ * status. */
 #ifndef CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 #define CLIENT_CLI_REMOTE_CLUSTERS_USERS_H
 
 #include "msgs/control.pb-c.h"
 
-/* Who is in the cluster NAME comes in from now on, and a dfs-link keeps that so. Returns the
- * exit status. */
+/* Admits the users of the cluster NAME. dfs-link then keeps the list of these users up
+ * to date. */
 int clusters_users_admit (const char *name);
-/* Nobody from there does any more. */
+/* Revokes the access of all users of the cluster NAME. */
 int clusters_users_revoke (const char *name);
-/* CARD is for all people of this cluster: the other one is called NAME here from now on, and
- * this user comes in there. */
+/* Joins another cluster as a remote user, and stores that cluster under NAME. CARD is
+ * its invitation for all users of this cluster. */
 int clusters_users_join (const Dfs__Invitation *card, const char *name);
 
 #endif

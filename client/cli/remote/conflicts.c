@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* conflicts: files that two clusters changed in different ways while they did not see
- * each other. Both are there; the name of one says where it is from
- * (client/link/merge.c). */
+/* Implements "conflicts", which lists and resolves the files that two clusters changed
+ * in different ways while they were disconnected. The merge (client/link/merge.c) keeps
+ * both files, and adds a marker with the cluster and the date to the name of one. That
+ * marker is the only record of a conflict. The command runs on the main thread. */
 #include <assert.h>
 #include <fnmatch.h>
 #include <getopt.h>
@@ -15,31 +16,32 @@
 #include "client/tool/tool.h"
 #include "common/error.h"
 
-#define MARK    " (from "
+#define MARKER  " (from "
 #define WHEN    ", [0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9] [0-9][0-9].[0-9][0-9])"
-#define PATTERN "*" MARK "*" WHEN "*"
+#define PATTERN "*" MARKER "*" WHEN "*"
 
-/* "a/f (from b, 2026-12-24 14.05).txt" gives "a/f.txt", with ADD before the end: owned.
- * NULL: it is no such name, even if somebody has written "(from anna)" into it. */
-static char *plain_name (const char *path, const char *add)
+/* Turns "a/f (from b, 2026-12-24 14.05).txt" into "a/f.txt", with ADD in place of the
+ * marker. The caller frees the result. Returns NULL if PATH has no marker; text without
+ * a date, such as "(from anna)", does not count. */
+static char *original_name (const char *path, const char *add)
 {
-    const char *mark = NULL, *next = strrchr (path, '/');
+    const char *marker = NULL, *next = strrchr (path, '/');
     char *out = NULL;
 
-    for (next = next ? next : path; (next = strstr (next, MARK)); next++)
-        mark = next;
-    const char *end = mark ? strchr (mark, ')') : NULL;
-    char *text = end ? strndup (mark, (size_t)(end + 1 - mark)) : NULL;
+    for (next = next ? next : path; (next = strstr (next, MARKER)); next++)
+        marker = next;
+    const char *end = marker ? strchr (marker, ')') : NULL;
+    char *text = end ? strndup (marker, (size_t)(end + 1 - marker)) : NULL;
     assert (text || !end);
-    bool dated = text && fnmatch (MARK "*" WHEN, text, 0) == 0;
+    bool dated = text && fnmatch (MARKER "*" WHEN, text, 0) == 0;
     free (text);
     if (dated &&
-        asprintf (&out, "%.*s%s%s", (int)(mark - path), path, add, end + 1) < 0)
+        asprintf (&out, "%.*s%s%s", (int)(marker - path), path, add, end + 1) < 0)
         abort ();
     return out;
 }
 
-/* --- showing --- */
+/* --- listing --- */
 
 typedef struct listing {
     const char *top;
@@ -49,19 +51,19 @@ typedef struct listing {
 static int show (const char *rel, const dfs_stat_t *st, void *arg)
 {
     listing_t *self = arg;
-    char *path = path_join (self->top, rel), *plain = plain_name (path, "");
+    char *path = path_join (self->top, rel), *original = original_name (path, "");
 
     (void)st;
-    if (plain && tool_common.json)
+    if (original && tool_common.json)
         out_array_add (&self->json, json_pack ("{s:o, s:o}", "path", out_text (path),
-                                               "other", out_text (plain)));
-    else if (plain) {
+                                               "other", out_text (original)));
+    else if (original) {
         char *shown = tool_shown (path);
         printf ("%s\n", shown);
         free (shown);
     }
     free (path);
-    free (plain);
+    free (original);
     return 0;
 }
 
@@ -78,9 +80,9 @@ static int list (dfs_t *dfs, const char *top)
     return rc < 0 ? tool_fail (top, &err) : 0;
 }
 
-/* --- ending one --- */
+/* --- resolving --- */
 
-/* It gets a name of its own: "f 2.txt", or the next that is free. */
+/* Renames PATH to "f 2.txt", or to the next free number. */
 static int keep_both (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     int rc = DFS_EEXIST;
@@ -88,53 +90,57 @@ static int keep_both (dfs_t *dfs, const char *path, dfs_error_t *err)
     for (int i = 2; rc == DFS_EEXIST && i < 1000; i++) {
         char add[16];
         snprintf (add, sizeof add, " %d", i);
-        char *name = plain_name (path, add);
+        char *name = original_name (path, add);
         rc = dfs_rename (dfs, path, name, true, err);
         free (name);
     }
     return rc;
 }
 
-/* PATH gets the name PLAIN. A directory and a file cannot take each other's place. */
-static int keep_this (dfs_t *dfs, const char *path, const char *plain, dfs_error_t *err)
+/* Renames PATH to ORIGINAL. If a rename cannot replace ORIGINAL because a directory is
+ * involved, ORIGINAL is deleted first. */
+static int keep_this (dfs_t *dfs, const char *path, const char *original,
+                      dfs_error_t *err)
 {
-    int rc = dfs_rename (dfs, path, plain, false, err);
+    int rc = dfs_rename (dfs, path, original, false, err);
 
     if (rc != DFS_EISDIR && rc != DFS_ENOTDIR && rc != DFS_ENOTEMPTY)
         return rc;
-    rc = dfs_unlink (dfs, plain, true, err);
-    return rc < 0 ? rc : dfs_rename (dfs, path, plain, true, err);
+    rc = dfs_unlink (dfs, original, true, err);
+    return rc < 0 ? rc : dfs_rename (dfs, path, original, true, err);
 }
 
-/* PATH goes, as long as there is the other one. */
-static int keep_that (dfs_t *dfs, const char *path, const char *plain, dfs_error_t *err)
+/* Deletes PATH, provided that ORIGINAL still exists. */
+static int keep_that (dfs_t *dfs, const char *path, const char *original,
+                      dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    int rc = dfs_stat (dfs, plain, false, &st, err);
+    int rc = dfs_stat (dfs, original, false, &st, err);
 
     dfs_stat_clear (&st);
     if (rc == DFS_ENOENT)
         return fail (err, rc,
-                     "the other file of the conflict, %.380s, no longer exists", plain);
+                     "the other file of the conflict, %.380s, no longer exists",
+                     original);
     return rc < 0 ? rc : dfs_unlink (dfs, path, true, err);
 }
 
 static int keep (dfs_t *dfs, const char *path, const char *which, dfs_error_t *err)
 {
-    char *plain = plain_name (path, "");
+    char *original = original_name (path, "");
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
 
     dfs_stat_clear (&st);
-    if (rc == 0 && !plain)
+    if (rc == 0 && !original)
         rc = fail (err, DFS_EINVAL,
                    "not a conflict file; 'dfs-client conflicts' lists those");
     else if (rc == 0 && strcmp (which, "both") == 0)
         rc = keep_both (dfs, path, err);
     else if (rc == 0)
-        rc = strcmp (which, "this") == 0 ? keep_this (dfs, path, plain, err)
-                                         : keep_that (dfs, path, plain, err);
-    free (plain);
+        rc = strcmp (which, "this") == 0 ? keep_this (dfs, path, original, err)
+                                         : keep_that (dfs, path, original, err);
+    free (original);
     return rc;
 }
 

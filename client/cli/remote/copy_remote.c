@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Uses the comparison and copy code of dfs-link. */
 #include "client/cli/remote/copy_remote.h"
 
 #include <inttypes.h>
@@ -20,13 +21,13 @@
 #define REMOVE_MAX 1000
 
 typedef struct copying {
-    const copy_remote_options_t *wish;
+    const copy_remote_options_t *options;
     dfs_t *from, *to;
     int status;
-    link_progress_t sum; /* of the operands that are done */
+    link_progress_t sum; /* totals of the finished operands */
 } copying_t;
 
-/* --- telling --- */
+/* --- reporting --- */
 
 int copy_remote_progress (const link_progress_t *done, void *arg)
 {
@@ -47,7 +48,7 @@ static void on_failure (const char *path, const dfs_error_t *err, void *arg)
     tool_worst (&self->status, tool_fail (path, err));
 }
 
-static void add_up (link_progress_t *sum, const link_progress_t *done)
+static void accumulate (link_progress_t *sum, const link_progress_t *done)
 {
     sum->files += done->files;
     sum->bytes += done->bytes;
@@ -55,7 +56,7 @@ static void add_up (link_progress_t *sum, const link_progress_t *done)
     sum->removed += done->removed;
 }
 
-static void tell_sum (const link_progress_t *sum)
+static void print_summary (const link_progress_t *sum)
 {
     char bytes[32], fetched[32];
 
@@ -69,33 +70,34 @@ static void tell_sum (const link_progress_t *sum)
 
 /* --- copying --- */
 
-/* An empty source, or the wrong directory, must not empty the copy. */
+/* Limits deletions, so that an empty or mistyped source does not wipe the
+ * destination. */
 static int check_removal (const copying_t *self, const link_plan_t *plan,
                           dfs_error_t *err)
 {
-    uint64_t most = self->wish->remove_max;
+    uint64_t limit = self->options->remove_max;
 
-    if (most == 0)
-        most = plan->there / 3 > REMOVE_MAX ? plan->there / 3 : REMOVE_MAX;
-    if (!self->wish->remove || plan->removed <= most)
+    if (limit == 0)
+        limit = plan->dest_names / 3 > REMOVE_MAX ? plan->dest_names / 3 : REMOVE_MAX;
+    if (!self->options->remove || plan->removed <= limit)
         return 0;
     return fail (err, DFS_ECONFLICT,
                  "--delete would delete %" PRIu64 " of the %" PRIu64
                  " paths in the destination, so nothing was changed; to allow it, add "
                  "--delete-max %" PRIu64,
-                 plan->removed, plan->there, plan->removed);
+                 plan->removed, plan->dest_names, plan->removed);
 }
 
-/* PLAN NULL: a tree, which is compared. */
+/* Applies PLAN. If PLAN is NULL, the trees are compared to produce one. */
 static void copy (copying_t *self, const char *from, const char *to,
                   const link_plan_t *plan)
 {
     const link_tree_t source = {self->from, from}, dest = {self->to, to};
-    const link_apply_options_t options = {.remove = self->wish->remove,
-                                    .no_clobber = self->wish->no_clobber,
-                                    .progress = copy_remote_progress,
-                                    .failed = on_failure,
-                                    .arg = self};
+    const link_apply_options_t options = {.remove = self->options->remove,
+                                          .no_clobber = self->options->no_clobber,
+                                          .progress = copy_remote_progress,
+                                          .failed = on_failure,
+                                          .arg = self};
     link_plan_t found = {0};
     link_progress_t done = {0};
     dfs_error_t err = {0};
@@ -110,7 +112,7 @@ static void copy (copying_t *self, const char *from, const char *to,
     for (size_t i = 0; i < found.omitted.n; i++)
         omitted_report (from, found.omitted.paths[i], &self->status);
     link_plan_clear (&found);
-    add_up (&self->sum, &done);
+    accumulate (&self->sum, &done);
     if (rc < 0)
         tool_worst (&self->status, tool_fail (to, &err));
 }
@@ -118,9 +120,9 @@ static void copy (copying_t *self, const char *from, const char *to,
 static void copy_leaf (copying_t *self, const char *from, const char *to,
                        const dfs_stat_t *st)
 {
-    link_change_t change = {.act = st->type == DFS_FILE ? LINK_FILE : LINK_MAKE,
+    link_change_t change = {.action = st->type == DFS_FILE ? LINK_FILE : LINK_MAKE,
                             .type = st->type,
-                            .unsure = true,
+                            .maybe_same = true,
                             .mode = st->mode,
                             .mtime_ns = st->mtime_ns,
                             .set = DFS_ATTR_MODE | DFS_ATTR_MTIME,
@@ -131,8 +133,9 @@ static void copy_leaf (copying_t *self, const char *from, const char *to,
     copy (self, from, to, &(link_plan_t){.changes = &change, .n_changes = 1});
 }
 
-/* DEST is the copy of a tree, whether it is there or not, so that the same command goes
- * on; it goes below it under its name when DEST ends in a slash, or takes several. */
+/* Copies one operand. A directory is copied to DEST itself, whether or not DEST exists,
+ * so that the same command resumes the copy. It becomes a subdirectory of DEST only if
+ * DEST ends in a slash or there are several sources. */
 static void copy_one (copying_t *self, const char *operand, const char *dest, bool many)
 {
     const char *name;
@@ -141,9 +144,9 @@ static void copy_one (copying_t *self, const char *operand, const char *dest, bo
     dfs_error_t err = {0};
     target_t target = {0};
 
-    if (dfs_stat (self->from, from, !self->wish->recursive, &st, &err) < 0)
+    if (dfs_stat (self->from, from, !self->options->recursive, &st, &err) < 0)
         tool_worst (&self->status, tool_fail (from, &err));
-    else if (st.type == DFS_DIRECTORY && !self->wish->recursive) {
+    else if (st.type == DFS_DIRECTORY && !self->options->recursive) {
         tool_error (from, "is a directory; use -r to copy directories");
         tool_worst (&self->status, dfs_error_status (DFS_EISDIR));
     } else if (st.type == DFS_DIRECTORY) {
@@ -164,19 +167,19 @@ static void copy_one (copying_t *self, const char *operand, const char *dest, bo
     free (from);
 }
 
-/* --- where from, where to --- */
+/* --- resolving the operands --- */
 
-/* The cluster that OPERAND names, NULL: this one. A directory of this cluster that is
- * called so, as in "b:/docs", stays one unless a cluster has that name. */
+/* Returns the name of the cluster in OPERAND, or NULL for this cluster. An operand such
+ * as "b:/docs" is a local path if no cluster "b" is known and "/b:" exists. */
 static char *cluster_of (const char *operand, const char **path)
 {
     char *name, *above;
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    const char *there = remote_clusters_split_path (operand, &name);
+    const char *remote_path = remote_clusters_split_path (operand, &name);
 
     *path = operand;
-    if (!there)
+    if (!remote_path)
         return NULL;
     if (clusters_check (name, &err) < 0) {
         dfs_t *dfs = tool_open_now ();
@@ -191,7 +194,7 @@ static char *cluster_of (const char *operand, const char **path)
             exit (tool_fail (NULL, &err));
         return NULL;
     }
-    *path = there;
+    *path = remote_path;
     return name;
 }
 
@@ -199,8 +202,8 @@ static dfs_t *open_one (const char *name)
 {
     dfs_t *dfs = name ? clusters_open (name) : tool_open_now ();
 
-    route_trees (dfs,
-                 &(route_trees_t){0}); /* what comes from there must not go there */
+    /* Disable routing, so that a write into a mirror does not go to its primary. */
+    route_trees (dfs, &(route_trees_t){0});
     return dfs;
 }
 
@@ -209,9 +212,9 @@ static bool same (const char *a, const char *b)
     return a == b || (a && b && strcmp (a, b) == 0);
 }
 
-/* One moment of the source for all of it: what changes meanwhile comes the next time.
- */
-static void pin (dfs_t *dfs)
+/* Reads the whole source at one point in time. The next run copies any later
+ * changes. */
+static void fix_point_in_time (dfs_t *dfs)
 {
     dfs_moment_t moment = {0};
     dfs_error_t err = {0};
@@ -221,9 +224,10 @@ static void pin (dfs_t *dfs)
     dfs_read_at (dfs, moment.version);
 }
 
-bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int *status)
+bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
+                  int *status)
 {
-    copying_t copying = {.wish = self};
+    copying_t copying = {.options = self};
     const char **paths = calloc ((size_t)n, sizeof *paths);
     char *from = NULL, *to;
 
@@ -237,21 +241,21 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int
         from = name;
     }
     to = cluster_of (operands[n - 1], &paths[n - 1]);
-    bool far = from || to;
-    if (!far && (self->remove || self->remove_max))
+    bool is_remote = from || to;
+    if (!is_remote && (self->remove || self->remove_max))
         tool_usage ("--delete and --delete-max require a path in another cluster, such "
                     "as office:/docs");
-    if (far) {
+    if (is_remote) {
         copying.from = open_one (from);
         copying.to = open_one (to);
-        pin (copying.from);
+        fix_point_in_time (copying.from);
         progress_begin ("cp", tool_common.quiet);
         for (int i = 0; i < n - 1; i++)
             copy_one (&copying, paths[i], paths[n - 1], n > 2);
         progress_end ();
         progress_finish_signal ();
         if (copying.status == 0)
-            tell_sum (&copying.sum);
+            print_summary (&copying.sum);
         dfs_close (&copying.from);
         dfs_close (&copying.to);
         *status = copying.status;
@@ -259,5 +263,5 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int
     free (from);
     free (to);
     free (paths);
-    return far;
+    return is_remote;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* cp between clusters: by comparison, so that the same command goes on with a copy that
- * was stopped, or renews an old one. Main thread. */
+/* Implements "cp" between clusters, on the main thread. The command compares both trees
+ * and copies only the differences, so repeating it resumes or refreshes a copy. The
+ * whole source is read at one point in time. */
 #ifndef CLIENT_CLI_REMOTE_COPY_REMOTE_H
 #define CLIENT_CLI_REMOTE_COPY_REMOTE_H
 
@@ -11,14 +12,18 @@ enum { COPY_DELETE = 256, COPY_DELETE_MAX };
 
 typedef struct copy_remote {
     bool recursive, no_clobber;
-    bool remove;         /* names that are gone at the source */
-    uint64_t remove_max; /* 0: 1000, or a third of what is there */
+    bool remove; /* delete the entries that the source lacks */
+    /* 0 means the larger of 1000 and a third of the destination's entries. */
+    uint64_t remove_max;
 } copy_remote_options_t;
 
-/* Does it when one of N operands is of another cluster ("b:/docs"), and says so. */
-bool copy_remote (const copy_remote_options_t *self, char **operands, int n, int *status);
+/* Performs the copy and returns true if one of the N OPERANDS is in another cluster, as
+ * in "b:/docs". The exit status is then in *STATUS. */
+bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
+                  int *status);
 
-/* As link_apply_options_t wants it: the progress bar, and whether somebody has interrupted. */
+/* This is the progress callback for link_apply_options_t. It updates the progress bar,
+ * and returns nonzero if the user has interrupted the command. */
 struct link_done;
 int copy_remote_progress (const struct link_done *done, void *arg);
 

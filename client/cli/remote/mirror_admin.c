@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Dispatches the subcommands, and implements "follow", "mount", "forget" and "go". */
 #include "client/cli/remote/mirror_admin.h"
 
 #include <assert.h>
@@ -23,13 +24,14 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const char *value)
+void mirror_admin_parse_option (mirror_admin_options_t *args, int key,
+                                const char *value)
 {
     dfs_error_t err;
     int from, to;
 
     if (key == MIRROR_ADMIN_LOST) {
-        wish->lost = true;
+        args->lost = true;
         return;
     }
     if (key == MIRROR_ADMIN_BANDWIDTH) {
@@ -38,31 +40,31 @@ void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const cha
             tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
                         "or 0 for no limit",
                         value);
-        wish->bandwidth = value;
+        args->bandwidth = value;
         return;
     }
     if (throttle_parse_hours (value, &from, &to, &err) < 0)
         tool_usage ("--hours: %s", err.text);
-    wish->hours = value;
+    args->hours = value;
 }
 
-/* --- following --- */
+/* --- creating mirrors and remote links --- */
 
 int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_user_options_t options = {.admin = true, .here = true};
     const dfs_options_t as = {.config = tool_common.config, .user = CLUSTER_LINK_USER};
-    char *line = NULL;
-    dfs_t *its = dfs_open (&as, NULL);
+    char *token = NULL;
+    dfs_t *link_dfs = dfs_open (&as, NULL);
     int rc = 0;
 
-    if (!its)
-        rc = dfs_user_add (dfs, CLUSTER_LINK_USER, &options, &line, err);
-    if (rc == DFS_EEXIST) /* it has come from another machine so far */
-        rc = dfs_user_invite (dfs, CLUSTER_LINK_USER, &options, &line, err);
-    dfs_close (&its);
-    free (line);
-    /* Where nobody can prove who they are, dfs-link comes as everybody else. */
+    if (!link_dfs)
+        rc = dfs_user_add (dfs, CLUSTER_LINK_USER, &options, &token, err);
+    if (rc == DFS_EEXIST) /* the user has keys only on other machines */
+        rc = dfs_user_invite (dfs, CLUSTER_LINK_USER, &options, &token, err);
+    dfs_close (&link_dfs);
+    free (token);
+    /* In a cluster without authentication, dfs-link needs no user of its own. */
     return rc == DFS_EINVAL ? 0 : rc;
 }
 
@@ -75,9 +77,9 @@ static bool is_empty (dfs_t *dfs, const char *path)
            (rc == 0 && usage.files + usage.directories + usage.others == 0);
 }
 
-/* Nothing that is there is taken for a copy without a word. */
-static int check_place (dfs_t *dfs, const char *name, const char *source,
-                        const char *path, dfs_error_t *err)
+/* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. */
+static int check_destination (dfs_t *dfs, const char *name, const char *source,
+                              const char *path, dfs_error_t *err)
 {
     const link_tree_t to = {dfs, path};
     link_tree_t from = {clusters_open (name), source};
@@ -88,13 +90,13 @@ static int check_place (dfs_t *dfs, const char *name, const char *source,
     int rc = dfs_stat (from.dfs, source, false, &st, err);
     if (rc == 0 && st.type != DFS_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "%s:%s is not a directory", name, source);
-    if (rc == 0 && !is_empty (dfs, path)) /* else it would be long for nothing */
+    if (rc == 0 && !is_empty (dfs, path)) /* an empty PATH needs no slow comparison */
         rc = link_compare (&from, &to, &plan, err);
     dfs_stat_clear (&st);
     if (rc == DFS_ENOENT)
         rc = fail (err, rc, "%s:%s: %s", name, source, dfs_error_text (rc));
     for (size_t i = 0; rc == 0 && i < plan.n_changes; i++)
-        lost += plan.changes[i].there && !plan.changes[i].unsure;
+        lost += plan.changes[i].exists && !plan.changes[i].maybe_same;
     if (rc == 0 && plan.removed + lost > 0)
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
@@ -107,36 +109,40 @@ static int check_place (dfs_t *dfs, const char *name, const char *source,
     return rc;
 }
 
-static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
-                        const char *source, const char *path, dfs_error_t *err)
+static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
+                        const char *name, const char *source, const char *path,
+                        dfs_error_t *err)
 {
     mirror_record_t tree = {0};
     char id[33];
     int rc = mirror_record_load (dfs, path, &tree, err);
-    bool late = rc == 0 && tree.late; /* the other cluster has said how it is called */
+    /* The new primary wrote this record, so the cluster name in it may differ from
+     * NAME. */
+    bool late = rc == 0 && tree.fenced;
     bool other =
         rc == 0 && !late &&
         (strcmp (tree.cluster, name) != 0 || strcmp (tree.source, source) != 0);
     uint64_t bandwidth =
-        wish->bandwidth ? tool_size ("--bandwidth", wish->bandwidth) : tree.bandwidth;
+        args->bandwidth ? tool_size ("--bandwidth", args->bandwidth) : tree.bandwidth;
 
-    if (wish->hours && bandwidth == 0)
+    if (args->hours && bandwidth == 0)
         tool_usage ("--hours requires a bandwidth limit; set one with --bandwidth");
-    if (rc == DFS_ENOENT || late || (rc == 0 && tree.home && !other)) {
+    if (rc == DFS_ENOENT || late || (rc == 0 && tree.is_primary && !other)) {
         rc = takeover_rejoin (dfs, name, source, path, late, err);
-        if (rc == 0 && tree.home)
+        if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
                        "%s is the primary; run 'admin tree follow' on the other "
                        "cluster instead",
                        path);
         else if (rc == 0)
-            rc = check_place (dfs, name, source, path, err);
-        tree.home = tree.lost = tree.late = false;
+            rc = check_destination (dfs, name, source, path, err);
+        tree.is_primary = tree.must_fence = tree.fenced = false;
         tree.version = tree.time_ns = tree.omitted = 0;
     } else if (other)
         rc = fail (err, DFS_EEXIST,
                    "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
-                   tree.home ? "is already the primary of" : "is already a mirror of",
+                   tree.is_primary ? "is already the primary of"
+                                   : "is already a mirror of",
                    tree.cluster, tree.source);
     if (rc >= 0)
         rc = mirror_admin_ensure_user (dfs, err);
@@ -148,9 +154,9 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const ch
         mirror_record_set_text (&tree.source, source);
         mirror_record_set_text (&tree.id, id);
         tree.bandwidth = bandwidth;
-        if (wish->hours)
-            mirror_record_set_text (&tree.hours, wish->hours);
-        bool fresh = tree.record == 0 || late;
+        if (args->hours)
+            mirror_record_set_text (&tree.hours, args->hours);
+        bool fresh = tree.record_version == 0 || late;
         rc = mirror_record_save (dfs, &tree, err);
         if (rc == 0 && fresh)
             tool_say ("%s is now a mirror of %s:%s; copying starts when dfs-link is "
@@ -161,32 +167,32 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *wish, const ch
     return rc;
 }
 
-/* A dfs-link that copies the tree notes there how far it is. */
-static int follow (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
+/* Retries after a conflict, because dfs-link stores its progress in the same record. */
+static int follow (dfs_t *dfs, const mirror_admin_options_t *args, const char *name,
                    const char *source, const char *path, dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
 
     for (int i = 0; i < MIRROR_RECORD_TRIES && rc == DFS_ECONFLICT; i++)
-        rc = follow_once (dfs, wish, name, source, path, err);
+        rc = follow_once (dfs, args, name, source, path, err);
     return rc;
 }
 
-/* What is there stays there, and PATH leads to it. */
-static int mount (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
+/* Creates the remote link PATH. The data stays in the other cluster. */
+static int mount (dfs_t *dfs, const mirror_admin_options_t *args, const char *name,
                   const char *source, const char *path, dfs_error_t *err)
 {
-    dfs_t *there = clusters_open (name);
+    dfs_t *remote = clusters_open (name);
     dfs_stat_t st = {0};
     char *target = NULL;
 
-    (void)wish;
+    (void)args;
     if (asprintf (&target, "%s:%s", name, source) < 0)
         abort ();
-    int rc = dfs_stat (there, source, true, &st, err);
+    int rc = dfs_stat (remote, source, true, &st, err);
     if (rc == 0 && st.type != DFS_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "is not a directory");
-    if (rc < 0) /* ERR may have no other text */
+    if (rc < 0) /* ERR may not name the target */
         rc = fail (err, rc, "%s: %s", target, dfs_error_text (rc));
     if (rc == 0)
         rc = home_lead (dfs, path, target, err);
@@ -195,28 +201,29 @@ static int mount (dfs_t *dfs, const mirror_admin_options_t *wish, const char *na
             "%s is now a remote link to %s; 'dfs-client rm %s' deletes only the link\n",
             path, target, path);
     dfs_stat_clear (&st);
-    dfs_close (&there);
+    dfs_close (&remote);
     free (target);
     return rc;
 }
 
-typedef int (pair_f) (dfs_t *dfs, const mirror_admin_options_t *wish, const char *name,
+typedef int (pair_f) (dfs_t *dfs, const mirror_admin_options_t *args, const char *name,
                       const char *source, const char *path, dfs_error_t *err);
 
-/* WHAT, done by RUN, is about a path of another cluster and one of this. */
-static int do_pair (dfs_t *dfs, const mirror_admin_options_t *wish, const char *what, pair_f *run,
-                    char **operands, int n)
+/* Runs a subcommand whose operands are a remote path and an optional local path. */
+static int run_pair (dfs_t *dfs, const mirror_admin_options_t *args,
+                     const char *subcommand, pair_f *run, char **operands, int n)
 {
     dfs_error_t err = {0};
     char *name, *source = NULL, *path;
-    const char *there = remote_clusters_split_path (operands[0], &name);
+    const char *remote = remote_clusters_split_path (operands[0], &name);
 
-    if (!there)
-        tool_usage ("tree %s: '%s' is not of the form CLUSTER:PATH", what, operands[0]);
-    source = path_remote (there);
-    path = path_remote (n > 1 ? operands[1] : there);
+    if (!remote)
+        tool_usage ("tree %s: '%s' is not of the form CLUSTER:PATH", subcommand,
+                    operands[0]);
+    source = path_remote (remote);
+    path = path_remote (n > 1 ? operands[1] : remote);
     int status = clusters_check (name, &err) < 0 ? tool_fail (NULL, &err) : 0;
-    if (status == 0 && run (dfs, wish, name, source, path, &err) < 0)
+    if (status == 0 && run (dfs, args, name, source, path, &err) < 0)
         status = tool_fail (path, &err);
     free (name);
     free (source);
@@ -224,16 +231,18 @@ static int do_pair (dfs_t *dfs, const mirror_admin_options_t *wish, const char *
     return status;
 }
 
-/* --- ending it --- */
+/* --- managing existing mirrors --- */
 
-static int forget (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
+static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
                    dfs_error_t *err)
 {
     mirror_record_t tree;
     int rc = mirror_record_load (dfs, path, &tree, err);
 
-    (void)wish;
-    if (rc == DFS_ENOENT) { /* a takeover that broke off leaves only the mark */
+    (void)args;
+    /* An interrupted takeover leaves no record, but the directory still names a
+     * primary. */
+    if (rc == DFS_ENOENT) {
         rc = home_set (dfs, path, "", err);
         if (rc == 0)
             tool_say ("%s is now an ordinary directory\n", path);
@@ -258,26 +267,27 @@ static int allow_removal (mirror_record_t *tree, void *arg, dfs_error_t *err)
     return 0;
 }
 
-static int go (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path, dfs_error_t *err)
+static int confirm_deletion (dfs_t *dfs, const mirror_admin_options_t *args,
+                             const char *path, dfs_error_t *err)
 {
-    (void)wish;
+    (void)args;
     return mirror_record_update (dfs, path, allow_removal, NULL, err);
 }
 
-static int take (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
-                 dfs_error_t *err)
+static int take_over (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
+                      dfs_error_t *err)
 {
-    return takeover_run (dfs, path, wish->lost, err);
+    return takeover_run (dfs, path, args->lost, err);
 }
 
-static int check (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
+static int check (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
                   dfs_error_t *err)
 {
-    (void)wish;
+    (void)args;
     return mirror_check_run (dfs, path, err);
 }
 
-/* OPERANDS: a path, and clusters. */
+/* OPERANDS are a path, followed by cluster names. */
 static int spread (dfs_t *dfs, char **operands, int n)
 {
     char *path = path_remote (operands[0]);
@@ -290,34 +300,38 @@ static int spread (dfs_t *dfs, char **operands, int n)
     return status;
 }
 
-int mirror_admin_run (const mirror_admin_options_t *wish, char **operands, int n)
+int mirror_admin_run (const mirror_admin_options_t *args, char **operands, int n)
 {
     static const struct {
         const char *name;
-        int (*run) (dfs_t *dfs, const mirror_admin_options_t *wish, const char *path,
+        int (*run) (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
                     dfs_error_t *err);
-    } actions[] = {{"take", take}, {"check", check}, {"forget", forget}, {"go", go}};
-    const char *what = operands[0];
-    pair_f *pair = strcmp (what, "follow") == 0  ? follow
-                   : strcmp (what, "mount") == 0 ? mount
-                                                 : NULL;
-    bool spreads = strcmp (what, "spread") == 0;
+    } actions[] = {{"take", take_over},
+                   {"check", check},
+                   {"forget", forget},
+                   {"go", confirm_deletion}};
+    const char *subcommand = operands[0];
+    pair_f *pair = strcmp (subcommand, "follow") == 0  ? follow
+                   : strcmp (subcommand, "mount") == 0 ? mount
+                                                       : NULL;
+    bool spreads = strcmp (subcommand, "spread") == 0;
     dfs_error_t err = {0};
     int status = -1;
     size_t i = 0;
 
-    while (i < sizeof actions / sizeof *actions && strcmp (what, actions[i].name) != 0)
+    while (i < sizeof actions / sizeof *actions &&
+           strcmp (subcommand, actions[i].name) != 0)
         i++;
     assert (spreads || pair || i < sizeof actions / sizeof *actions);
     dfs_t *dfs = tool_open ();
     if (spreads)
         status = spread (dfs, operands + 1, n - 1);
     else if (pair)
-        status = do_pair (dfs, wish, what, pair, operands + 1, n - 1);
+        status = run_pair (dfs, args, subcommand, pair, operands + 1, n - 1);
     else {
         char *path = path_remote (operands[1]);
         status =
-            actions[i].run (dfs, wish, path, &err) < 0 ? tool_fail (path, &err) : 0;
+            actions[i].run (dfs, args, path, &err) < 0 ? tool_fail (path, &err) : 0;
         free (path);
     }
     dfs_close (&dfs);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin tree: which directories come from other clusters. Main thread. */
+/* Implements "admin tree", which manages mirrors, remote links and spread directories.
+ * The commands run on the main thread. They edit the records from which dfs-link works,
+ * and "follow" refuses to overwrite or delete existing data. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_ADMIN_H
 #define CLIENT_CLI_REMOTE_MIRROR_ADMIN_H
 
@@ -8,18 +10,21 @@
 
 #include "client/lib/dfs.h"
 
-/* As typed; NULL: not said. */
+/* The option values as typed. NULL means that the option was not given. */
 typedef struct mirror_admin_parse_option {
     const char *bandwidth, *hours;
     bool lost;
 } mirror_admin_options_t;
 
-/* Options, and taking them: ends the program with a message when VALUE is wrong. */
+/* These are the option keys. mirror_admin_parse_option records one option, and exits
+ * with a usage error if VALUE is invalid. */
 enum { MIRROR_ADMIN_BANDWIDTH = 450, MIRROR_ADMIN_HOURS, MIRROR_ADMIN_LOST };
-void mirror_admin_parse_option (mirror_admin_options_t *wish, int key, const char *value);
-/* Makes the user of dfs-link, unless it is there: nobody else changes what that brings. */
+void mirror_admin_parse_option (mirror_admin_options_t *args, int key,
+                                const char *value);
+/* Creates the user of dfs-link and its key on this machine, unless they exist. Only
+ * that user may change the contents of a mirror. */
 int mirror_admin_ensure_user (dfs_t *dfs, dfs_error_t *err);
-/* OPERANDS behind "tree", N of them. Returns the exit status. */
-int mirror_admin_run (const mirror_admin_options_t *wish, char **operands, int n);
+/* Runs "admin tree" with the N OPERANDS that follow "tree". Returns the exit status. */
+int mirror_admin_run (const mirror_admin_options_t *args, char **operands, int n);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads both clusters at the versions in the mirror's record, so that concurrent
+ * changes cause no differences. */
 #include "client/cli/remote/mirror_check.h"
 
 #include <inttypes.h>
@@ -17,37 +19,38 @@
 
 typedef struct printer {
     const char *top, *label;
-    json_t *list; /* with --json */
+    json_t *list; /* NULL without --json */
 } printer_t;
 
 static void show (const char *path, void *arg)
 {
     const printer_t *printer = arg;
-    char *whole = path_join (printer->top, path), *shown = tool_shown (whole);
+    char *full_path = path_join (printer->top, path), *shown = tool_shown (full_path);
 
     if (printer->list)
-        json_array_append_new (printer->list, out_text (whole));
+        json_array_append_new (printer->list, out_text (full_path));
     else
         printf ("%s: %s\n", printer->label, shown);
     free (shown);
-    free (whole);
+    free (full_path);
 }
 
-static int mend (mirror_record_t *tree, void *arg, dfs_error_t *err)
+static int request_repair (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     (void)arg;
     (void)err;
-    tree->check = clock_wall ();
+    tree->check_ns = clock_wall ();
     return 0;
 }
 
-static int compare (const mirror_record_t *tree, link_check_result_t *checked, dfs_error_t *err)
+static int compare (const mirror_record_t *tree, link_check_result_t *checked,
+                    dfs_error_t *err)
 {
-    dfs_t *here = tool_open_now (), *there = clusters_open (tree->cluster);
-    const link_tree_t from = {there, tree->source}, to = {here, tree->path};
+    dfs_t *local = tool_open_now (), *remote = clusters_open (tree->cluster);
+    const link_tree_t from = {remote, tree->source}, to = {local, tree->path};
 
-    dfs_read_at (here, tree->whole);
-    dfs_read_at (there, tree->version);
+    dfs_read_at (local, tree->local_version);
+    dfs_read_at (remote, tree->version);
     printer_t differs = {tree->path, "differs",
                          tool_common.json ? json_array () : NULL};
     printer_t omitted = {tree->path, "omitted",
@@ -58,8 +61,8 @@ static int compare (const mirror_record_t *tree, link_check_result_t *checked, d
     if (tool_common.json)
         out_json (json_pack ("{s:o, s:o, s:o}", "names", out_number (checked->names),
                              "differs", differs.list, "omitted", omitted.list));
-    dfs_close (&there);
-    dfs_close (&here);
+    dfs_close (&remote);
+    dfs_close (&local);
     return rc;
 }
 
@@ -72,33 +75,33 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    if (tree.home)
+    if (tree.is_primary)
         rc = fail (err, DFS_EINVAL,
                    "this directory is the primary; run the check on the cluster that "
                    "has the mirror");
-    else if (tree.whole == 0)
+    else if (tree.local_version == 0)
         rc = fail (err, DFS_EUNAVAIL, "the mirror has not completed its initial sync");
     else
         rc = compare (&tree, &checked, err);
-    if (rc == 0 && checked.differs == 0 && checked.omitted.n > 0)
+    if (rc == 0 && checked.differences == 0 && checked.omitted.n > 0)
         rc = fail (err, DFS_EPERM,
                    "the mirror omits %zu director%s that it has no permission to read "
                    "in cluster %s; everything else matches",
                    checked.omitted.n, checked.omitted.n == 1 ? "y" : "ies",
                    tree.cluster);
-    else if (rc == 0 && checked.differs == 0)
+    else if (rc == 0 && checked.differences == 0)
         tool_say ("%s matches %s:%s as of %s: compared %" PRIu64
                   " paths and their contents\n",
                   path, tree.cluster, tree.source,
                   out_time (tree.time_ns, when, sizeof when), checked.names);
     else if (rc == 0) {
-        rc = mirror_record_update (dfs, path, mend, NULL, err);
+        rc = mirror_record_update (dfs, path, request_repair, NULL, err);
         if (rc == 0)
             rc = fail (err, DFS_EDAMAGED,
                        "%" PRIu64 " of %" PRIu64
                        " paths differ from %s:%.200s; dfs-link will now compare the "
                        "entire mirror and repair it",
-                       checked.differs, checked.names, tree.cluster, tree.source);
+                       checked.differences, checked.names, tree.cluster, tree.source);
     }
     link_paths_clear (&checked.omitted);
     mirror_record_clear (&tree);

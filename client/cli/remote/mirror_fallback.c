@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Queries the known clusters in parallel, with one thread for each. */
 #include "client/cli/remote/mirror_fallback.h"
 
 #include <assert.h>
@@ -14,85 +15,88 @@
 #include "client/tool/tool.h"
 #include "msgs/config/cluster.h"
 
-#define ANSWER_MS 3000 /* for each cluster; the silent one may be among them */
+#define QUERY_TIMEOUT_MS                                                               \
+    3000 /* per cluster; one of them may be the unreachable one                        \
+          */
 
-typedef struct place {
+typedef struct remote {
     char *name;
-    mirror_records_t trees; /* none: it did not answer, or does not tell */
+    mirror_records_t trees; /* empty if the cluster was unreachable or denied access */
     pthread_t thread;
-} place_t;
+} remote_t;
 
-/* --- what others have --- */
+/* --- the mirrors in other clusters --- */
 
-static void *ask (void *arg)
+static void *query (void *arg)
 {
-    place_t *place = arg;
-    dfs_options_t options = tool_options (ANSWER_MS);
+    remote_t *remote = arg;
+    dfs_options_t options = tool_options (QUERY_TIMEOUT_MS);
     char *config = clusters_config (NULL);
 
-    options.trace = NULL; /* it is for one call at a time */
-    dfs_t *dfs = remote_clusters_open (config, place->name, &options, NULL);
+    options.trace = NULL; /* tracing supports only one call at a time */
+    dfs_t *dfs = remote_clusters_open (config, remote->name, &options, NULL);
     if (dfs)
-        mirror_records_load (dfs, &place->trees, NULL);
+        mirror_records_load (dfs, &remote->trees, NULL);
     dfs_close (&dfs);
     free (config);
     return NULL;
 }
 
-/* All clusters that are known here; the last one has no name. */
-static place_t *ask_all (void)
+/* Queries all known clusters. The array ends with an element whose name is NULL. */
+static remote_t *query_all (void)
 {
     char *config = clusters_config (NULL), **names = remote_clusters_names (config);
     size_t n = 0;
 
     while (names[n])
         n++;
-    place_t *places = calloc (n + 1, sizeof *places);
-    assert (places);
+    remote_t *remotes = calloc (n + 1, sizeof *remotes);
+    assert (remotes);
     for (size_t i = 0; i < n; i++) {
-        places[i].name = names[i];
-        int rc = pthread_create (&places[i].thread, NULL, ask, &places[i]);
+        remotes[i].name = names[i];
+        int rc = pthread_create (&remotes[i].thread, NULL, query, &remotes[i]);
         assert (rc == 0);
         (void)rc;
     }
     for (size_t i = 0; i < n; i++)
-        pthread_join (places[i].thread, NULL);
-    free (names); /* the places have the names themselves */
+        pthread_join (remotes[i].thread, NULL);
+    free (names); /* the array elements now own the names */
     free (config);
-    return places;
+    return remotes;
 }
 
-static const place_t *all_places (void)
+static const remote_t *all_remotes (void)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static place_t *places;
+    static remote_t *remotes;
 
     pthread_mutex_lock (&lock);
-    if (!places)
-        places = ask_all ();
+    if (!remotes)
+        remotes = query_all ();
     pthread_mutex_unlock (&lock);
-    return places;
+    return remotes;
 }
 
 static bool has_path (const mirror_record_t *tree, const char *id, const char *path)
 {
-    return !tree->home && tree->version > 0 && tree->id && strcmp (tree->id, id) == 0 &&
-           path_is_within (path, tree->source);
+    return !tree->is_primary && tree->version > 0 && tree->id &&
+           strcmp (tree->id, id) == 0 && path_is_within (path, tree->source);
 }
 
-const mirror_record_t *mirror_fallback_find (const char *id, const char *path, const char **cluster)
+const mirror_record_t *mirror_fallback_find (const char *id, const char *path,
+                                             const char **cluster)
 {
     const mirror_record_t *best = NULL;
     const char *only = *cluster;
 
-    for (const place_t *place = all_places (); place->name; place++)
-        for (size_t i = 0; i < place->trees.n; i++) {
-            const mirror_record_t *tree = &place->trees.all[i];
-            if ((only && strcmp (place->name, only) != 0) ||
+    for (const remote_t *remote = all_remotes (); remote->name; remote++)
+        for (size_t i = 0; i < remote->trees.n; i++) {
+            const mirror_record_t *tree = &remote->trees.all[i];
+            if ((only && strcmp (remote->name, only) != 0) ||
                 !has_path (tree, id, path) || (best && tree->time_ns <= best->time_ns))
                 continue;
             best = tree;
-            *cluster = place->name;
+            *cluster = remote->name;
         }
     return best;
 }
@@ -106,10 +110,10 @@ char *mirror_fallback_path (const mirror_record_t *tree, const char *path)
     return path_join (tree->path, rest);
 }
 
-/* --- when this cluster is silent --- */
+/* --- redirecting a command --- */
 
-/* Which operands of verbs that only read are paths: all from FIRST on, but the LOCAL
- * last one of several. */
+/* These are the read-only commands. Their operands from FIRST on are paths in the
+ * cluster, except that the last of several operands is a local path if LOCAL is set. */
 static const struct {
     const char *verb;
     int first;
@@ -117,8 +121,9 @@ static const struct {
 } reads[] = {{"cat", 0, false}, {"ls", 0, false},   {"stat", 0, false},
              {"du", 0, false},  {"find", 1, false}, {"get", 0, true}};
 
-/* What OPERAND is in a copy of the cluster ID; NULL: in none. "DIR/" and "DIR/." mean
- * something else than "DIR". Returns owned. */
+/* Translates OPERAND to a path in a mirror of the cluster ID, or returns NULL if no
+ * mirror has it. A trailing "/" or "/." is preserved, because it changes the meaning.
+ * The caller frees the result. */
 static char *translate (const char *id, const char *operand, const char **cluster,
                         const mirror_record_t **tree)
 {
@@ -133,17 +138,17 @@ static char *translate (const char *id, const char *operand, const char **cluste
     assert (plain);
     char *path = path_remote (plain);
     *tree = mirror_fallback_find (id, path, cluster);
-    char *there = *tree ? mirror_fallback_path (*tree, path) : NULL;
-    if (there && asprintf (&out, "%s%s", there, operand + len - cut) < 0)
+    char *mirrored = *tree ? mirror_fallback_path (*tree, path) : NULL;
+    if (mirrored && asprintf (&out, "%s%s", mirrored, operand + len - cut) < 0)
         abort ();
-    free (there);
+    free (mirrored);
     free (path);
     free (plain);
     return out;
 }
 
-/* OPERANDS become what they are in a copy; false: one is in none, or they are in
- * several clusters. */
+/* Replaces OPERANDS with their paths in mirrors. Returns false, and changes no operand,
+ * unless the mirrors of one cluster have all of them. */
 static bool translate_all (const char *id, char **operands, int n, const char **cluster,
                            const mirror_record_t **tree)
 {
@@ -155,14 +160,15 @@ static bool translate_all (const char *id, char **operands, int n, const char **
         found = (paths[i] = translate (id, operands[i], cluster, tree)) != NULL;
     for (int i = 0; i < n; i++)
         if (found)
-            operands[i] = paths[i]; /* until the program ends */
+            operands[i] = paths[i]; /* kept until the program exits */
         else
             free (paths[i]);
     free (paths);
     return found;
 }
 
-bool mirror_fallback_redirect (const char *verb, char **operands, int n, const dfs_error_t *err)
+bool mirror_fallback_redirect (const char *verb, char **operands, int n,
+                               const dfs_error_t *err)
 {
     const char *cluster = NULL;
     const mirror_record_t *tree = NULL;
@@ -188,7 +194,7 @@ bool mirror_fallback_redirect (const char *verb, char **operands, int n, const d
             own, err->text, cluster, tree->path,
             out_time (tree->time_ns, when, sizeof when));
     free (own);
-    tool_common.config = config; /* from now on */
+    tool_common.config = config; /* for the rest of the run */
     tool_common.user = NULL;
     return true;
 }

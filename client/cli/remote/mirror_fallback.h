@@ -1,19 +1,26 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies that other clusters have of what a silent one has. */
+/* Finds mirrors in other clusters, so that commands can read from a mirror while its
+ * primary is unreachable. The known clusters are queried once, and the results are kept
+ * until the program exits. mirror_fallback_redirect runs on the main thread, and any
+ * thread may call the other functions. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_FALLBACK_H
 #define CLIENT_CLI_REMOTE_MIRROR_FALLBACK_H
 
 #include "client/link/mirror_record.h"
 
-/* Of those that clusters known here have of PATH in the cluster ID (hexadecimal digits), the
- * youngest, or in *CLUSTER alone when that is not NULL; NULL: none. Sets *CLUSTER. All is
- * borrowed. Any thread; they are asked once. */
-const mirror_record_t *mirror_fallback_find (const char *id, const char *path, const char **cluster);
-/* Where the copy TREE has PATH, which is of its home. Returns owned. */
+/* Returns the most up-to-date mirror that contains PATH of the cluster with the
+ * hexadecimal ID, or NULL. If *CLUSTER is not NULL, only that cluster is searched. Sets
+ * *CLUSTER to the name of the mirror's cluster. Both results are borrowed. */
+const mirror_record_t *mirror_fallback_find (const char *id, const char *path,
+                                             const char **cluster);
+/* Translates PATH of the primary to its path in the mirror TREE. The caller frees the
+ * result. */
 char *mirror_fallback_path (const mirror_record_t *tree, const char *path);
 
-/* As tool_info_t wants it: this cluster is silent, and what VERB reads is in one of these
- * copies. Tells the user of when it is. */
-bool mirror_fallback_redirect (const char *verb, char **operands, int n, const dfs_error_t *err);
+/* Implements the INSTEAD hook of tool_info_t. If the read-only command VERB can run on
+ * a mirror, the function rewrites its operands and the common options, prints the
+ * mirror's point in time, and returns true. */
+bool mirror_fallback_redirect (const char *verb, char **operands, int n,
+                               const dfs_error_t *err);
 
 #endif

@@ -1,24 +1,30 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies here of what is in other clusters: trees that follow their homes there. */
+/* Connects the routing of libdfs to the mirrors of this cluster: reads fall back to a
+ * mirror while its primary is unreachable, and changes go to the primary. Any thread
+ * may call these functions. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_ROUTING_H
 #define CLIENT_CLI_REMOTE_MIRROR_ROUTING_H
 
 #include "client/lib/dfs_past.h"
 #include "client/link/mirror_record.h"
 
-/* Of TREES the one whose copy has PATH of cluster NAME, the nearest one; NULL: none is whole.
- * With NAME NULL: the one here that PATH of this cluster is in. Returns borrowed. */
-const mirror_record_t *mirror_routing_find (const mirror_records_t *trees, const char *name, const char *path);
+/* Returns the innermost mirror in TREES that contains PATH of the cluster NAME, or
+ * NULL. If NAME is NULL, PATH is a path of this cluster. A mirror counts only after its
+ * initial sync. The result is borrowed. */
+const mirror_record_t *mirror_routing_find (const mirror_records_t *trees,
+                                            const char *name, const char *path);
 
-/* Those of this cluster, asked for once: each file of an upload may want to know. Borrowed;
- * any thread. */
+/* Returns the mirror records of this cluster. They are loaded only once, because each
+ * file of an upload may need them. The result is borrowed. */
 const mirror_records_t *mirror_routing_records (dfs_t *dfs);
 
-/* From now on DFS reads them while their homes are silent, and the user is told of when they
- * are. What is changed in them is changed at their homes. */
+/* Enables this routing for DFS. The first read that falls back to a mirror prints the
+ * mirror's point in time. */
 void mirror_routing_enable (dfs_t *dfs);
 
-/* The last moment at which all of the copy PATH was as its home at one moment. */
-int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment, dfs_error_t *err);
+/* Finds the latest point in time at which the mirror PATH matched one consistent state
+ * of its primary. */
+int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment,
+                               dfs_error_t *err);
 
 #endif

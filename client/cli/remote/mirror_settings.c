@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Iterates over the record of settings that dfs-link keeps for each mirror. */
 #include "client/cli/remote/mirror_settings.h"
 
 #include <inttypes.h>
@@ -19,12 +20,12 @@ typedef struct adoption {
     dfs_t *dfs;
     const mirror_record_t *tree;
     char *own_name;
-    uint64_t quotas, shares; /* that were set */
+    uint64_t quotas, shares; /* the numbers that were applied */
 } adoption_t;
 
 static const char *const right_names[] = {"", "read", "add", "write", "manage"};
 
-/* Returns the name that the old primary's user WHO has here, to be freed. */
+/* Returns the local name of the old primary's user WHO. The caller frees the result. */
 static char *local_name (const adoption_t *self, const char *who)
 {
     const char *at = strchr (who, '@');
@@ -45,8 +46,8 @@ static int find_share (const dfs_grant_t *grant, void *arg)
     return strcmp (grant->who, share->who) == 0 && grant->right == share->right;
 }
 
-/* A local user or group of the same name is somebody else, so only an administrator can
- * decide to share with it. */
+/* A local user or group of the same name is a different account, so only an
+ * administrator can decide to share with it. */
 static void adopt_share (adoption_t *self, const char *path, link_share_t share)
 {
     char *name = local_name (self, share.who);
@@ -133,7 +134,8 @@ typedef struct sender {
 
 static void send_omitted (const link_setting_t *setting, void *arg)
 {
-    const link_apply_options_t options = {.no_clobber = true, .progress = copy_remote_progress};
+    const link_apply_options_t options = {.no_clobber = true,
+                                          .progress = copy_remote_progress};
     sender_t *self = arg;
 
     if (!setting->omitted || self->code < 0)
@@ -146,7 +148,7 @@ static void send_omitted (const link_setting_t *setting, void *arg)
     self->code = link_compare (&from, &to, &plan, self->err);
     if (self->code == 0)
         self->code = link_apply (&from, &to, &plan, &options, &done, self->err);
-    else if (self->code == DFS_ENOENT) /* it was deleted here since */
+    else if (self->code == DFS_ENOENT) /* the directory was deleted here since */
         self->code = 0;
     link_plan_clear (&plan);
     free (source);
@@ -154,7 +156,7 @@ static void send_omitted (const link_setting_t *setting, void *arg)
 }
 
 int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
-                                dfs_error_t *err)
+                                  dfs_error_t *err)
 {
     link_settings_t *settings = link_settings_load (theirs->dfs, theirs->path, err);
     sender_t self = {mine, theirs, settings ? 0 : err->code, err};

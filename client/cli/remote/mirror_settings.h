@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Uses a mirror's record of its primary's settings (client/link/settings.h). Main
- * thread. */
+/* Applies and reports the settings that a mirror has recorded of its primary: quotas,
+ * permissions and omitted directories. The functions run on the main thread. A
+ * permission is never transferred to a different user who has the same name. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 #define CLIENT_CLI_REMOTE_MIRROR_SETTINGS_H
 
 #include "client/link/compare.h"
 #include "client/link/mirror_record.h"
 
-/* After a takeover of TREE: sets the quotas and permissions of the old primary, and
- * lists those that it cannot set, and the directories that the mirror lacks. */
+/* Sets the quotas and permissions of the old primary after a takeover of TREE. Lists
+ * the settings that cannot be applied, and the directories that the mirror lacks. */
 int mirror_settings_adopt (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err);
 /* Prints the directories that the mirror TREE omits. */
 void mirror_settings_print_omitted (dfs_t *dfs, const mirror_record_t *tree);
-/* An old primary MINE returns: copies the directories that the new primary THEIRS has
- * never been able to read. Following it would delete them otherwise. */
+/* Copies the directories that the new primary THEIRS could never read from the old
+ * primary MINE. Mirroring the new primary would otherwise delete them. */
 int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *theirs,
-                                dfs_error_t *err);
+                                  dfs_error_t *err);
 
 #endif

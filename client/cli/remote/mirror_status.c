@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* trees: how the trees that are in two clusters get on. A copy tells that by itself; of
- * a home the other cluster knows it. */
+/* The record of a mirror contains its own progress. For a primary, a helper thread
+ * reads the mirror's record from the other cluster. */
 #include "client/cli/remote/mirror_status.h"
 
 #include <assert.h>
@@ -22,86 +22,90 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define SILENT   (60 * SEC) /* no dfs-link is there */
-#define OTHER_MS 3000       /* for the answer of the other cluster */
+#define STALE_AFTER      (60 * SEC) /* dfs-link counts as absent after this time */
+#define QUERY_TIMEOUT_MS 3000       /* for the reply of the other cluster */
 
-static bool is_silent (const mirror_record_t *tree)
+static bool link_is_absent (const mirror_record_t *tree)
 {
-    return !tree->home && !tree->late && clock_wall () > tree->seen_ns + SILENT;
+    return !tree->is_primary && !tree->fenced &&
+           clock_wall () > tree->seen_ns + STALE_AFTER;
 }
 
 const char *mirror_status_state (const mirror_record_t *tree)
 {
-    return tree->spread       ? "spread"
-           : tree->home       ? "home"
-           : tree->late       ? "late"
-           : is_silent (tree) ? "no dfs-link"
-           : tree->trouble    ? "stuck"
-           : tree->people     ? "users"
-           : tree->version    ? "follower"
-                              : "first copy";
+    return tree->spread            ? "spread"
+           : tree->is_primary      ? "home"
+           : tree->fenced          ? "late"
+           : link_is_absent (tree) ? "no dfs-link"
+           : tree->error           ? "stuck"
+           : tree->syncs_users     ? "users"
+           : tree->version         ? "follower"
+                                   : "first copy";
 }
 
-/* --- the other side of a home --- */
+/* --- querying the mirror of a primary --- */
 
 typedef struct row {
     const mirror_record_t *tree;
-    mirror_record_t copy;     /* of a home, as the other cluster has it */
-    bool follows;    /* COPY is one of this home */
-    dfs_error_t err; /* why that is not known */
+    mirror_record_t mirror; /* for a primary: the record in the other cluster */
+    bool is_mirrored;       /* MIRROR follows this primary */
+    dfs_error_t err;        /* why the record could not be read */
     pthread_t thread;
 } row_t;
 
-static bool has_other (const row_t *row)
+static bool is_primary (const row_t *row)
 {
-    return row->tree->home && !row->tree->spread;
+    return row->tree->is_primary && !row->tree->spread;
 }
 
-static void *ask (void *arg)
+static void *query (void *arg)
 {
     row_t *row = arg;
-    dfs_options_t options = tool_options (OTHER_MS);
+    dfs_options_t options = tool_options (QUERY_TIMEOUT_MS);
     char *config = clusters_config (NULL);
 
-    options.trace = NULL; /* it is for one call at a time */
-    dfs_t *there = remote_clusters_open (config, row->tree->cluster, &options, &row->err);
-    if (there && mirror_record_load (there, row->tree->source, &row->copy, &row->err) == 0)
-        row->follows = !row->copy.home && !row->copy.late &&
-                       strcmp (row->copy.source, row->tree->path) == 0;
-    if (row->err.code == DFS_ENOENT && there)
-        row->err.code = 0; /* nothing is said of it there */
-    dfs_close (&there);
+    options.trace = NULL; /* tracing supports only one call at a time */
+    dfs_t *remote =
+        remote_clusters_open (config, row->tree->cluster, &options, &row->err);
+    if (remote &&
+        mirror_record_load (remote, row->tree->source, &row->mirror, &row->err) == 0)
+        row->is_mirrored = !row->mirror.is_primary && !row->mirror.fenced &&
+                           strcmp (row->mirror.source, row->tree->path) == 0;
+    if (row->err.code == DFS_ENOENT && remote)
+        row->err.code = 0; /* the other cluster has no record of this tree */
+    dfs_close (&remote);
     free (config);
     return NULL;
 }
 
-/* All at once: one that is silent holds up nobody. */
-static row_t *ask_all (const mirror_records_t *trees)
+/* Queries the clusters in parallel, so that an unreachable one does not delay the
+ * others. */
+static row_t *query_all (const mirror_records_t *trees)
 {
     row_t *rows = calloc (trees->n + 1, sizeof *rows);
 
     assert (rows);
     for (size_t i = 0; i < trees->n; i++) {
         rows[i].tree = &trees->all[i];
-        int rc = has_other (&rows[i])
-                     ? pthread_create (&rows[i].thread, NULL, ask, &rows[i])
+        int rc = is_primary (&rows[i])
+                     ? pthread_create (&rows[i].thread, NULL, query, &rows[i])
                      : 0;
         assert (rc == 0);
         (void)rc;
     }
     for (size_t i = 0; i < trees->n; i++)
-        if (has_other (&rows[i]))
+        if (is_primary (&rows[i]))
             pthread_join (rows[i].thread, NULL);
     return rows;
 }
 
-/* Who knows how far the copy is; NULL: nobody. */
-static const mirror_record_t *copy_of (const row_t *row)
+/* Returns the record that has the progress of the mirror, or NULL if there is none. */
+static const mirror_record_t *mirror_of (const row_t *row)
 {
-    return !row->tree->home ? row->tree : row->follows ? &row->copy : NULL;
+    return !row->tree->is_primary ? row->tree : row->is_mirrored ? &row->mirror : NULL;
 }
 
-/* --- telling --- */
+/* --- output --- */
 
 static void clock_text (uint64_t ns, char *out, size_t cap)
 {
@@ -117,7 +121,8 @@ static void clock_text (uint64_t ns, char *out, size_t cap)
                   &tm);
 }
 
-/* JSON keeps the values of mirror_status_state. The table uses the terms of the manual. */
+/* JSON keeps the values of mirror_status_state. The table uses the terms of the manual.
+ */
 static const char *state_text (const mirror_record_t *tree)
 {
     static const char *const terms[][2] = {{"home", "primary"},
@@ -134,26 +139,26 @@ static const char *state_text (const mirror_record_t *tree)
 
 static void show (table_t *table, const row_t *row)
 {
-    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
+    const mirror_record_t *tree = row->tree, *mirror = mirror_of (row);
     char of[32] = "-", behind[32] = "-", left[64] = "-", bytes[32], rate[48] = "-";
     uint64_t now = clock_wall ();
 
-    if (copy && copy->time_ns) {
-        clock_text (copy->time_ns, of, sizeof of);
-        units_format_duration (behind, sizeof behind,
-                               now > copy->time_ns ? (now - copy->time_ns) / SEC * SEC
-                                                   : 0);
+    if (mirror && mirror->time_ns) {
+        clock_text (mirror->time_ns, of, sizeof of);
+        units_format_duration (
+            behind, sizeof behind,
+            now > mirror->time_ns ? (now - mirror->time_ns) / SEC * SEC : 0);
     }
-    if (copy && copy->files_left)
-        snprintf (left, sizeof left, "%" PRIu64 " files, %s", copy->files_left,
-                  units_format_size (bytes, sizeof bytes, copy->bytes_left));
-    if (copy && copy->rate)
+    if (mirror && mirror->files_left)
+        snprintf (left, sizeof left, "%" PRIu64 " files, %s", mirror->files_left,
+                  units_format_size (bytes, sizeof bytes, mirror->bytes_left));
+    if (mirror && mirror->rate)
         snprintf (rate, sizeof rate, "%s/s",
-                  units_format_size (bytes, sizeof bytes, copy->rate));
+                  units_format_size (bytes, sizeof bytes, mirror->rate));
     char *path = tool_shown (tree->path), *source = tool_shown (tree->source);
     table_add (table, "%s", path);
     table_add (table, "%s", state_text (tree));
-    if (tree->spread || tree->people)
+    if (tree->spread || tree->syncs_users)
         table_add (table, "%s", tree->cluster);
     else
         table_add (table, "%s:%s", tree->cluster, source);
@@ -165,28 +170,29 @@ static void show (table_t *table, const row_t *row)
 static json_t *as_json (const row_t *row)
 {
     static const mirror_record_t none;
-    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
+    const mirror_record_t *tree = row->tree, *mirror = mirror_of (row);
     char text[64];
-    const mirror_record_t *far = copy ? copy : &none;
+    const mirror_record_t *state = mirror ? mirror : &none;
     json_t *o = json_pack (
         "{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "path", out_text (tree->path),
-        "here", mirror_status_state (tree), "cluster", out_text (tree->cluster), "source",
-        out_text (tree->source), "version", out_number (tree->version), "files_left",
-        out_number (far->files_left), "bytes_left", out_number (far->bytes_left),
-        "bytes_per_second", out_number (far->rate));
+        "here", mirror_status_state (tree), "cluster", out_text (tree->cluster),
+        "source", out_text (tree->source), "version", out_number (tree->version),
+        "files_left", out_number (state->files_left), "bytes_left",
+        out_number (state->bytes_left), "bytes_per_second", out_number (state->rate));
 
-    if (far->time_ns)
+    if (state->time_ns)
         json_object_set_new (
-            o, "as_of", json_string (out_time_json (far->time_ns, text, sizeof text)));
-    if (has_other (row))
+            o, "as_of",
+            json_string (out_time_json (state->time_ns, text, sizeof text)));
+    if (is_primary (row))
         json_object_set_new (o, "other",
-                             json_string (row->err.code    ? "silent"
-                                          : copy           ? mirror_status_state (copy)
-                                          : row->copy.late ? "late"
-                                                           : "home"));
-    json_object_set_new (o, "omitted", out_number (far->omitted));
-    if (far->trouble)
-        json_object_set_new (o, "trouble", out_text (far->trouble));
+                             json_string (row->err.code ? "silent"
+                                          : mirror      ? mirror_status_state (mirror)
+                                          : row->mirror.fenced ? "late"
+                                                               : "home"));
+    json_object_set_new (o, "omitted", out_number (state->omitted));
+    if (state->error)
+        json_object_set_new (o, "trouble", out_text (state->error));
     if (tree->bandwidth)
         json_object_set_new (o, "bandwidth", out_number (tree->bandwidth));
     if (tree->hours)
@@ -194,76 +200,78 @@ static json_t *as_json (const row_t *row)
     return o;
 }
 
-/* TEXT about SHOWN, and the command that ends it: SOURCE follows HOME. */
-static void tell_return (const char *shown, const char *text, const char *home,
-                         const char *source)
+/* Prints TEXT about the path SHOWN, and the command that makes SOURCE a mirror of
+ * PRIMARY. */
+static void print_follow_hint (const char *shown, const char *text, const char *primary,
+                               const char *source)
 {
-    char *from = tool_quoted (home), *to = tool_quoted (source);
+    char *from = tool_quoted (primary), *to = tool_quoted (source);
 
     printf ("%s: %s: dfs-client admin tree follow %s %s\n", shown, text, from, to);
     free (from);
     free (to);
 }
 
-/* The other side was the home, and does not follow yet. PATH is that of the row, as it
- * is shown. */
-static void tell_apart (const row_t *row, const char *path)
+/* Explains that the other cluster is the old primary, and has not become a mirror yet.
+ * PATH is the row's path, escaped for display. */
+static void print_not_mirrored (const row_t *row, const char *path)
 {
     const mirror_record_t *tree = row->tree;
-    char *own = clusters_own_name (), *home = NULL, *text = NULL;
+    char *own = clusters_own_name (), *primary = NULL, *text = NULL;
 
-    if (asprintf (&home, "%s:%s", own, tree->path) < 0 ||
+    if (asprintf (&primary, "%s:%s", own, tree->path) < 0 ||
         asprintf (&text,
                   "cluster %s is not mirroring this directory, and accepts %s. To "
                   "merge its changes and make it a mirror, run this there",
                   tree->cluster,
-                  row->copy.late ? "no changes" : "changes of its own") < 0)
+                  row->mirror.fenced ? "no changes" : "changes of its own") < 0)
         abort ();
-    tell_return (path, text, home, tree->source);
+    print_follow_hint (path, text, primary, tree->source);
     free (text);
-    free (home);
+    free (primary);
     free (own);
 }
 
-/* This one was the home. */
-static void tell_late (const mirror_record_t *tree, const char *path)
+/* Explains that this cluster is the old primary. */
+static void print_old_primary (const mirror_record_t *tree, const char *path)
 {
-    char *home = NULL, *text = NULL;
+    char *primary = NULL, *text = NULL;
 
-    if (asprintf (&home, "%s:%s", tree->cluster, tree->source) < 0 ||
+    if (asprintf (&primary, "%s:%s", tree->cluster, tree->source) < 0 ||
         asprintf (&text,
                   "cluster %s became the primary while this cluster was unreachable. "
                   "To merge the local changes and become its mirror, run this here",
                   tree->cluster) < 0)
         abort ();
-    tell_return (path, text, home, tree->path);
+    print_follow_hint (path, text, primary, tree->path);
     free (text);
-    free (home);
+    free (primary);
 }
 
-/* What the table has no room for: why it is stuck, and what the line is given. */
-static void tell_more (dfs_t *dfs, const row_t *row)
+/* Prints the details that do not fit in the table, such as errors and bandwidth
+ * limits. */
+static void print_notes (dfs_t *dfs, const row_t *row)
 {
-    const mirror_record_t *tree = row->tree, *copy = copy_of (row);
+    const mirror_record_t *tree = row->tree, *mirror = mirror_of (row);
     char *path = tool_shown (tree->path), size[32];
-    char *trouble = copy && copy->trouble ? tool_shown (copy->trouble) : NULL;
+    char *trouble = mirror && mirror->error ? tool_shown (mirror->error) : NULL;
 
     if (trouble)
         printf ("%s: %s\n", path, trouble);
     free (trouble);
-    if (copy && copy->omitted)
+    if (mirror && mirror->omitted)
         printf ("%s: the mirror omits %" PRIu64
                 " director%s that it has no permission to read\n",
-                path, copy->omitted, copy->omitted == 1 ? "y" : "ies");
-    if (tree->omitted && !tree->home)
+                path, mirror->omitted, mirror->omitted == 1 ? "y" : "ies");
+    if (tree->omitted && !tree->is_primary)
         mirror_settings_print_omitted (dfs, tree);
-    if (has_other (row) && row->err.code)
+    if (is_primary (row) && row->err.code)
         printf ("%s: cannot get the state of the mirror: %s\n", path, row->err.text);
-    else if (has_other (row) && !copy)
-        tell_apart (row, path);
-    if (tree->late)
-        tell_late (tree, path);
-    if (tree->bandwidth && !tree->home)
+    else if (is_primary (row) && !mirror)
+        print_not_mirrored (row, path);
+    if (tree->fenced)
+        print_old_primary (tree, path);
+    if (tree->bandwidth && !tree->is_primary)
         printf ("%s: bandwidth is limited to %s/s%s%s\n", path,
                 units_format_size (size, sizeof size, tree->bandwidth),
                 tree->hours ? " during " : "", tree->hours ? tree->hours : "");
@@ -280,19 +288,20 @@ static void print_text (dfs_t *dfs, const row_t *rows, size_t n)
         show (table, &rows[i]);
     table_destroy (&table);
     for (size_t i = 0; i < n; i++)
-        tell_more (dfs, &rows[i]);
+        print_notes (dfs, &rows[i]);
 }
 
 /* --- status --- */
 
-/* Why TREE gets nowhere; NULL: it does. */
-static const char *stuck_by (const mirror_record_t *tree)
+/* Returns the reason why TREE is stuck, or NULL if it is not. */
+static const char *stuck_reason (const mirror_record_t *tree)
 {
-    if (tree->late)
+    if (tree->fenced)
         return "another cluster became the primary while this cluster was unreachable";
-    if (!tree->home && clock_wall () <= tree->time_ns + SILENT)
+    if (!tree->is_primary && clock_wall () <= tree->time_ns + STALE_AFTER)
         return NULL;
-    return is_silent (tree) ? "no dfs-link is running for this mirror" : tree->trouble;
+    return link_is_absent (tree) ? "no dfs-link is running for this mirror"
+                                 : tree->error;
 }
 
 json_t *mirror_status_stuck (dfs_t *dfs)
@@ -300,10 +309,10 @@ json_t *mirror_status_stuck (dfs_t *dfs)
     json_t *array = json_array ();
     mirror_records_t trees;
 
-    if (mirror_records_load (dfs, &trees, NULL) < 0) /* who may not read them is told nothing */
+    if (mirror_records_load (dfs, &trees, NULL) < 0) /* the user may lack permission */
         return array;
     for (size_t i = 0; i < trees.n; i++) {
-        const char *why = stuck_by (&trees.all[i]);
+        const char *why = stuck_reason (&trees.all[i]);
         if (why)
             json_array_append_new (array, json_pack ("{s:o, s:o}", "path",
                                                      out_text (trees.all[i].path),
@@ -324,7 +333,7 @@ void mirror_status_print_stuck (const json_t *stuck)
                 json_string_value (json_object_get (tree, "trouble")));
 }
 
-/* --- the verb --- */
+/* --- the command --- */
 
 int verb_trees (int argc, char **argv)
 {
@@ -335,8 +344,9 @@ int verb_trees (int argc, char **argv)
         ;
     tool_operands (argc, 0, 0);
     dfs_t *dfs = tool_open ();
-    int status = mirror_records_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;
-    row_t *rows = ask_all (&trees);
+    int status =
+        mirror_records_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;
+    row_t *rows = query_all (&trees);
     if (status == 0 && tool_common.json) {
         json_t *array = json_array ();
         for (size_t i = 0; i < trees.n; i++)
@@ -345,7 +355,7 @@ int verb_trees (int argc, char **argv)
     } else if (status == 0 && trees.n > 0)
         print_text (dfs, rows, trees.n);
     for (size_t i = 0; i < trees.n; i++)
-        mirror_record_clear (&rows[i].copy);
+        mirror_record_clear (&rows[i].mirror);
     free (rows);
     mirror_records_clear (&trees);
     dfs_close (&dfs);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How trees that follow their homes in other clusters get on. Main thread. */
+/* Reports the state of mirrors, for the commands "trees" and "status". The functions
+ * run on the main thread and only read. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_STATUS_H
 #define CLIENT_CLI_REMOTE_MIRROR_STATUS_H
 
@@ -7,11 +8,12 @@
 
 #include "client/link/mirror_record.h"
 
-/* "follower", "stuck", "home" … */
+/* Returns the state of TREE as it appears in JSON, such as "follower", "stuck" or
+ * "home". */
 const char *mirror_status_state (const mirror_record_t *tree);
 
-/* Those of DFS that have been getting nowhere for a minute, and why: for `status`. Returns
- * owned. */
+/* Returns a JSON array of the mirrors that have been stuck for a minute and of the
+ * replaced primaries, each with the reason. The caller owns the array. */
 json_t *mirror_status_stuck (dfs_t *dfs);
 void mirror_status_print_stuck (const json_t *stuck);
 

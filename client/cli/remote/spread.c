@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The list of clusters is stored in a mirror record of the spread directory. */
 #include "client/cli/remote/spread.h"
 
 #include <assert.h>
@@ -15,7 +16,7 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-/* --- saying so --- */
+/* --- configuration --- */
 
 static int join_names (char *const *names, int n, char **joined, dfs_error_t *err)
 {
@@ -36,7 +37,7 @@ static int join_names (char *const *names, int n, char **joined, dfs_error_t *er
 }
 
 int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
-                 dfs_error_t *err)
+                      dfs_error_t *err)
 {
     mirror_record_t tree = {0};
     char *joined = NULL;
@@ -51,13 +52,14 @@ int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
     else if (rc == 0 && !tree.spread)
         rc = fail (err, DFS_EEXIST,
                    "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
-                   tree.home ? "is already the primary of" : "is already a mirror of",
+                   tree.is_primary ? "is already the primary of"
+                                   : "is already a mirror of",
                    tree.cluster, tree.source);
     if (rc == 0) {
         mirror_record_set_text (&tree.path, path);
         mirror_record_set_text (&tree.cluster, joined);
         mirror_record_set_text (&tree.source, path);
-        tree.home = tree.spread = true;
+        tree.is_primary = tree.spread = true;
         rc = mirror_record_save (dfs, &tree, err);
     }
     mirror_record_clear (&tree);
@@ -65,9 +67,9 @@ int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
     return rc;
 }
 
-/* --- a new directory --- */
+/* --- creating directories --- */
 
-/* The directory that is spread and has PATH below it; NULL: none. */
+/* Returns the record of the spread directory above PATH, or NULL. */
 static const mirror_record_t *spread_above (dfs_t *dfs, const char *path)
 {
     const mirror_records_t *trees = mirror_routing_records (dfs);
@@ -79,29 +81,30 @@ static const mirror_record_t *spread_above (dfs_t *dfs, const char *path)
     return NULL;
 }
 
-/* The new directory PATH in cluster NAME, and the name here that leads to it. */
-static int make_there (dfs_t *dfs, const char *name, const char *path, uint32_t mode,
-                       dfs_error_t *err)
+/* Creates the directory PATH in the cluster NAME, and a remote link to it in this
+ * cluster. */
+static int mkdir_remote (dfs_t *dfs, const char *name, const char *path, uint32_t mode,
+                         dfs_error_t *err)
 {
     const dfs_options_t options = tool_options (tool_common.timeout_ms);
-    char *config = clusters_config (NULL), *above = path_above (path), *target = NULL;
-    dfs_t *there = remote_clusters_open (config, name, &options, err);
+    char *config = clusters_config (NULL), *parent = path_above (path), *target = NULL;
+    dfs_t *remote = remote_clusters_open (config, name, &options, err);
     dfs_error_t why = {0};
 
     if (asprintf (&target, "%s:%s", name, path) < 0)
         abort ();
-    int rc = there ? dfs_mkdir (there, above, 0755, true, &why) : err->code;
+    int rc = remote ? dfs_mkdir (remote, parent, 0755, true, &why) : err->code;
     if (rc == 0)
-        rc = dfs_mkdir (there, path, mode, false, &why);
+        rc = dfs_mkdir (remote, path, mode, false, &why);
     if (rc == 0) {
         rc = home_lead (dfs, path, target, err);
         if (rc < 0)
-            dfs_rmdir (there, path, NULL);
-    } else if (there)
+            dfs_rmdir (remote, path, NULL);
+    } else if (remote)
         fail (err, rc, "%s: %.300s", target, why.text);
-    dfs_close (&there);
+    dfs_close (&remote);
     free (config);
-    free (above);
+    free (parent);
     free (target);
     return rc;
 }
@@ -125,7 +128,7 @@ int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
                        "none of these clusters is reachable and has free space: %.200s",
                        tree->cluster);
         else if (strcmp (name, own) != 0)
-            rc = make_there (dfs, name, unit, path[len] ? 0755 : mode, err);
+            rc = mkdir_remote (dfs, name, unit, path[len] ? 0755 : mode, err);
         if (rc == 0 && name && strcmp (name, own) != 0)
             rc = path[len] == 0;
         free (name);

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Directories that are spread over several clusters: what is made in one is made where there
- * is room, and has a name here that leads there. */
+/* Spreads a directory over several clusters. Each new subdirectory is created in a
+ * cluster that has free space, and a remote link in this cluster leads to it.
+ * spread_configure runs on the main thread, and spread_mkdir in the thread that calls
+ * libdfs. */
 #ifndef CLIENT_CLI_REMOTE_SPREAD_H
 #define CLIENT_CLI_REMOTE_SPREAD_H
 
 #include "client/lib/dfs.h"
 
-/* New directories in PATH are made in the clusters NAMES, N of them, which this one knows or
- * is. Again: in these instead. */
+/* Makes new subdirectories of PATH go to the N clusters in NAMES, which are known
+ * clusters or this one. A later call replaces the list. */
 int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
-                 dfs_error_t *err);
+                      dfs_error_t *err);
 
-/* route_make_f: of the new directory PATH. */
+/* Implements the callback with which libdfs places the new directory PATH. Returns 1 if
+ * PATH was created in another cluster, 0 if libdfs must still create it, or a negative
+ * code. */
 int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
 
 #endif

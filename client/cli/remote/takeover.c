@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The command coordinates with dfs-link by polling the mirror's record and its lock. */
 #include "client/cli/remote/takeover.h"
 
 #include <inttypes.h>
@@ -23,11 +24,12 @@
 #include "common/error.h"
 #include "common/units.h"
 
-#define LOOK    (200 * MS)
-#define QUIET   (45 * SEC) /* a dfs-link that is dead has lost its lock by then */
-#define PATIENT (60 * SEC) /* for a dfs-link that gets nowhere */
-#define STARTUP (15 * SEC) /* in which a running dfs-link reports */
-#define TRIES   10 /* to carry over what changed, beside those who write there */
+#define POLL_INTERVAL (200 * MS)
+/* the lock of a dead dfs-link has expired by then */
+#define UNLOCK_TIMEOUT  (45 * SEC)
+#define STALL_TIMEOUT   (60 * SEC) /* for a dfs-link that makes no progress */
+#define STARTUP_TIMEOUT (15 * SEC) /* a running dfs-link reports within this time */
+#define TRIES           10 /* attempts to merge while users write to the new primary */
 
 static void pause_ns (uint64_t ns)
 {
@@ -36,23 +38,23 @@ static void pause_ns (uint64_t ns)
 
 /* --- taking over --- */
 
-static int become_home (mirror_record_t *tree, void *arg, dfs_error_t *err)
+static int become_primary (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
     const bool *lost = arg;
 
     (void)err;
-    tree->home = true;
-    tree->lost = *lost;
-    mirror_record_set_text (&tree->trouble, NULL);
+    tree->is_primary = true;
+    tree->must_fence = *lost;
+    mirror_record_set_text (&tree->error, NULL);
     return 0;
 }
 
-/* The dfs-link that brought PATH writes nothing any more: it cannot, notices, and lets
- * go of its lock. */
-static int wait_quiet (dfs_t *dfs, const char *path, dfs_error_t *err)
+/* Waits until the dfs-link that mirrored PATH has stopped writing. That daemon notices
+ * that its writes are refused, and releases its lock. */
+static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     dfs_lock_t lock = {.type = DFS_LOCK_READ, .owner = 2, .flock = true};
-    uint64_t until = clock_mono () + QUIET;
+    uint64_t until = clock_mono () + UNLOCK_TIMEOUT;
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
 
@@ -62,27 +64,28 @@ static int wait_quiet (dfs_t *dfs, const char *path, dfs_error_t *err)
         if (rc != DFS_EINUSE || clock_mono () > until)
             break;
         rc = 0;
-        pause_ns (LOOK);
+        pause_ns (POLL_INTERVAL);
     }
     dfs_stat_clear (&st);
     return rc;
 }
 
-static int take_here (dfs_t *dfs, const mirror_record_t *tree, bool lost, dfs_error_t *err)
+static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
+                    dfs_error_t *err)
 {
     int rc = home_set (dfs, tree->path, "being taken over", err);
 
     if (rc == 0)
-        rc = mirror_record_update (dfs, tree->path, become_home, &lost, err);
+        rc = mirror_record_update (dfs, tree->path, become_primary, &lost, err);
     if (rc == 0)
-        rc = wait_quiet (dfs, tree->path, err);
+        rc = await_unlock (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
         rc = mirror_settings_adopt (dfs, tree, err);
     return rc < 0 ? rc : home_set (dfs, tree->path, "", err);
 }
 
-/* Returns whether somebody has interrupted. */
-static int show_left (link_progress_t *bar, const mirror_record_t *now)
+/* Updates the progress bar. Returns nonzero if the user has interrupted the command. */
+static int show_remaining (link_progress_t *bar, const mirror_record_t *now)
 {
     if (now->bytes_left > bar->bytes_total)
         bar->bytes_total = now->bytes_left;
@@ -93,23 +96,26 @@ static int show_left (link_progress_t *bar, const mirror_record_t *now)
     return copy_remote_progress (bar, NULL);
 }
 
-/* The home takes no more changes, and all that it has is here. */
-static int catch_up (dfs_t *dfs, dfs_t *there, const mirror_record_t *tree, dfs_error_t *err)
+/* Waits until the mirror has all changes of the primary, which no longer accepts new
+ * ones. */
+static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
+                     dfs_error_t *err)
 {
     dfs_moment_t last = {0};
     link_progress_t bar = {0};
-    uint64_t until = clock_mono () + PATIENT, seen = 0;
-    int rc = dfs_moment (there, "0s", &last, err);
+    uint64_t until = clock_mono () + STALL_TIMEOUT, seen = 0;
+    int rc = dfs_moment (remote, "0s", &last, err);
 
     while (rc == 0) {
         mirror_record_t now;
         rc = mirror_record_load (dfs, tree->path, &now, err);
         bool done = rc == 0 && now.version >= last.version;
-        /* It says so when it gets nowhere, and a large file may take long. */
-        if (rc == 0 && now.seen_ns != seen && now.files_left > 0 && !now.trouble)
-            until = clock_mono () + PATIENT;
+        /* A large file can take long, and dfs-link reports when it is stuck, so each
+         * report without an error extends the deadline. */
+        if (rc == 0 && now.seen_ns != seen && now.files_left > 0 && !now.error)
+            until = clock_mono () + STALL_TIMEOUT;
         seen = now.seen_ns;
-        if (rc == 0 && show_left (&bar, &now) && !done)
+        if (rc == 0 && show_remaining (&bar, &now) && !done)
             rc = fail (err, DFS_ECANCELED,
                        "the takeover was canceled; cluster %s remains the primary",
                        tree->cluster);
@@ -117,12 +123,12 @@ static int catch_up (dfs_t *dfs, dfs_t *there, const mirror_record_t *tree, dfs_
             rc = fail (
                 err, DFS_ETIMEOUT,
                 "timed out waiting for dfs-link to copy the remaining changes%s%.300s",
-                now.trouble ? ": " : "; check that dfs-link is running",
-                now.trouble ? now.trouble : "");
+                now.error ? ": " : "; check that dfs-link is running",
+                now.error ? now.error : "");
         mirror_record_clear (&now);
         if (done)
             return 0;
-        pause_ns (LOOK);
+        pause_ns (POLL_INTERVAL);
     }
     return rc;
 }
@@ -141,73 +147,75 @@ static bool is_locked (dfs_t *dfs, const char *path)
     return locked;
 }
 
-/* Waits until a dfs-link reports on the mirror at PATH. NAME is that cluster in
- * messages. */
+/* Waits until a dfs-link reports on the mirror at PATH. Messages call the cluster
+ * NAME. */
 static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error_t *err)
 {
-    for (uint64_t until = clock_mono () + STARTUP;; pause_ns (LOOK)) {
+    for (uint64_t until = clock_mono () + STARTUP_TIMEOUT;; pause_ns (POLL_INTERVAL)) {
         mirror_record_t now;
         int rc = mirror_record_load (dfs, path, &now, err);
         const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
-        const bool waits = rc == 0 && (!runs || now.trouble) && clock_mono () < until;
+        const bool waits = rc == 0 && (!runs || now.error) && clock_mono () < until;
         if (rc == 0 && !runs)
             rc = fail (
                 err, DFS_EUNAVAIL,
                 "dfs-link is not running in cluster %.64s; in that cluster, 'admin "
                 "tree follow' creates its key and 'dfs-cluster start' starts it",
                 name);
-        else if (rc == 0 && now.trouble)
+        else if (rc == 0 && now.error)
             rc = fail (err, DFS_EUNAVAIL, "dfs-link in cluster %.64s is stuck: %.380s",
-                       name, now.trouble);
+                       name, now.error);
         mirror_record_clear (&now);
         if (!waits)
             return rc;
     }
 }
 
-/* There it follows from now on. */
-static int make_follower (dfs_t *dfs, dfs_t *there, const mirror_record_t *tree,
-                          const char *own_name, dfs_error_t *err)
+/* Records in the remote cluster that its directory is now a mirror of this one. */
+static int demote_old_primary (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
+                               const char *own_name, dfs_error_t *err)
 {
-    mirror_record_t its = {0};
+    mirror_record_t remote_record = {0};
     dfs_moment_t now = {0};
-    int rc = mirror_record_load (there, tree->source, &its, err);
+    int rc = mirror_record_load (remote, tree->source, &remote_record, err);
 
     if (rc == DFS_ENOENT)
         rc = 0;
     if (rc == 0)
         rc = dfs_moment (dfs, "0s", &now, err);
     if (rc == 0) {
-        mirror_record_set_text (&its.path, tree->source);
-        mirror_record_set_text (&its.cluster, own_name);
-        mirror_record_set_text (&its.source, tree->path);
-        its.home = its.lost = its.late = false;
-        its.seen_ns = its.omitted = 0;
-        mirror_record_set_text (&its.trouble, NULL);
-        its.version = now.version;
-        its.time_ns = clock_wall ();
+        mirror_record_set_text (&remote_record.path, tree->source);
+        mirror_record_set_text (&remote_record.cluster, own_name);
+        mirror_record_set_text (&remote_record.source, tree->path);
+        remote_record.is_primary = remote_record.must_fence = remote_record.fenced =
+            false;
+        remote_record.seen_ns = remote_record.omitted = 0;
+        mirror_record_set_text (&remote_record.error, NULL);
+        remote_record.version = now.version;
+        remote_record.time_ns = clock_wall ();
         char id[33];
         rc = clusters_id (NULL, id, err);
-        mirror_record_set_text (&its.id, id);
+        mirror_record_set_text (&remote_record.id, id);
     }
     if (rc == 0)
-        rc = mirror_record_save (there, &its, err);
-    mirror_record_clear (&its);
+        rc = mirror_record_save (remote, &remote_record, err);
+    mirror_record_clear (&remote_record);
     return rc;
 }
 
-/* In order: nothing is lost, and the other side follows. */
+/* Performs a planned handover, which loses no changes and makes the old primary a
+ * mirror. */
 static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
 {
-    char *name = clusters_own_name (), *home = NULL;
-    dfs_t *there = clusters_open (tree->cluster);
+    char *name = clusters_own_name (), *primary = NULL;
+    dfs_t *remote = clusters_open (tree->cluster);
 
-    if (asprintf (&home, "%s:%s", name, tree->path) < 0)
+    if (asprintf (&primary, "%s:%s", name, tree->path) < 0)
         abort ();
     int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
     if (rc == 0)
-        rc = home_set (there, tree->source, home, err);
+        rc = home_set (remote, tree->source, primary, err);
     if (rc == DFS_EPERM)
         rc = fail (err, rc,
                    "a takeover requires administrator access to cluster %s; run 'admin "
@@ -215,27 +223,27 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
                    "and 'admin cluster add' here",
                    tree->cluster);
     else if (rc == 0) {
-        rc = catch_up (dfs, there, tree, err);
+        rc = catch_up (dfs, remote, tree, err);
         if (rc == 0)
-            rc = make_follower (dfs, there, tree, name, err);
-        if (rc < 0) /* it stays the home */
-            home_set (there, tree->source, "", NULL);
+            rc = demote_old_primary (dfs, remote, tree, name, err);
+        if (rc < 0) /* the remote directory remains the primary */
+            home_set (remote, tree->source, "", NULL);
     }
     progress_end ();
     if (rc < 0)
         progress_finish_signal ();
-    dfs_close (&there);
-    free (home);
+    dfs_close (&remote);
+    free (primary);
     free (name);
     return rc;
 }
 
 static void report_old_primary (const mirror_record_t *tree)
 {
-    dfs_t *there = clusters_open (tree->cluster);
+    dfs_t *remote = clusters_open (tree->cluster);
     dfs_error_t err = {0};
 
-    if (await_link (there, tree->source, tree->cluster, &err) == 0)
+    if (await_link (remote, tree->source, tree->cluster, &err) == 0)
         tool_say ("%s is now the primary, and %s:%s is its mirror\n", tree->path,
                   tree->cluster, tree->source);
     else
@@ -243,7 +251,7 @@ static void report_old_primary (const mirror_record_t *tree)
             tree->path,
             "this directory is now the primary, but %s:%s is not mirroring it yet: %s",
             tree->cluster, tree->source, err.text);
-    dfs_close (&there);
+    dfs_close (&remote);
 }
 
 int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
@@ -254,11 +262,11 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    if (tree.home) { /* the one before may have been stopped before its end */
+    if (tree.is_primary) { /* an earlier takeover may have been interrupted */
         rc = home_set (dfs, path, "", err);
         if (rc == 0)
             rc = fail (err, DFS_EEXIST, "%s is already the primary", path);
-    } else if (tree.late)
+    } else if (tree.fenced)
         rc = fail (
             err, DFS_ECONFLICT,
             "%s:%s became the primary while this cluster was unreachable; run 'admin "
@@ -270,7 +278,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
     else if (!lost)
         rc = hand_over (dfs, &tree, err);
     if (rc == 0)
-        rc = take_here (dfs, &tree, lost, err);
+        rc = promote (dfs, &tree, lost, err);
     if (rc == 0 && lost)
         tool_say (
             "%s is now the primary, with the data as of %s. When cluster %s returns, "
@@ -282,13 +290,13 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
     return rc;
 }
 
-/* --- coming back --- */
+/* --- the return of an old primary --- */
 
-/* What both sides did since BASE, and what becomes of it there. */
-static int plan_return (const link_tree_t *base, const link_tree_t *mine,
-                        const link_tree_t *theirs, link_plan_t *out, dfs_error_t *err)
+/* Compares both sides with their common state BASE, and plans the merge into THEIRS. */
+static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
+                       const link_tree_t *theirs, link_plan_t *out, dfs_error_t *err)
 {
-    const link_scope_t then = {.same = true};
+    const link_scope_t then = {.same_cluster = true};
     link_plan_t my_plan = {0}, their_plan = {0};
     link_names_t names = {0};
     char *name = clusters_own_name ();
@@ -306,8 +314,8 @@ static int plan_return (const link_tree_t *base, const link_tree_t *mine,
     }
     if (rc == 0) {
         link_merge (&names, &my_plan, &their_plan, name, out);
-        out->privates = my_plan.privates;
-        my_plan.privates = (link_paths_t){0};
+        out->private_dirs = my_plan.private_dirs;
+        my_plan.private_dirs = (link_paths_t){0};
     }
     link_names_clear (&names);
     link_plan_clear (&my_plan);
@@ -316,38 +324,42 @@ static int plan_return (const link_tree_t *base, const link_tree_t *mine,
     return rc;
 }
 
-/* PLANNED is the cluster THERE, too, and read as it is now: people go on working in it.
- */
-static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const mirror_record_t *its,
-                       const char *path, dfs_error_t *err)
+/* Merges the local changes into the new primary. PLANNED is a second handle for the
+ * REMOTE cluster. It is fixed at the current version, because users keep working
+ * there. */
+static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
+                         const mirror_record_t *remote_record, const char *path,
+                         dfs_error_t *err)
 {
     dfs_t *then = tool_open_now ();
     const link_tree_t base = {then, path}, mine = {dfs, path};
-    const link_tree_t theirs = {there, its->path}, known = {planned, its->path};
+    const link_tree_t theirs = {remote, remote_record->path},
+                      known = {planned, remote_record->path};
     const link_apply_options_t options = {.remove = true,
-                                    .parents = true,
-                                    .then = planned,
-                                    .base = &base,
-                                    .progress = copy_remote_progress};
+                                          .parents = true,
+                                          .planned = planned,
+                                          .base = &base,
+                                          .progress = copy_remote_progress};
     link_plan_t plan = {0};
     link_progress_t done = {0};
     dfs_moment_t now = {0};
-    size_t beside = 0;
+    size_t conflicts = 0;
 
-    dfs_read_at (then, its->version);
-    int rc = dfs_moment (there, "0s", &now, err);
+    dfs_read_at (then, remote_record->version);
+    int rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
     if (rc == 0)
-        rc = plan_return (&base, &mine, &known, &plan, err);
+        rc = plan_merge (&base, &mine, &known, &plan, err);
     if (rc == 0)
         rc = link_apply (&mine, &theirs, &plan, &options, &done, err);
     for (size_t i = 0; i < plan.n_changes; i++)
-        beside += plan.changes[i].as != NULL;
+        conflicts += plan.changes[i].dest_path != NULL;
     if (rc == 0)
-        tool_say (
-            "sent %" PRIu64 " locally changed file%s to the new primary, with %zu "
-            "conflict%s (marked with '(from …)' in the file name)\n",
-            done.files, done.files == 1 ? "" : "s", beside, beside == 1 ? "" : "s");
+        tool_say ("sent %" PRIu64
+                  " locally changed file%s to the new primary, with %zu "
+                  "conflict%s (marked with '(from …)' in the file name)\n",
+                  done.files, done.files == 1 ? "" : "s", conflicts,
+                  conflicts == 1 ? "" : "s");
     else if (rc == DFS_EPERM)
         rc = fail (err, rc, "cannot send the local changes to the new primary: %.300s",
                    err->text);
@@ -357,40 +369,44 @@ static int carry_over (dfs_t *dfs, dfs_t *there, dfs_t *planned, const mirror_re
 }
 
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                 bool late, dfs_error_t *err)
+                     bool late, dfs_error_t *err)
 {
-    dfs_t *there = clusters_open (name), *planned = NULL;
-    mirror_record_t its = {0};
-    char id[33], *home = NULL;
+    dfs_t *remote = clusters_open (name), *planned = NULL;
+    mirror_record_t remote_record = {0};
+    char id[33], *primary = NULL;
     dfs_error_t why = {0};
     int rc = clusters_id (NULL, id, err);
-    bool ours = rc == 0 && mirror_record_load (there, source, &its, &why) == 0 && its.home &&
-                its.id && strcmp (its.id, id) == 0 && strcmp (its.source, path) == 0;
+    bool ours =
+        rc == 0 && mirror_record_load (remote, source, &remote_record, &why) == 0 &&
+        remote_record.is_primary && remote_record.id &&
+        strcmp (remote_record.id, id) == 0 && strcmp (remote_record.source, path) == 0;
 
     if (ours) {
-        if (asprintf (&home, "%s:%s", name, source) < 0)
+        if (asprintf (&primary, "%s:%s", name, source) < 0)
             abort ();
         planned = clusters_open (name);
         progress_begin ("follow", tool_common.quiet);
-        rc = home_set (dfs, path, home, err); /* nothing new comes meanwhile */
-        if (rc == 0 && its.omitted)
-            rc = mirror_settings_send_omitted (&(link_tree_t){dfs, path},
-                                             &(link_tree_t){there, its.path}, err);
+        /* block local changes during the merge */
+        rc = home_set (dfs, path, primary, err);
+        if (rc == 0 && remote_record.omitted)
+            rc = mirror_settings_send_omitted (
+                &(link_tree_t){dfs, path}, &(link_tree_t){remote, remote_record.path},
+                err);
         for (int i = 1; rc == 0; i++) {
-            rc = carry_over (dfs, there, planned, &its, path, err);
+            rc = send_changes (dfs, remote, planned, &remote_record, path, err);
             if (rc != DFS_ECONFLICT || i == TRIES)
                 break;
-            rc = 0; /* somebody wrote there meanwhile */
+            rc = 0; /* a user changed the new primary in the meantime */
         }
         if (rc < 0 && !late)
             home_set (dfs, path, "", NULL);
         progress_end ();
         if (rc < 0)
             progress_finish_signal ();
-        free (home);
+        free (primary);
     }
-    mirror_record_clear (&its);
+    mirror_record_clear (&remote_record);
     dfs_close (&planned);
-    dfs_close (&there);
+    dfs_close (&remote);
     return rc < 0 ? rc : ours;
 }

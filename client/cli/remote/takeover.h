@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A copy becomes the home, and a home that was replaced comes back. Main thread. */
+/* Makes a mirror the primary, and merges the changes of an old primary that returns.
+ * The functions run on the main thread. A planned takeover loses no data: the old
+ * primary stops accepting changes, and the mirror catches up before it accepts any. */
 #ifndef CLIENT_CLI_REMOTE_TAKEOVER_H
 #define CLIENT_CLI_REMOTE_TAKEOVER_H
 
@@ -7,13 +9,15 @@
 
 #include "client/lib/dfs.h"
 
-/* PATH, which follows, is the home from now on. LOST: the other cluster is not asked. */
+/* Makes the mirror PATH the primary. If LOST is set, the old primary is not
+ * contacted. */
 int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err);
 
-/* PATH was the home of what is now at home in SOURCE of cluster NAME: what has changed
- * here since that one took over is carried over to it. Returns 1, or 0 when it was not
- * so. LATE: nothing is changed here, not even when that fails. */
+/* If SOURCE in the cluster NAME has taken over from PATH, sends it the changes that
+ * were made here since the takeover, and returns 1. Returns 0 if there was no such
+ * takeover, or a negative code. If LATE is set, PATH stays read-only even after a
+ * failure. */
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                 bool late, dfs_error_t *err);
+                     bool late, dfs_error_t *err);
 
 #endif

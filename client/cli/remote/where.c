@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* where: in which cluster a file is, and of when a copy. */
+/* Implements "where", which shows the cluster that stores a path and, for a path in a
+ * mirror, the mirror's point in time. The command runs on the main thread and only
+ * reads. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,61 +13,68 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 
-typedef struct found {
-    char *path, *cluster, *there; /* owned; CLUSTER NULL: it is here */
-    const mirror_record_t *copy;           /* that it is in, or NULL */
-} found_t;
+typedef struct location {
+    /* All are owned. CLUSTER is NULL for a local path. */
+    char *path, *cluster, *remote_path;
+    const mirror_record_t *mirror; /* the mirror that contains PATH, or NULL */
+} location_t;
 
-static int look (dfs_t *dfs, const mirror_records_t *trees, found_t *found, dfs_error_t *err)
+static int locate (dfs_t *dfs, const mirror_records_t *trees, location_t *location,
+                   dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    int rc = dfs_where (dfs, found->path, &found->cluster, &found->there, err);
+    int rc = dfs_where (dfs, location->path, &location->cluster, &location->remote_path,
+                        err);
 
     if (rc == 0) {
-        rc = dfs_stat (dfs, found->path, false, &st, err);
+        rc = dfs_stat (dfs, location->path, false, &st, err);
         dfs_stat_clear (&st);
-        found->copy = mirror_routing_find (trees, NULL, found->path);
+        location->mirror = mirror_routing_find (trees, NULL, location->path);
     }
     return rc < 0 ? rc : 0;
 }
 
-static void show (table_t *table, const found_t *found)
+static void show (table_t *table, const location_t *location)
 {
-    const mirror_record_t *copy = found->copy;
-    char when[64], *path = tool_shown (found->path);
-    char *there = tool_shown (found->there ? found->there : copy ? copy->source : "");
+    const mirror_record_t *mirror = location->mirror;
+    char when[64], *path = tool_shown (location->path);
+    char *remote_path = tool_shown (location->remote_path ? location->remote_path
+                                    : mirror              ? mirror->source
+                                                          : "");
 
     table_add (table, "%s", path);
-    if (found->cluster)
-        table_add (table, "%s:%s", found->cluster, there);
-    else if (copy)
-        table_add (table, "local, in a mirror of %s:%s as of %s", copy->cluster, there,
-                   out_time (copy->time_ns, when, sizeof when));
+    if (location->cluster)
+        table_add (table, "%s:%s", location->cluster, remote_path);
+    else if (mirror)
+        table_add (table, "local, in a mirror of %s:%s as of %s", mirror->cluster,
+                   remote_path, out_time (mirror->time_ns, when, sizeof when));
     else
         table_add (table, "local");
     free (path);
-    free (there);
+    free (remote_path);
 }
 
-static json_t *as_json (const found_t *found)
+static json_t *as_json (const location_t *location)
 {
     json_t *o = json_object ();
     char when[64];
 
-    json_object_set_new (o, "path", out_text (found->path));
-    json_object_set_new (o, "cluster",
-                         found->cluster ? out_text (found->cluster) : json_null ());
-    json_object_set_new (o, "there",
-                         out_text (found->there ? found->there : found->path));
-    if (found->copy) {
-        char *home = NULL;
-        if (asprintf (&home, "%s:%s", found->copy->cluster, found->copy->source) < 0)
+    json_object_set_new (o, "path", out_text (location->path));
+    json_object_set_new (
+        o, "cluster", location->cluster ? out_text (location->cluster) : json_null ());
+    json_object_set_new (
+        o, "there",
+        out_text (location->remote_path ? location->remote_path : location->path));
+    if (location->mirror) {
+        char *primary = NULL;
+        if (asprintf (&primary, "%s:%s", location->mirror->cluster,
+                      location->mirror->source) < 0)
             abort ();
-        json_object_set_new (o, "copy_of", out_text (home));
+        json_object_set_new (o, "copy_of", out_text (primary));
         json_object_set_new (
             o, "as_of",
-            json_string (out_time_json (found->copy->time_ns, when, sizeof when)));
-        free (home);
+            json_string (out_time_json (location->mirror->time_ns, when, sizeof when)));
+        free (primary);
     }
     return o;
 }
@@ -81,19 +90,20 @@ int verb_where (int argc, char **argv)
     tool_operands (argc, 1, INT32_MAX);
     dfs_t *dfs = tool_open ();
     table_t *table = tool_common.json ? NULL : table_new ("ll", stdout);
-    mirror_records_load (dfs, &trees, NULL); /* who may not read them is told less */
+    /* A user who may not read the records gets no information about mirrors. */
+    mirror_records_load (dfs, &trees, NULL);
     for (int i = optind; i < argc; i++) {
-        found_t found = {.path = path_remote (argv[i])};
+        location_t location = {.path = path_remote (argv[i])};
         dfs_error_t err = {0};
-        if (look (dfs, &trees, &found, &err) < 0)
-            tool_worst (&status, tool_fail (found.path, &err));
+        if (locate (dfs, &trees, &location, &err) < 0)
+            tool_worst (&status, tool_fail (location.path, &err));
         else if (table)
-            show (table, &found);
+            show (table, &location);
         else
-            json_array_append_new (array, as_json (&found));
-        free (found.path);
-        free (found.cluster);
-        free (found.there);
+            json_array_append_new (array, as_json (&location));
+        free (location.path);
+        free (location.cluster);
+        free (location.remote_path);
     }
     if (table)
         table_destroy (&table);

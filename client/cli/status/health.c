@@ -36,7 +36,8 @@ int verb_status (int argc, char **argv)
     if (!dfs)
         return tool_fail (NULL, &err);
     node_versions_t programs;
-    node_versions_query (dfs, &programs, &err); /* the rest is worth showing without them */
+    node_versions_query (dfs, &programs,
+                         &err); /* the rest is worth showing without them */
     json_t *stuck = is_led (&status) ? mirror_status_stuck (dfs) : json_array ();
     if (json_array_size (stuck) > 0 && strcmp (status.health, "ok") == 0)
         snprintf (status.health, sizeof status.health, "degraded");

@@ -73,9 +73,9 @@ static void clone_done (const dfs_change_t *change, void *arg)
 static void clone (copy_t *copy, const char *from, const char *to)
 {
     change_batch_add (&copy->clones, &(dfs_change_t){.kind = DFS_CHANGE_CLONE,
-                                              .path = from,
-                                              .other = to,
-                                              .option = copy->no_replace});
+                                                     .path = from,
+                                                     .other = to,
+                                                     .option = copy->no_replace});
 }
 
 static void copy_leaf (copy_t *copy, const char *from, const char *to,
@@ -249,8 +249,9 @@ static void copy_one (copy_t *copy, stat_batch_t *lookups, size_t i, const char 
         copy_leaf (copy, from, to, &st);
     else if (copy->recursive) {
         if (*name && target->into)
-            resume_hint_if_repeated ("cp", &(resume_hint_location_t){copy->source, from},
-                        &(resume_hint_location_t){copy->dfs, target->path});
+            resume_hint_if_repeated (
+                "cp", &(resume_hint_location_t){copy->source, from},
+                &(resume_hint_location_t){copy->dfs, target->path});
         copy_tree (copy, from, to, !target->into || !*name, &st);
     } else {
         tool_error (from, "is a directory; use -r to copy directories");
@@ -264,10 +265,10 @@ static void copy_all (copy_t *copy, char **operands, int n, const target_t *targ
 {
     const char **names = memory_zalloc ((size_t)n * sizeof *names);
     stat_batch_t lookups = {.dfs = copy->source,
-                         .operands = operands,
-                         .paths = memory_zalloc ((size_t)n * sizeof *lookups.paths),
-                         .n = (size_t)n,
-                         .follow = !copy->recursive};
+                            .operands = operands,
+                            .paths = memory_zalloc ((size_t)n * sizeof *lookups.paths),
+                            .n = (size_t)n,
+                            .follow = !copy->recursive};
     for (int i = 0; i < n; i++)
         lookups.paths[i] = path_source (operands[i], &names[i]);
     for (int i = 0; i < n; i++)
@@ -305,7 +306,8 @@ int verb_cp (int argc, char **argv)
     copy.claims.many = n > 1;
     copy.source = tool_open ();
     copy.dfs = tool_common.at ? tool_open_now () : copy.source;
-    copy.clones = (change_batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
+    copy.clones =
+        (change_batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
     if (target_remote (copy.dfs, dest, n > 1, &target, &err) < 0)
         copy.status = tool_fail (dest, &err);
     else

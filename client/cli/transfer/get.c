@@ -84,7 +84,7 @@ static void get_directory (get_batch_t *batch, const char *operand, const char *
 {
     if (*name && target->into)
         resume_hint_if_repeated ("get", &(resume_hint_location_t){batch->dfs, source},
-                    &(resume_hint_location_t){NULL, target->path});
+                                 &(resume_hint_location_t){NULL, target->path});
     else if (*name && !target->exists)
         batch->first_copy = operand;
     get_tree (batch, source, st, dest, !target->into || !*name);

@@ -122,7 +122,7 @@ static void put_directory (put_batch_t *batch, const char *source, const char *n
 {
     if (*name && target->into)
         resume_hint_if_repeated ("put", &(resume_hint_location_t){NULL, source},
-                    &(resume_hint_location_t){batch->dfs, target->path});
+                                 &(resume_hint_location_t){batch->dfs, target->path});
     else if (*name && !target->exists)
         batch->first_copy = source;
     put_tree (batch, source, dest, !target->into || !*name);

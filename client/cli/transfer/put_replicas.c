@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Asks the broker for a variant of the file's current policy. */
 #include "client/cli/transfer/put_replicas.h"
 
 #include <stdio.h>
@@ -30,7 +31,8 @@ static uint32_t current_policy (dfs_t *dfs, const char *path)
     return policy;
 }
 
-/* Finds the policy ID, or else the one called NAME. Returns 1, 0 or a negative code. */
+/* Finds the policy ID, or the policy NAME if ID is 0. Returns 1 if it exists, 0 if it
+ * does not, or a negative code. */
 static int find_policy (dfs_t *dfs, uint32_t id, const char *name, dfs_policy_t *out,
                         dfs_error_t *err)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* put --replicas: chooses the policy of each file, so that only its replica count
- * changes. Main thread. */
+/* Chooses the policy of each file for "put --replicas", so that only the replica count
+ * of the file changes. The function runs on the main thread, and caches its last
+ * result. */
 #ifndef CLIENT_CLI_TRANSFER_PUT_REPLICAS_H
 #define CLIENT_CLI_TRANSFER_PUT_REPLICAS_H
 
@@ -11,8 +12,7 @@ typedef struct put_replicas {
     uint32_t base, variant; /* the last result */
 } put_replicas_t;
 
-/* Returns the policy for a file at PATH. Ends the program with a message if there is
- * none. */
+/* Returns the policy for a file at PATH. Exits with a message on failure. */
 uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path);
 
 #endif

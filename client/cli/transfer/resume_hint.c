@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Recognizes an earlier copy from a sample of the destination's entries. */
 #include "client/cli/transfer/resume_hint.h"
 
 #include <assert.h>
@@ -11,45 +12,46 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 
-#define ENOUGH 16 /* entries tell what a directory is */
+#define SAMPLE_SIZE 16 /* this many matching entries identify a copy */
 
-typedef struct look {
+typedef struct sample {
     const resume_hint_location_t *source;
     size_t same;
     bool other;
-} look_t;
+} sample_t;
 
-static bool has (const resume_hint_location_t *place, const char *name)
+static bool has (const resume_hint_location_t *location, const char *name)
 {
-    char *path = path_join (place->path, name);
+    char *path = path_join (location->path, name);
     struct stat local;
     dfs_stat_t remote = {0};
-    bool there = place->dfs ? dfs_stat (place->dfs, path, false, &remote, NULL) == 0
-                            : lstat (path, &local) == 0;
+    bool exists = location->dfs
+                      ? dfs_stat (location->dfs, path, false, &remote, NULL) == 0
+                      : lstat (path, &local) == 0;
     dfs_stat_clear (&remote);
     free (path);
-    return there;
+    return exists;
 }
 
-/* An entry of the directory; non-zero: no more are needed. */
+/* Checks one entry of the destination. Returns nonzero to stop the listing. */
 static int compare (const char *name, const dfs_stat_t *st, void *arg)
 {
-    look_t *look = arg;
+    sample_t *sample = arg;
     (void)st;
-    if (has (look->source, name))
-        look->same++;
+    if (has (sample->source, name))
+        sample->same++;
     else
-        look->other = true;
-    return look->other || look->same == ENOUGH;
+        sample->other = true;
+    return sample->other || sample->same == SAMPLE_SIZE;
 }
 
-static void compare_local (const char *path, look_t *look)
+static void compare_local (const char *path, sample_t *sample)
 {
     DIR *dir = opendir (path);
     int rc = 0;
     for (struct dirent *e; dir && rc == 0 && (e = readdir (dir));)
         if (strcmp (e->d_name, ".") && strcmp (e->d_name, ".."))
-            rc = compare (e->d_name, NULL, look);
+            rc = compare (e->d_name, NULL, sample);
     if (dir)
         closedir (dir);
 }
@@ -63,13 +65,14 @@ static bool same_name (const char *path, const char *other)
     return same;
 }
 
-/* "put -r SOURCE/. DEST", with "--" where one begins like an option; returns owned. */
-static char *command (const char *verb, const char *source, const char *dest)
+/* Returns a command such as "put -r SOURCE/. DEST", with "--" if a path starts with a
+ * dash. The caller frees the text. */
+static char *format_command (const char *command, const char *source, const char *dest)
 {
     char *content = path_join (source, "."), *line = NULL;
     char *from = tool_quoted (content), *to = tool_quoted (dest);
     const char *end = *content == '-' || *dest == '-' ? "-- " : "";
-    int n = asprintf (&line, "%s -r %s%s %s", verb, end, from, to);
+    int n = asprintf (&line, "%s -r %s%s %s", command, end, from, to);
     assert (n >= 0);
     free (content);
     free (from);
@@ -77,20 +80,20 @@ static char *command (const char *verb, const char *source, const char *dest)
     return line;
 }
 
-void resume_hint_if_repeated (const char *verb, const resume_hint_location_t *source,
-                 const resume_hint_location_t *dir)
+void resume_hint_if_repeated (const char *command, const resume_hint_location_t *source,
+                              const resume_hint_location_t *dir)
 {
     dfs_list_options_t options = {.brief = true};
-    look_t look = {.source = source};
+    sample_t sample = {.source = source};
     if (tool_common.quiet)
         return;
     if (dir->dfs)
-        dfs_list (dir->dfs, dir->path, &options, compare, &look, NULL);
+        dfs_list (dir->dfs, dir->path, &options, compare, &sample, NULL);
     else
-        compare_local (dir->path, &look);
-    if (look.other || (look.same == 0 && !same_name (source->path, dir->path)))
+        compare_local (dir->path, &sample);
+    if (sample.other || (sample.same == 0 && !same_name (source->path, dir->path)))
         return;
-    char *line = command (verb, source->path, dir->path);
+    char *line = format_command (command, source->path, dir->path);
     tool_error (source->path,
                 "copying into a subdirectory of %s, because that directory exists; to "
                 "resume an earlier copy instead, use: %s",
@@ -98,11 +101,11 @@ void resume_hint_if_repeated (const char *verb, const resume_hint_location_t *so
     free (line);
 }
 
-void resume_hint_after_stop (const char *verb, const char *source, const char *dest)
+void resume_hint_after_stop (const char *command, const char *source, const char *dest)
 {
     if (tool_common.quiet)
         return;
-    char *line = command (verb, source, dest);
+    char *line = format_command (command, source, dest);
     tool_error (source, "the copy stopped early; to resume it, use: %s", line);
     free (line);
 }

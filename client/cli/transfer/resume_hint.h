@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A tree that is copied again goes inside its first copy, as with cp(1). Who types a
- * command again that was stopped means to go on, and is told how. Main thread. */
+/* Tells the user how to resume a recursive copy. As with cp(1), repeating the same
+ * command puts the tree inside its first copy, although the user probably wants to
+ * continue that copy. The functions run on the main thread, and only print hints. */
 #ifndef CLIENT_CLI_TRANSFER_RESUME_HINT_H
 #define CLIENT_CLI_TRANSFER_RESUME_HINT_H
 
 #include "client/lib/dfs.h"
 
 typedef struct resume_hint_location {
-    dfs_t *dfs; /* NULL: a local path */
+    dfs_t *dfs; /* NULL if PATH is local */
     const char *path;
 } resume_hint_location_t;
 
-/* Says so when DIR, which is there and takes the tree SOURCE under its name, looks like
- * an earlier copy: it holds nothing but what SOURCE has, or nothing and has its name.
- * VERB is for the command that goes on with that one. */
-void resume_hint_if_repeated (const char *verb, const resume_hint_location_t *source,
-                 const resume_hint_location_t *dir);
-/* The first copy of SOURCE to DEST was stopped: says how to go on. */
-void resume_hint_after_stop (const char *verb, const char *source, const char *dest);
+/* Prints a hint if the existing directory DIR, which is about to receive SOURCE as a
+ * subdirectory, looks like an earlier copy of SOURCE. That is the case if DIR has only
+ * entries that SOURCE has too, or is empty and has the same name. COMMAND is the
+ * command to suggest. */
+void resume_hint_if_repeated (const char *command, const resume_hint_location_t *source,
+                              const resume_hint_location_t *dir);
+/* Prints how to resume the first copy of SOURCE to DEST, which stopped early. */
+void resume_hint_after_stop (const char *command, const char *source, const char *dest);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Overlaps are detected by hashes of the paths. A collision causes only an early
+ * flush. */
 #include "client/cli/util/change_batch.h"
 
 #include <stdlib.h>
@@ -6,7 +8,8 @@
 
 #include "common/memory.h"
 
-/* The next name of *PATH, which goes on behind it; NULL: there is none. */
+/* Returns the next component of *PATH and advances *PATH, or returns NULL at the
+ * end. */
 static const char *next_name (const char **path, size_t *len)
 {
     const char *name = *path + strspn (*path, "/");
@@ -16,31 +19,31 @@ static const char *next_name (const char **path, size_t *len)
     return *len ? name : NULL;
 }
 
-static bool touches (const change_batch_t *self, const char *path)
+static bool overlaps (const change_batch_t *self, const char *path)
 {
     uint64_t id = idset_text (0, "/", 1);
-    bool found = idset_has (&self->names, id);
+    bool found = idset_has (&self->paths, id);
     const char *name;
     size_t len;
 
     while (!found && (name = next_name (&path, &len)) != NULL) {
         id = idset_text (id, name, len);
-        found = idset_has (&self->names, id);
+        found = idset_has (&self->paths, id);
     }
-    return found || idset_has (&self->above, id);
+    return found || idset_has (&self->ancestors, id);
 }
 
-static void note (change_batch_t *self, const char *path)
+static void record_path (change_batch_t *self, const char *path)
 {
     uint64_t id = idset_text (0, "/", 1);
     const char *name;
     size_t len;
 
     while ((name = next_name (&path, &len)) != NULL) {
-        idset_add (&self->above, id);
+        idset_add (&self->ancestors, id);
         id = idset_text (id, name, len);
     }
-    idset_add (&self->names, id);
+    idset_add (&self->paths, id);
 }
 
 static char *copy (const char *text)
@@ -50,27 +53,28 @@ static char *copy (const char *text)
     return text ? memcpy (memory_zalloc (size), text, size) : NULL;
 }
 
-void change_batch_flush_overlap (change_batch_t *self, const char *path, const char *other)
+void change_batch_flush_overlap (change_batch_t *self, const char *path,
+                                 const char *other)
 {
-    if (self->n > 0 && (touches (self, path) || (other && touches (self, other))))
+    if (self->n > 0 && (overlaps (self, path) || (other && overlaps (self, other))))
         change_batch_flush (self);
 }
 
 void change_batch_add (change_batch_t *self, const dfs_change_t *change)
 {
-    /* Only a symlink's target is no name here. */
+    /* OTHER is a path in the cluster, unless it is the target of a symlink. */
     const char *other = change->kind == DFS_CHANGE_SYMLINK ? NULL : change->other;
 
     change_batch_flush_overlap (self, change->path, other);
     if (!self->changes)
         self->changes = memory_zalloc (CHANGE_BATCH_MAX * sizeof *self->changes);
-    dfs_change_t *own = &self->changes[self->n++];
-    *own = *change;
-    own->path = copy (change->path);
-    own->other = copy (change->other);
-    note (self, change->path);
+    dfs_change_t *queued = &self->changes[self->n++];
+    *queued = *change;
+    queued->path = copy (change->path);
+    queued->other = copy (change->other);
+    record_path (self, change->path);
     if (other)
-        note (self, other);
+        record_path (self, other);
     if (self->n == CHANGE_BATCH_MAX)
         change_batch_flush (self);
 }
@@ -82,8 +86,8 @@ void change_batch_flush (change_batch_t *self)
     if (n == 0)
         return;
     self->n = 0;
-    idset_clear (&self->names);
-    idset_clear (&self->above);
+    idset_clear (&self->paths);
+    idset_clear (&self->ancestors);
     dfs_change_many (self->dfs, self->changes, n, NULL);
     for (size_t i = 0; i < n; i++) {
         const dfs_change_t *change = &self->changes[i];

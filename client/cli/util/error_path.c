@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Finds the path at fault with further lookups after the failure. */
 #include "client/cli/util/error_path.h"
 
 #include <assert.h>
@@ -13,7 +14,7 @@ bool error_path_is_target (int code)
     return code == DFS_EEXIST || code == DFS_ENOTEMPTY || code == DFS_EISDIR;
 }
 
-static bool is_there (dfs_t *dfs, const char *path)
+static bool path_exists (dfs_t *dfs, const char *path)
 {
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, NULL);
@@ -21,29 +22,29 @@ static bool is_there (dfs_t *dfs, const char *path)
     return rc == 0;
 }
 
-/* Local when DFS is NULL. */
-static bool is_directory (dfs_t *dfs, const char *path, bool *there)
+/* PATH is a local path if DFS is NULL. */
+static bool is_directory (dfs_t *dfs, const char *path, bool *exists)
 {
     struct stat local;
     dfs_stat_t st = {0};
-    *there =
+    *exists =
         dfs ? dfs_stat (dfs, path, true, &st, NULL) == 0 : stat (path, &local) == 0;
     bool directory =
-        *there && (dfs ? st.type == DFS_DIRECTORY : S_ISDIR (local.st_mode));
+        *exists && (dfs ? st.type == DFS_DIRECTORY : S_ISDIR (local.st_mode));
     dfs_stat_clear (&st);
     return directory;
 }
 
-/* Cuts PATH behind the first directory above its last part that is none, and says why
- * in ERR; false: they are all there. */
-static bool find_break (dfs_t *dfs, char *path, dfs_error_t *err)
+/* Truncates PATH to its first ancestor that is missing or is not a directory, and sets
+ * ERR accordingly. Returns false if all ancestors are directories. */
+static bool find_bad_ancestor (dfs_t *dfs, char *path, dfs_error_t *err)
 {
     for (char *end = path; (end = strchr (end + 1, '/'));) {
-        bool there;
+        bool exists;
         *end = 0;
-        if (!is_directory (dfs, path, &there)) {
-            fail (err, there ? DFS_ENOTDIR : DFS_ENOENT, "%s",
-                  there ? "not a directory" : "no such directory");
+        if (!is_directory (dfs, path, &exists)) {
+            fail (err, exists ? DFS_ENOTDIR : DFS_ENOENT, "%s",
+                  exists ? "not a directory" : "no such directory");
             return true;
         }
         *end = '/';
@@ -51,7 +52,8 @@ static bool find_break (dfs_t *dfs, char *path, dfs_error_t *err)
     return false;
 }
 
-int error_path_report (dfs_t *dfs, const char *from, const char *to, const dfs_error_t *err)
+int error_path_report (dfs_t *dfs, const char *from, const char *to,
+                       const dfs_error_t *err)
 {
     dfs_error_t why = {.code = err->code};
     if (error_path_is_target (err->code))
@@ -59,11 +61,11 @@ int error_path_report (dfs_t *dfs, const char *from, const char *to, const dfs_e
     if (err->code == DFS_EQUOTA)
         return tool_fail (to, err);
     if ((err->code != DFS_ENOENT && err->code != DFS_ENOTDIR) ||
-        (from && !is_there (dfs, from)))
+        (from && !path_exists (dfs, from)))
         return tool_fail (from ? from : to, err);
     char *path = strdup (to);
     assert (path);
-    if (find_break (dfs, path, &why) || (from && err->code == DFS_ENOTDIR))
+    if (find_bad_ancestor (dfs, path, &why) || (from && err->code == DFS_ENOTDIR))
         tool_fail (path, &why);
     else
         tool_fail (from ? from : to, err);

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which of the paths of a failed operation stands in the way: that is the one to name.
- * Main thread. */
+/* Determines which path caused an operation to fail, so that the error message names
+ * that path. The functions run on the main thread and only read. */
 #ifndef CLIENT_CLI_UTIL_ERROR_PATH_H
 #define CLIENT_CLI_UTIL_ERROR_PATH_H
 
 #include "client/lib/dfs.h"
 
-/* CODE is about what is at the new name of something, not about the thing itself. */
+/* Returns whether CODE concerns an entry that exists at the destination, and not the
+ * source. */
 bool error_path_is_target (int code);
-/* As tool_fail, for what should have come from FROM (NULL: it is new) to TO: names
- * FROM, TO, or what is missing or no directory above TO. DFS NULL: TO is local, FROM
- * NULL. */
+/* Works like tool_fail for a copy or move from FROM to TO. FROM is NULL for a new
+ * entry. The message names FROM, TO, or the ancestor of TO that is missing or is not a
+ * directory. If DFS is NULL, TO is a local path and FROM must be NULL. */
 int error_path_report (dfs_t *dfs, const char *from, const char *to,
-                   const dfs_error_t *err);
+                       const dfs_error_t *err);
 
 #endif

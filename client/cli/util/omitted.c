@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Wraps the callback of a listing to detect the directories that the broker denied. */
 #include "client/cli/util/omitted.h"
 
 #include <stdlib.h>

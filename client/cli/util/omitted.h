@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Recursive commands name the directories that they may not read. Main thread. */
+/* Reports the directories that a recursive command omits because the user may not read
+ * them. Every omission makes the command's exit status nonzero. The functions run on
+ * the main thread. */
 #ifndef CLIENT_CLI_UTIL_OMITTED_H
 #define CLIENT_CLI_UTIL_OMITTED_H
 

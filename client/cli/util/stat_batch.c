@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Caches the results of one dfs_stat_many call at a time. */
 #include "client/cli/util/stat_batch.h"
 
 #include <stdlib.h>
@@ -6,7 +7,7 @@
 #include "client/tool/paths.h"
 #include "common/memory.h"
 
-#define MANY 1024
+#define BATCH_SIZE 1024
 
 void stat_batch_clear (stat_batch_t *self)
 {
@@ -19,10 +20,10 @@ void stat_batch_clear (stat_batch_t *self)
     self->first = self->end = 0;
 }
 
-/* Those from I on. */
-static void ask (stat_batch_t *self, size_t i)
+/* Fetches the batch that starts at operand I. */
+static void fetch (stat_batch_t *self, size_t i)
 {
-    size_t n = self->n - i < MANY ? self->n - i : MANY;
+    size_t n = self->n - i < BATCH_SIZE ? self->n - i : BATCH_SIZE;
     stat_batch_clear (self);
     self->st = memory_zalloc (n * sizeof *self->st);
     self->codes = memory_zalloc (n * sizeof *self->codes);
@@ -36,13 +37,14 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
 {
     bool directory = path_means_directory (self->operands[i]);
     if (i >= self->end && self->n - i > 1)
-        ask (self, i);
+        fetch (self, i);
     if (!directory && i < self->end && self->codes[i - self->first] == 0) {
         *st = self->st[i - self->first];
         self->st[i - self->first].target = NULL;
         return 0;
     }
-    /* Alone: it is another question, or the reason is wanted. */
+    /* A trailing slash requires a different lookup, and a failure requires an error
+     * text, so these operands are looked up individually. */
     int rc = path_check (self->dfs, self->operands[i], self->paths[i], true, err);
     return rc < 0 ? rc
                   : dfs_stat (self->dfs, self->paths[i], self->follow || directory, st,

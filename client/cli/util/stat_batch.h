@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the operands of a command are in the cluster: asked for many at a time, given
- * one after another. Main thread. */
+/* Looks up the operands of a command in batches, and returns the results one at a time.
+ * The main thread owns a batch, and must request each result once, in ascending
+ * order. */
 #ifndef CLIENT_CLI_UTIL_STAT_BATCH_H
 #define CLIENT_CLI_UTIL_STAT_BATCH_H
 
 #include "client/lib/dfs.h"
 
-typedef struct lookups {
+typedef struct stat_batch {
     dfs_t *dfs;
-    char **operands; /* as typed; borrowed, as the next */
-    char **paths;    /* of them in the cluster */
+    char **operands; /* as typed by the user; borrowed */
+    char **paths;    /* the operands as paths in the cluster; borrowed */
     size_t n;
-    bool follow;       /* symlinks at the end; always where an operand ends in '/' */
-    size_t first, end; /* of those that are here, by number */
+    bool follow;       /* follow a final symlink; a trailing '/' always does */
+    size_t first, end; /* range of the operands whose results are cached */
     dfs_stat_t *st;
     int *codes;
 } stat_batch_t;
 
-/* Number I, each once, in rising order; ST is then the caller's. DFS_ENOTDIR: it means
- * a directory and is none. */
+/* Stores the attributes of operand I in *ST, which the caller then owns. Returns
+ * DFS_ENOTDIR if the operand ends in a slash but is not a directory. */
 int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err);
 void stat_batch_clear (stat_batch_t *self);
 
