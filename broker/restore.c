@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Loads a backup into a temporary directory by writing its copy of the namespace and
+ * applying its log entries. A restore then renames the result into place. */
 #include "broker/restore.h"
 
 #include <errno.h>
@@ -19,15 +21,16 @@
 #include "common/log.h"
 #include "common/units.h"
 
-/* What workers took in since the backup is older than all that comes. */
+/* A restore advances the log index by this much. Replicas that workers stored after the
+ * backup are thus older than every new entry. */
 #define INDEX_JUMP   (1ULL << 40)
 #define RESULT_ARENA (8 * 1024 * 1024)
-#define COMMIT_EVERY 4096 /* entries */
+#define COMMIT_EVERY 4096 /* log entries per commit */
 
 typedef struct load {
     const char *dir;
-    char data[PATH_MAX + 32]; /* of its namespace */
-    int fd;                   /* open while the state comes */
+    char data[PATH_MAX + 32]; /* the path of the namespace's data file */
+    int fd;                   /* open while that file is being written */
     uint64_t written;
     backup_head_t head;
     namespace_t *ns;
@@ -120,7 +123,8 @@ static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err
                                                : DFS_OK;
 }
 
-/* Makes DIR/namespace of FILE, open as FD; LOAD->ns is open then. */
+/* Builds DIR/namespace from the backup FILE, which is open as FD. On success, LOAD->ns
+ * is open. */
 static int load_backup (load_t *load, int fd, const char *file, const char *dir,
                         restore_result_t *out, dfs_error_t *err)
 {
@@ -199,7 +203,9 @@ int restore_check (const char *file, restore_result_t *out, dfs_error_t *err)
 
 /* --- restore --- */
 
-/* One that was cut short leaves a log without names; anything else is in use. */
+/* Clears DIR and creates the temporary directory PART. An interrupted restore leaves a
+ * journal without a namespace, which may be removed. Any other content may be in use,
+ * and is an error. */
 static int prepare_directory (const char *dir, const char *part, dfs_error_t *err)
 {
     char path[PATH_MAX + 32];
@@ -230,7 +236,8 @@ static int prepare_directory (const char *dir, const char *part, dfs_error_t *er
     return rc < 0 ? rc : io_mkdir (part, 0700, err);
 }
 
-/* The names come last: with them it is done. */
+/* Moves the journal and then the namespace from PART to DIR. The arrival of the
+ * namespace completes the restore. */
 static int put_in_place (const char *dir, const char *part, dfs_error_t *err)
 {
     static const char *const names[] = {"journal", "namespace"};
@@ -249,12 +256,13 @@ static int put_in_place (const char *dir, const char *part, dfs_error_t *err)
     return rc < 0 ? rc : remove_tree (part, err);
 }
 
-/* Workers refuse orders of an incarnation that is lower than one they know. Seconds
- * rise from restore to restore, also of one backup. */
+/* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
+ * from an older incarnation than one that they have seen. The number is the wall time
+ * in seconds, so it rises even when the same backup is restored twice. */
 static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *index,
                   dfs_error_t *err)
 {
-    /* The text is stored in the metadata: see namespace/reword.h. */
+    /* The text is stored in the metadata: see namespace/db/reword.h. */
     static char why[] = "names were restored from a backup: newer chunks have none";
     uint32_t incarnation = (uint32_t)(clock_wall () / SEC), before;
     uint64_t id = get_le64 (mark->disk_id) & INT64_MAX;
@@ -293,7 +301,7 @@ int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
     unload (&load);
     if (rc == DFS_OK)
         rc = put_in_place (dir, part, err);
-    else /* what there is of it may be what fills the disk */
+    else /* The partial restore may be the reason why the disk is full. */
         remove_tree (part, &ignored);
     if (rc == DFS_OK)
         log_info ("restored", "index=%llu from=%llu files=%llu",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Backups of the namespace, read by a broker that does not run (msgs/backup/backup.h).
- */
+/* Checks and restores metadata backups (msgs/backup.h). The functions run on the
+ * calling thread, in a broker that is not serving. A restore never overwrites existing
+ * metadata. */
 #ifndef BROKER_RESTORE_H
 #define BROKER_RESTORE_H
 
@@ -10,19 +11,21 @@
 
 typedef struct restore_result {
     uint8_t cluster_id[16];
-    uint64_t index; /* up to which the backup has everything */
+    uint64_t index; /* the backup is complete up to this log index */
     uint64_t time_ns;
-    uint64_t entries; /* behind its state */
-    uint64_t cut;     /* bytes at its end that a crash has left, and do not count */
+    uint64_t entries; /* log entries after the copy of the namespace */
+    uint64_t cut;     /* ignored bytes at the end, left by a crash */
     namespace_totals_t totals;
 } restore_result_t;
 
-/* Applies the backup FILE in an empty directory beside it, compares the state with what
- * its log says, and looks at every record; prints each fault. DFS_EDAMAGED. */
+/* Loads the backup FILE into a temporary directory next to it, compares the namespace
+ * with the hashes in its log entries, and checks every record. Prints each fault, and
+ * returns DFS_EDAMAGED if the backup is damaged or inconsistent. */
 int restore_check (const char *file, restore_result_t *out, dfs_error_t *err);
-/* Makes the data directory DIR, whose MARK says that it is this cluster's and which
- * holds nothing else, go on from the backup FILE, open as FD, in a log of its own. Cut
- * short, it is begun anew. */
+/* Restores the backup FILE, which is open as FD, into the data directory DIR, and
+ * starts a new metadata log there. DIR must hold nothing but its disk label MARK, which
+ * must belong to the same cluster as the backup. An interrupted restore can be
+ * repeated. */
 int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
                   restore_result_t *out, dfs_error_t *err);
 

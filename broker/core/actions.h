@@ -1,34 +1,35 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the core wants done, in order. Pointers in an action point into its actions_t
- * and are valid until actions_reset. One thread. */
+/* The output of the core: an ordered list of actions for the reactor to carry out.
+ * Pointers in an action refer to memory of its actions_t, and are valid until
+ * actions_reset. Only one thread at a time may use a list. */
 #ifndef BROKER_CORE_ACTIONS_H
 #define BROKER_CORE_ACTIONS_H
 
 #include "broker/core/types.h"
 
 enum action_type {
-    /* to workers */
-    ACTION_WELCOME = 1,  /* welcome: answer the hello on that connection */
+    /* Actions for workers. Each comment starts with the member of action_t's union. */
+    ACTION_WELCOME = 1,  /* welcome: reply to the hello on that connection */
     ACTION_CHANGES_ACK,  /* ack */
     ACTION_REPLICATE,    /* replicate */
     ACTION_VERIFY_ORDER, /* verify_order */
-    ACTION_DROP_ORDER,   /* drop_order: answered by EVENT_ORDER_RESULT, key by key */
+    ACTION_DROP_ORDER,   /* drop_order: yields EVENT_ORDER_RESULT for each key */
     ACTION_SEND_ORDER,   /* send */
     ACTION_CANCEL_ORDER, /* cancel */
-    ACTION_YIELD_ORDER,  /* yield: give back pieces that wait -> EVENT_YIELDED */
-    ACTION_DIRECTORY,    /* directory: whole, to every worker */
-    ACTION_PROBE,        /* probe: connect to its ingest, answer EVENT_PROBE_RESULT */
-    ACTION_CLOSE,        /* close: this connection was replaced or may not stay */
-    /* to all */
+    ACTION_YIELD_ORDER,  /* yield: return queued pieces in EVENT_YIELDED */
+    ACTION_DIRECTORY,    /* directory: send the full list to every worker */
+    ACTION_PROBE,        /* probe: test the ingest port; EVENT_PROBE_RESULT */
+    ACTION_CLOSE,        /* close: the connection is replaced or rejected */
+    /* Actions for all subscribers. */
     ACTION_ANNOUNCE, /* announce: publish now */
-    /* to clients */
-    ACTION_PLACED,       /* placed: answer, or a further part of it */
+    /* Actions for clients. */
+    ACTION_PLACED,       /* placed: the reply, or one more part of it */
     ACTION_DURABLE,      /* durable */
-    ACTION_FETCHING,     /* fetching: answer */
-    ACTION_VERIFY_REPLY, /* verify_reply: answer */
-    /* to the reactor itself */
-    ACTION_PROPOSE, /* propose: an entry of the broker's own -> EVENT_PROPOSED */
-    ACTION_LOG,     /* log: a line for the log */
+    ACTION_FETCHING,     /* fetching: the reply to a Fetch */
+    ACTION_VERIFY_REPLY, /* verify_reply: the reply to a Verify */
+    /* Actions for the reactor itself. */
+    ACTION_PROPOSE, /* propose: append a log entry; yields EVENT_PROPOSED */
+    ACTION_LOG,     /* log: write a log message */
 };
 
 typedef struct action_welcome {
@@ -44,7 +45,7 @@ typedef struct action_ack {
     core_mark_t mark;
 } action_ack_t;
 
-/* Where a worker is to be found. */
+/* The address and state of a worker. */
 typedef struct core_address {
     core_member_t member;
     int state; /* enum worker_state */
@@ -53,7 +54,7 @@ typedef struct core_address {
 typedef struct action_replicate {
     uint64_t order;
     uint32_t worker; /* the source */
-    grant_t grant;   /* key_id is the reactor's to set before it is sealed */
+    grant_t grant;   /* the reactor sets key_id before it signs the grant */
     const core_address_t *target;
 } action_replicate_t;
 
@@ -74,7 +75,7 @@ typedef struct action_drop_order {
 
 enum core_proposal {
     PROPOSE_CONDEMN, /* key, length */
-    PROPOSE_DROP, /* key, worker, limit; all with the same `trim`, a trim with keep */
+    PROPOSE_DROP, /* key, worker, limit; keep if `trim`, which is equal in all rows */
     PROPOSE_DROPPED, /* key, worker, limit */
     PROPOSE_FORGET,  /* key */
     PROPOSE_HOLD,    /* why */
@@ -99,7 +100,7 @@ typedef struct action_send {
 typedef struct action_cancel {
     uint32_t worker;
     uint64_t session;
-    const uint64_t *pieces; /* n = 0: all, the session is gone */
+    const uint64_t *pieces; /* n = 0: all pieces, because the session has ended */
     size_t n;
 } action_cancel_t;
 
@@ -130,18 +131,18 @@ typedef struct action_close {
 typedef struct action_announce {
     uint64_t number;
     uint64_t directory_version;
-    const uint32_t *lost; /* workers that are dead */
+    const uint32_t *lost; /* the IDs of the dead workers */
     size_t n_lost;
 } action_announce_t;
 
 typedef struct core_placed {
     copykey_t key;
-    uint64_t index; /* log index of the answer */
+    uint64_t index; /* the log index at the time of the reply */
     bool have;
-    int code;        /* < 0: neither have nor send */
-    grant_t grant;   /* send: n_targets > 0; key_id is the reactor's to set */
-    uint64_t credit; /* bytes that may be unacknowledged; 0: all of it */
-    uint32_t copies; /* that a Durable will promise */
+    int code;        /* < 0: an error; the item has no `have` and no grant */
+    grant_t grant;   /* valid if n_targets > 0; the reactor sets key_id */
+    uint64_t credit; /* bytes that may be unacknowledged; 0: the entire chunk */
+    uint32_t copies; /* replicas that the Durable message will promise */
 } core_placed_t;
 
 typedef struct action_placed {
@@ -150,7 +151,7 @@ typedef struct action_placed {
     uint64_t upload;
     const core_placed_t *items;
     size_t n;
-    const core_address_t *workers; /* each target named in items */
+    const core_address_t *workers; /* every target that ITEMS names */
     size_t n_workers;
     bool last; /* no further part follows */
 } action_placed_t;
@@ -159,7 +160,7 @@ typedef struct core_durable {
     uint64_t upload;
     copykey_t key;
     uint32_t copies;
-    int code; /* < 0: must be placed again */
+    int code; /* < 0: the client must place the chunk again */
 } core_durable_t;
 
 typedef struct action_durable {
@@ -170,14 +171,14 @@ typedef struct action_durable {
 
 typedef struct core_fetching {
     uint64_t piece;
-    uint32_t worker; /* 0: none, see code */
+    uint32_t worker; /* 0: no worker, and CODE says why */
     int code;
 } core_fetching_t;
 
 typedef struct action_fetching {
     uint64_t session;
-    uint64_t seq; /* 0: not asked for, others send these pieces now */
-    int code;     /* of the whole request */
+    uint64_t seq; /* 0: an unsolicited notice that these pieces were rerouted */
+    int code;     /* the result of the entire request */
     const core_fetching_t *pieces;
     size_t n;
 } action_fetching_t;
@@ -193,7 +194,7 @@ typedef struct action_verify_reply {
 
 typedef struct action_log {
     int level;         /* enum log_level */
-    const char *event; /* static */
+    const char *event; /* a static string */
     const char *text;  /* key=value … */
 } action_log_t;
 
@@ -225,14 +226,15 @@ typedef struct actions actions_t;
 
 actions_t *actions_new (void);
 void actions_destroy (actions_t **self_p);
-/* In order; pointers are valid until actions_reset. */
+/* Iterate over the actions in order. Pointers are valid until actions_reset. */
 size_t actions_count (const actions_t *self);
 const action_t *actions_at (const actions_t *self, size_t i);
-/* Forgets all; memory is kept for the next steps. */
+/* Removes all actions, but keeps the memory for later steps. */
 void actions_reset (actions_t *self);
 
-/* For the core: a zeroed action of TYPE at the end (valid until the next one is added),
- * and memory that lives as long as the actions. */
+/* These functions are for the core. actions_add appends a zeroed action of TYPE, and
+ * its result is valid until the next call. The other two return memory that lives as
+ * long as the actions. */
 action_t *actions_add (actions_t *self, enum action_type type);
 void *actions_alloc (actions_t *self, size_t size);
 void *actions_dup (actions_t *self, const void *data, size_t size);

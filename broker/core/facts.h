@@ -1,40 +1,46 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the namespace and the table of locations know. The core runs beside them and
- * asks in the middle of a step; an answer holds until the step ends. The table of
- * locations is the core's to change. Whoever makes a core says who answers. */
+/* The interface through which the core queries the namespace and the location table.
+ * The creator of a core supplies the implementation. The core calls it synchronously
+ * during a step, on the storage thread, and a result stays true until the step ends.
+ * The core also updates the location table through this interface. */
 #ifndef BROKER_CORE_FACTS_H
 #define BROKER_CORE_FACTS_H
 
 #include "broker/core/event.h"
 
 typedef struct event_extent {
-    int code; /* DFS_OK; DFS_ESTALE (version gone), DFS_EINVAL (no such extent, or
-                 offset and length beyond the chunk): echoed for the piece */
+    /* The result that is passed on for the piece: DFS_OK; DFS_ESTALE if the version no
+     * longer exists; or DFS_EINVAL if there is no such extent or the range exceeds the
+     * chunk. */
+    int code;
     core_chunk_t chunk;
 } event_extent_t;
 
 typedef struct core_facts {
     void *arg;
-    /* Records and copies of KEY. DFS_OK, or why they cannot be told. */
+    /* Looks up the record and the replicas of KEY. Returns DFS_OK or an error. */
     int (*chunk) (void *arg, const copykey_t *key, core_chunk_t *out);
-    /* The chunks that N pieces of files are in; each has its own code. */
+    /* Looks up the chunks that hold N pieces of files. Each result has its own code. */
     void (*extents) (void *arg, const event_piece_t *pieces, size_t n,
                      event_extent_t *out);
-    /* Rows of LIST (of WORKER) in order behind AFTER (NULL: from the start). Their
-     * number, at most MAX, or why not. */
+    /* Reads up to MAX rows of LIST in order, starting after AFTER, or at the beginning
+     * if that is NULL. WORKER applies to LIST_COPIES. Returns the number of rows or an
+     * error. */
     int (*rows) (void *arg, enum chunk_list list, uint32_t worker,
                  const reclaim_row_t *after, reclaim_row_t *out, size_t max);
-    /* An entry holds reclaim; *INDEX is that of the last one that did or ended it. */
+    /* Returns whether a log entry has suspended reclaim. *INDEX is the index of the
+     * last entry that suspended or resumed it. */
     bool (*held) (void *arg, uint64_t *index);
-    /* Bytes of the copies that are known on WORKER. */
+    /* Returns the total size of the known replicas on WORKER. */
     uint64_t (*bytes) (void *arg, uint32_t worker);
-    /* The N stores are all that WORKER has: what it had in others, or in another
-     * incarnation, is gone. MARKS gets how far each is known (seq 0: not at all).
-     * DFS_OK, or why that cannot be told. */
+    /* Declares that WORKER has exactly these N stores, and removes its replicas in
+     * other stores or other incarnations. MARKS receives the applied sequence number of
+     * each store, which is 0 for an unknown store. Returns DFS_OK or an error. */
     int (*keep) (void *arg, uint32_t worker, const core_store_t *stores, size_t n,
                  core_mark_t *marks);
-    /* DFS_OK; DFS_ESTALE: a gap, nothing changed; others: disk trouble. *MARK is that
-     * of the store then (0: a listing is not complete). */
+    /* Applies REPORT to the location table. Returns DFS_OK, DFS_ESTALE for a gap in the
+     * sequence (nothing changes), or a disk error. *MARK receives the store's applied
+     * sequence number, which is 0 while an inventory is incomplete. */
     int (*apply) (void *arg, const event_changes_t *report, uint64_t *mark);
 } core_facts_t;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What happened in a step. Calls go down, news goes up: a module leaves a note for
- * those above it, and core.c hands the notes out when the event has been dealt with. */
+/* Internal events, by which a module of the core notifies the modules above it. Calls
+ * only go down the layers, so a module queues an event instead, and core.c delivers it
+ * later in the same step, on the storage thread. */
 #ifndef BROKER_CORE_INTERNAL_EVENT_H
 #define BROKER_CORE_INTERNAL_EVENT_H
 
@@ -9,18 +10,19 @@
 struct worker;
 
 enum internal_event_kind {
-    INTERNAL_CHANGE, /* WORKER reported a CHANGE of KEY, and the tables know it */
-    INTERNAL_CHUNK,  /* the copies of KEY count otherwise now */
-    INTERNAL_STUCK,  /* no further copy of KEY can be made for now */
-    INTERNAL_WORKER, /* WORKER was in state BEFORE, or has begun to take chunks, or
-                    ceased to,  or is synced */
+    INTERNAL_CHANGE, /* WORKER reported a CHANGE of KEY, which is now applied */
+    INTERNAL_CHUNK,  /* the replicas of KEY must be counted again */
+    INTERNAL_STUCK,  /* no further replica of KEY can be created for now */
+    /* WORKER left the state BEFORE, gained or lost its eligibility for new chunks, or
+     * became synced. */
+    INTERNAL_WORKER,
 };
 
 typedef struct internal_event {
     enum internal_event_kind kind;
     copykey_t key;
     int change;            /* enum core_change_kind */
-    bool synced;           /* WORKER was synced before: this is the present */
+    bool synced;           /* WORKER was already synced, so the change is current */
     struct worker *worker; /* valid until the step ends */
     int before;
 } internal_event_t;

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Keeps one queue of rows for each pair of entry kind and callback. */
 #include "broker/core/proposals.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* What one module wants of one kind. */
+/* The rows of one entry kind that one caller has queued. */
 typedef struct proposal_queue {
     enum core_proposal what;
     proposals_done_f *done;
-    bool wanted;    /* another entry */
-    uint64_t token; /* of the one under way; 0: none is */
-    size_t sent;    /* rows that it has, the first ones */
+    bool wanted;    /* another entry must be proposed */
+    uint64_t token; /* identifies the entry in flight; 0: none */
+    size_t sent;    /* the number of leading ROWS in that entry */
     core_reclaim_t *rows;
     size_t n, cap;
     char why[150];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What events, facts and actions of the core are made of: plain structs without
- * protobuf, sockets or clocks. Times are nanoseconds; worker ids are member ids of the
- * log (> 0). */
+/* The data types that the core's events, table queries and actions share. They are
+ * plain structs that do not depend on protobuf, sockets or clocks, so any thread may
+ * use them. Times are in nanoseconds. A worker ID is the member ID from the metadata
+ * log, and is greater than 0. */
 #ifndef BROKER_CORE_TYPES_H
 #define BROKER_CORE_TYPES_H
 
@@ -19,27 +20,27 @@
 #define CORE_HOST_MAX      256 /* advertised host, with its NUL */
 #define CORE_LOCATION_MAX  256 /* "dc1/rack1/host1", with its NUL */
 #define CORE_TROUBLE_MAX   208
-#define CORE_STORES        16 /* disks of one worker */
-#define CORE_METRICS       32 /* of one heartbeat */
-#define CORE_REPLICAS      32 /* copies of one chunk that are looked at */
+#define CORE_STORES        16 /* disks per worker */
+#define CORE_METRICS       32 /* metrics per heartbeat */
+#define CORE_REPLICAS      32 /* replicas of one chunk that the core considers */
 #define CORE_PLACE_ITEMS   256
 #define CORE_FETCH_PIECES  256
 #define CORE_COMMIT_KEYS   512
 #define CORE_VERIFY_KEYS   64
-#define CORE_RECLAIM_ROWS  512   /* of one proposal */
-#define CORE_DROP_ITEMS    256   /* of one order */
-#define CORE_DOMAIN_LEVELS 8     /* components of a location that are looked at */
-#define CORE_AVOID         16    /* workers an item asks to avoid; more are ignored */
-#define CORE_REQUESTS      16384 /* Place, and Verify, at once */
+#define CORE_RECLAIM_ROWS  512   /* rows per proposal */
+#define CORE_DROP_ITEMS    256   /* items per drop order */
+#define CORE_DOMAIN_LEVELS 8     /* significant components of a location */
+#define CORE_AVOID         16    /* workers to avoid per item; more are ignored */
+#define CORE_REQUESTS      16384 /* limit on pending Place, and Verify, requests */
 
 typedef struct core_member {
     uint32_t id;
     char name[CORE_NAME_MAX];
     char host[CORE_HOST_MAX];
     char location[CORE_LOCATION_MAX];
-    uint32_t port;        /* ingest */
-    uint32_t sealed_port; /* ingest for sealed frames; 0: none is known */
-    uint32_t cipher;      /* its best for them */
+    uint32_t port;        /* the ingest port */
+    uint32_t sealed_port; /* the ingest port for encrypted frames; 0: unknown */
+    uint32_t cipher;      /* the worker's best cipher for those frames */
     uint8_t key[32];
     bool removed;
     bool draining;
@@ -60,15 +61,15 @@ typedef struct core_store {
     uint64_t chunks;
 } core_store_t;
 
-/* How far locations are applied. */
+/* The sequence number up to which the location table has applied a store's changes. */
 typedef struct core_mark {
     uint8_t id[16];
     uint64_t incarnation;
     uint64_t seq;
-    uint64_t pages; /* of a listing: so many may be sent; 0: not said */
+    uint64_t pages; /* inventory pages that the worker may send; 0: not specified */
 } core_mark_t;
 
-/* KIND has the numbers of LocationKind in control.proto. */
+/* The values match LocationKind in control.proto. */
 enum core_change_kind {
     CHANGE_STORED = 1,
     CHANGE_GONE = 2,
@@ -84,47 +85,47 @@ typedef struct core_change {
     uint64_t upload;
 } core_change_t;
 
-/* One copy as the location table knows it. */
+/* One replica in the location table. */
 typedef struct core_replica {
     uint32_t worker;
     uint64_t birth;
     bool damaged;
 } core_replica_t;
 
-/* A chunk as namespace and locations know it. */
+/* The state of a chunk according to the namespace and the location table. */
 typedef struct core_chunk {
     copykey_t key;
-    uint64_t refs; /* 0: no record */
-    uint64_t
-        length; /* of the copies; as the record says when there are none; 0 unknown */
-    uint32_t replicas;  /* strictest policy that refers to it; 0 when there is none */
-    uint64_t condemned; /* log index, 0: not */
-    bool recorded;      /* the namespace has a record of it */
+    uint64_t refs;      /* 0: no record */
+    uint64_t length;    /* of the replicas, else from the record; 0: unknown */
+    uint32_t replicas;  /* required by the strictest referring policy; 0: none */
+    uint64_t condemned; /* log index of the mark for deletion; 0: not marked */
+    bool recorded;      /* the namespace has a record of the chunk */
     uint32_t n_copies;
-    uint32_t n_dropped; /* behind those: they count as gone, and their workers have not
-                           confirmed it */
+    /* The number of further entries in COPIES, after the first N_COPIES. These replicas
+     * count as deleted, but their workers have not confirmed the deletion. */
+    uint32_t n_dropped;
     core_replica_t copies[CORE_REPLICAS];
 } core_chunk_t;
 
-/* An item of an entry that the core wants, or of an order to drop. */
+/* One row of a proposed log entry or of a drop order. */
 typedef struct core_reclaim {
     copykey_t key;
-    uint64_t length; /* condemning what has no record */
+    uint64_t length; /* needed to mark a chunk that has no record */
     uint32_t worker;
-    uint64_t limit; /* births before that */
-    bool trim;      /* other copies are enough; else the chunk is condemned */
+    uint64_t limit; /* applies only to replicas born before this log index */
+    bool trim;      /* a surplus replica; else the chunk is marked for deletion */
     uint32_t n_keep;
-    uint32_t keep[CORE_REPLICAS]; /* a trim counts on these */
+    uint32_t keep[CORE_REPLICAS]; /* the workers whose replicas a trim relies on */
 } core_reclaim_t;
 
 typedef struct core_verified {
     copykey_t key;
-    int code; /* DFS_OK, DFS_ENOENT, DFS_EDAMAGED, DFS_EIO, DFS_ETIMEOUT, DFS_EUNAVAIL
-               */
-    uint32_t worker; /* in actions; ignored in events */
+    /* DFS_OK, DFS_ENOENT, DFS_EDAMAGED, DFS_EIO, DFS_ETIMEOUT or DFS_EUNAVAIL. */
+    int code;
+    uint32_t worker; /* set in actions; ignored in events */
     uint64_t bytes;
-    uint64_t verified_at; /* the worker's wall clock, 0 never or not known */
-    uint32_t wanted;      /* of the core: copies that the chunk shall have */
+    uint64_t verified_at; /* by the worker's wall clock; 0: never or unknown */
+    uint32_t wanted;      /* the required number of replicas; set by the core */
 } core_verified_t;
 
 typedef struct core_send_piece {
@@ -132,7 +133,7 @@ typedef struct core_send_piece {
     copykey_t key;
     uint64_t offset;
     uint64_t length;
-    bool keep; /* actions: the worker shall not give it back */
+    bool keep; /* in actions: the worker must not yield this piece */
 } core_send_piece_t;
 
 #endif

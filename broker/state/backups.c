@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Serves Backup requests on its own thread. A backup consists of a copy of the
+ * namespace, which is sent in pieces, and the log entries that follow it. At most one
+ * copy exists at a time. All clients share it, and it is deleted after a minute without
+ * use. */
 #include "broker/state/storage_private.h"
 
 #include <fcntl.h>
@@ -15,11 +19,11 @@
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 
-#define KEEP_NS (60 * SEC) /* a copy that nobody asks for */
+#define KEEP_NS (60 * SEC) /* how long an unused copy is kept */
 #define POLL_MS 5000
 
 typedef struct copy {
-    int fd; /* -1: there is none */
+    int fd; /* -1: there is no copy */
     uint64_t number, index, size, used;
 } state_copy_t;
 
@@ -31,7 +35,7 @@ typedef struct backups {
     state_copy_t copy;
 } backups_t;
 
-/* --- the state --- */
+/* --- the copy of the namespace --- */
 
 static void discard_copy (backups_t *self)
 {
@@ -66,8 +70,8 @@ static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *ar
 {
     const state_copy_t *copy = &self->copy;
     bool same = copy->fd >= 0 && request->has_copy && request->copy == copy->number;
-    /* Who begins while others are at it gets what they get: another copy would end
-     * theirs. What came later is in the entries. */
+    /* A new client shares the existing copy, because a new copy would abort the
+     * transfers of the others. The log entries supply the later changes. */
     int rc = copy->fd >= 0 ? DFS_OK : make_copy (self, err);
 
     if (rc < 0)
@@ -86,7 +90,7 @@ static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *ar
     return io_pread (copy->fd, reply->piece.data, reply->piece.len, reply->offset, err);
 }
 
-/* --- entries --- */
+/* --- log entries --- */
 
 typedef struct packing {
     uint8_t *data;
@@ -111,7 +115,8 @@ static void pack_entry (const journal_entry_t *entry, void *arg)
     p->index = entry->index;
 }
 
-/* One that is longer than an answer comes alone, in pieces. */
+/* Puts the packed entries from OFFSET into REPLY. An entry that is too long for one
+ * reply is sent alone, in several pieces. */
 static int set_piece (const packing_t *all, uint64_t offset, arena_t *arena,
                       Dfs__BackupReply *reply, dfs_error_t *err)
 {
@@ -141,7 +146,8 @@ static int serve_entries (backups_t *self, const Dfs__Backup *request, arena_t *
     int rc = config->read_log (request->after + 1, reply->last, BACKUP_PIECE / 2,
                                pack_entry, &all, config->arg, err);
     if (rc == DFS_ENOENT) {
-        if (self->copy.index <= request->after) /* nor does it lead on from there */
+        /* The log cannot continue such an old copy either. */
+        if (self->copy.index <= request->after)
             discard_copy (self);
         rc = fail (err, DFS_EPRUNED,
                    "the metadata log no longer goes back to entry %llu: make a new "

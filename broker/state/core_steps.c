@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The core runs on the storage thread, beside the tables that it asks (lookup_core.c).
- * Events come from the reactor, and what the core wants done goes back there. */
+/* Drives the core on the storage thread, which also owns the tables that the core
+ * queries (lookup_core.c). Events arrive from the reactor, and the resulting actions
+ * are mailed back to it. The time that the core sees never goes backward. */
 #include "broker/state/storage_private.h"
 
 static void step (storage_t *self, event_t *event)
@@ -31,7 +32,7 @@ void steps_take (storage_t *self, mail_event_t *mail)
     if (event->type == EVENT_ROLE)
         self->epoch = event->u.role;
     if (event->type == EVENT_TICK)
-        self->told_wake = 0; /* the reactor waits for the next one */
+        self->told_wake = 0; /* the reactor needs a new wakeup time */
     step (self, event);
     mail_free (&mail->head);
 }

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Estimates the share of stored data that exceeds the fill limit, and takes the same
+ * share of all logical bytes from the history. */
 #include "broker/state/history_space.h"
 
 #include <stdlib.h>
 
 #include "common/units.h"
 
-#define FILL_LIMIT  0.8 /* of the disks */
+#define FILL_LIMIT  0.8 /* of the capacity of the workers that are up */
 #define CHECK_EVERY (10 * SEC)
 
-/* The part of what is stored that does not fit below FULL. Chunks that nothing refers
- * to any more are on their way out, or what was pruned last would be pruned for again.
- */
+/* Returns the fraction of the stored bytes that exceeds FILL_LIMIT. Unreferenced chunks
+ * are discounted, because reclaim will free them. Otherwise the same excess would be
+ * pruned for twice. */
 static double excess_fraction (namespace_t *ns, locations_t *locations,
                                const core_t *core, const namespace_totals_t *totals)
 {

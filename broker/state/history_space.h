@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a policy keeps beyond its promise goes when the workers' disks fill up. */
+/* Computes how much space the history may occupy. A policy can keep versions beyond its
+ * retention period while space allows, and these versions are pruned when the workers'
+ * disks fill up. The computation runs on the storage thread, and the caller keeps its
+ * state. */
 #ifndef BROKER_STATE_HISTORY_SPACE_H
 #define BROKER_STATE_HISTORY_SPACE_H
 
@@ -7,13 +10,14 @@
 #include "broker/namespace/namespace.h"
 #include "broker/namespace/replicas/locations.h"
 
-/* What was decided last; 0 at the start. */
+/* The result of the last check. A zeroed struct is the initial state. */
 typedef struct past_room {
-    uint64_t down_to;  /* bytes that history may hold, as files have them */
-    uint64_t check_at; /* log time at which the disks are looked at again */
+    uint64_t down_to;  /* logical bytes that the history may hold */
+    uint64_t check_at; /* the log time of the next check */
 } history_space_t;
 
-/* Looks how much the past may hold at log time NOW: UINT64_MAX while there is room. */
+/* Recomputes the limit if a check is due at log time NOW. The limit is UINT64_MAX while
+ * there is enough space. */
 void history_space_update (history_space_t *self, namespace_t *ns,
                            locations_t *locations, const core_t *core, uint64_t now);
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A disk without room for the namespace. Space is allocated before it is needed, so
- * that what grows is refused while all that is taken can still be written, and reads
- * and removals go on (doc/design/0034-full-disks.md). Should a commit fail all the
- * same, the namespace is what it was before it, and gets the entries once more. */
+/* Handles a full metadata disk. The storage thread allocates space for the namespace in
+ * advance. The broker can thus refuse changes that need space while every accepted
+ * change can still be written, and reads and removals continue
+ * (doc/design/0034-full-disks.md). If a commit fails nevertheless, the namespace
+ * reverts to the previous commit, and the entries are applied again once there is
+ * space. */
 #include <inttypes.h>
 #include <sys/statvfs.h>
 #include <time.h>
@@ -12,13 +14,13 @@
 #include "common/log.h"
 #include "common/units.h"
 
-#define AHEAD_SHARE 256 /* of the file system */
+#define AHEAD_SHARE 256 /* the reserve's limit is 1/256 of the file system */
 #define AHEAD_START (8 * MIB)
 #define AHEAD_MIN   (16 * MIB)
 #define AHEAD_MAX   (256 * MIB)
-#define PAGES       (8 * KIB) /* written anew for an entry */
+#define PAGES       (8 * KIB) /* the pages that one entry rewrites */
 #define RETRY_EVERY (200 * MS)
-#define ARENA       (64 * MIB) /* results that nobody waits for */
+#define ARENA       (64 * MIB) /* for results that are discarded */
 
 static uint64_t ahead_limit (const char *dir)
 {
@@ -52,8 +54,8 @@ uint64_t storage_growth (size_t len)
     return PAGES + 2 * (uint64_t)len;
 }
 
-/* As much again may be applied and not yet written; what is left after both is for
- * removals. */
+/* The window is a quarter of the reserve. Another quarter may be applied but not yet
+ * committed, and the rest is for removals. */
 uint64_t storage_window (const storage_t *self)
 {
     return atomic_load_explicit (&self->left, memory_order_relaxed) / 4;
@@ -105,7 +107,8 @@ void storage_let_go (storage_t *self)
     list_init (&self->kept);
 }
 
-/* What became of them was told: this time nobody hears of it. */
+/* Applies and commits the entries of MAIL again. Their results were already sent, so
+ * this time they are discarded. */
 static int apply_again (storage_t *self, const mail_entries_t *mail, dfs_error_t *err)
 {
     arena_t *arena = arena_new (ARENA);
@@ -128,7 +131,8 @@ static void sleep_before_retry (void)
     nanosleep (&(struct timespec){.tv_nsec = RETRY_EVERY}, NULL);
 }
 
-/* Listings go on meanwhile, as of the last commit. */
+/* Reopens the namespace, waits for space, and applies the kept entries again. Meanwhile
+ * the reader thread serves listings from the last commit. */
 static int catch_up (storage_t *self, dfs_error_t *err)
 {
     int rc = storage_reopen (self, err);
@@ -164,7 +168,8 @@ bool storage_wait_for_room (storage_t *self, dfs_error_t *err)
     return true;
 }
 
-/* Workers tell again what they hold: the core hears that it has lost them all. */
+/* The workers must report their replicas again, so the reactor is told that the table
+ * was lost. */
 void storage_renew_locations (storage_t *self)
 {
     dfs_error_t err;

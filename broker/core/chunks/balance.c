@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Decides when to rebalance and how fast, and walks the replicas of the fullest worker
+ * to find chunks to move. */
 #include "broker/core/chunks/balance_private.h"
 #include "broker/core/chunks/repair.h"
 
@@ -23,9 +25,10 @@ void balance_request (core_t *core, const event_t *event)
     core_ring (core, TIMER_BALANCE);
 }
 
-/* --- figures --- */
+/* --- starting and stopping --- */
 
-/* Said once: a later walk that finds nothing to move is no news. */
+/* Records and logs the end of a run. A later walk that ends in the same way without
+ * moving anything is not logged again. */
 static void record_end (core_t *core, enum balance_end how)
 {
     balance_t *self = core->balance;
@@ -42,7 +45,8 @@ static void record_end (core_t *core, enum balance_end how)
     self->ended_at = core->now;
 }
 
-/* Are workers too far apart? */
+/* Starts or stops rebalancing, depending on the largest deviation from the mean
+ * fill. */
 static void check_imbalance (core_t *core)
 {
     balance_t *self = core->balance;
@@ -88,8 +92,8 @@ static bool clients_busy (const core_t *core)
     return false;
 }
 
-/* By itself it is no hurry: LENGTH more bytes are moved, the next ones when these could
- * be through. */
+/* Limits the rate of automatic rebalancing. The next move may start only when LENGTH
+ * more bytes would have been transferred at that rate. */
 static void pace (core_t *core, uint64_t length)
 {
     balance_t *self = core->balance;
@@ -111,7 +115,7 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
 
     (void)row;
     if (self->walk.worker != self->source || !may_start_move (core))
-        return false; /* another one is the fullest now, or enough is under way */
+        return false; /* another worker is now the fullest, or a limit is reached */
     if (found->refs == 0 || found->n_copies != found->replicas ||
         health_replicas (core, found, FOR_TRIM, NULL) != found->n_copies ||
         chunks_find (core, &found->key))
@@ -134,9 +138,9 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
     return true;
 }
 
-/* At the end of the source's copies: once more from the start, unless there was nothing
- * to be had. Then they are as even as domains and chunks allow, and are looked at again
- * later. */
+/* Handles the end of the source's replicas. The walk restarts if it found a move.
+ * Otherwise the workers are as even as domains and chunk sizes allow, and the next
+ * check follows after a growing pause. */
 static void end_walk (core_t *core)
 {
     balance_t *self = core->balance;

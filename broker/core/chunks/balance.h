@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Evens out how full workers are: copies of chunks go from those that are fuller than
- * the mean to those that are emptier, each as a copy, a hash and a logged drop, a few
- * at a time, until every worker is within a few points of the mean. By itself slowly;
- * at once and faster when an operator asks. */
+/* Rebalances the workers. The module moves replicas from fuller workers to emptier
+ * ones, a few at a time, until the fill of every worker is within a few percentage
+ * points of the mean. Each move is a repair job that replicates the chunk, verifies the
+ * remaining replicas and drops the source through the log. Automatic rebalancing is
+ * slow; an operator's request starts at once and runs faster. The module runs on the
+ * leader's storage thread. */
 #ifndef BROKER_CORE_CHUNKS_BALANCE_H
 #define BROKER_CORE_CHUNKS_BALANCE_H
 
@@ -10,9 +12,9 @@
 
 extern const core_part_t balance_part;
 
-/* This broker leads. */
+/* Schedules the first check when this broker becomes the leader. */
 void balance_begin (core_t *core);
-/* An operator asks for it. */
+/* Handles an operator's request to rebalance. */
 core_event_f balance_request;
 void balance_flush (core_t *core);
 void balance_status (const core_t *core, core_status_t *out);

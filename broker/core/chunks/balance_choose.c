@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How full workers are, and which copy goes where. */
+/* Measures the fill of the workers, and chooses the source and the target of a
+ * rebalancing move. The choices account for moves in flight, and never bring replicas
+ * closer together. This file runs on the storage thread. */
 #include "broker/core/chunks/balance_private.h"
 
 static uint64_t permille (uint64_t bytes, uint64_t capacity)
@@ -7,14 +9,13 @@ static uint64_t permille (uint64_t bytes, uint64_t capacity)
     return capacity >> 10 > 0 ? (bytes >> 10) * 1000 / (capacity >> 10) : 1000;
 }
 
-/* It counts for the mean. */
+/* Returns whether WORKER takes part in rebalancing and counts toward the mean. */
 static bool takes_part (const worker_t *worker)
 {
     return worker->state == WORKER_UP && worker->synced && worker->beat.capacity > 0;
 }
 
-/* How full WORKER is when BYTES more are there, and the moves that are under way are
- * done. */
+/* Returns the fill of WORKER after the moves in flight and BYTES more. */
 static uint64_t planned (const worker_t *worker, int64_t bytes)
 {
     bytes += (int64_t)worker->stored + worker->moving;
@@ -71,7 +72,8 @@ void balance_pick_source (core_t *core)
     self->source = source;
 }
 
-/* Components that WORKER shares with the nearest copy but SOURCE's. */
+/* Returns the number of components that WORKER shares with the nearest replica other
+ * than that on SOURCE. */
 static uint32_t nearness (const core_t *core, const core_chunk_t *found,
                           const worker_t *worker, uint32_t source)
 {

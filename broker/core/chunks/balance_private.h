@@ -1,52 +1,55 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of balance, shared by balance.c (when copies are moved, and how many at once)
- * and balance_choose.c (figures; which copy goes where). */
+/* The state that the files of the balance module share: balance.c decides when and how
+ * fast replicas move, and balance_choose.c picks sources and targets. Only the storage
+ * thread uses it. */
 #ifndef BROKER_CORE_CHUNKS_BALANCE_PRIVATE_H
 #define BROKER_CORE_CHUNKS_BALANCE_PRIVATE_H
 
 #include "broker/core/chunks/balance.h"
 #include "broker/core/chunks/walk.h"
 
-/* Fill in thousandths of a worker's capacity. */
-#define START_DEVIATION 50 /* from the mean: then it begins by itself */
-#define STOP_DEVIATION  40 /* everybody is so near: done */
+/* Fill is measured in thousandths of a worker's capacity. */
+#define START_DEVIATION 50 /* from the mean; above it, a run starts automatically */
+#define STOP_DEVIATION  40 /* a run ends when all workers are within this */
 #define MOVES_MANUAL    64
 #define MOVES_AUTO      8
 #define BYTES_MANUAL    (256 * MIB)
 #define BYTES_AUTO      (32 * MIB)
-#define RATE_AUTO       (2 * MIB) /* bytes/s for each worker, by itself */
-#define BUSY_DIVISOR    8         /* of that, a so-manieth while clients are busy */
+#define RATE_AUTO       (2 * MIB) /* bytes/s per worker in an automatic run */
+#define BUSY_DIVISOR    8         /* divides that rate while clients are busy */
 #define CHECK_FAST      SEC
 #define CHECK_SLOW      (60 * SEC)
 #define PAUSE_MAX       (3600 * SEC)
 
-/* How it ended last. */
+/* The outcome of the last run. */
 enum balance_end {
     END_NONE,
     END_EVEN,
-    END_STUCK, /* as even as domains and chunks allow */
+    END_STUCK, /* as even as domains and chunk sizes allow */
 };
 
 typedef struct balance {
-    bool manual, active; /* an operator did; workers are too far apart */
+    bool manual, active; /* an operator requested a run; the workers are uneven */
     uint64_t next;
-    size_t n_workers;     /* that are evened out */
-    enum balance_end end; /* while nothing is moved */
+    size_t n_workers;     /* the workers that take part */
+    enum balance_end end; /* END_NONE while replicas are being moved */
     uint64_t ended_at;
-    bool start_logged; /* that it began */
-    uint64_t paced;    /* by itself, no copy is moved before */
+    bool start_logged; /* the start of this run has been logged */
+    uint64_t paced;    /* an automatic run starts no move before this time */
     uint32_t source;
-    chunk_walk_t walk; /* through the source's copies */
-    bool found_move;   /* this walk through it found something */
-    bool wait;         /* for fresh figures */
-    uint64_t pause;    /* after a walk that found nothing */
+    chunk_walk_t walk; /* over the source's replicas */
+    bool found_move;   /* the current walk has started a move */
+    bool wait;         /* the walk waits for the next check of the imbalance */
+    uint64_t pause;    /* the backoff after a walk that found nothing */
 } balance_t;
 
-/* What each worker holds now. */
+/* Reads the bytes stored on each worker, and computes the mean fill. */
 void balance_measure (core_t *core);
-/* The worker farthest from the mean, and the one from which the next copies go. */
+/* Selects the fullest worker as the source, and records the worker that deviates most
+ * from the mean. */
 void balance_pick_source (core_t *core);
-/* The emptiest worker that may have FOUND instead of the source: no nearer to the other
- * copies, and not fuller than the source afterwards; 0 none. */
+/* Returns the emptiest worker that may hold FOUND instead of the source, or 0. The
+ * target must be no nearer to the other replicas than the source is, and must not end
+ * up fuller than the source. */
 uint32_t balance_target (core_t *core, const core_chunk_t *found);
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Keeps the active chunks in a map, and frees each one when its last user releases
+ * it. */
 #include "broker/core/chunks/chunks.h"
 
 #include <stdlib.h>
@@ -22,9 +24,10 @@ int chunks_lookup (core_t *core, const copykey_t *key, core_chunk_t *out)
 
     if (code != DFS_OK || !chunk)
         return code;
-    /* A chunk without a record has copies of before the last one that was forgotten, as
-     * far as anybody knows. Those that an upload makes are none of them, though others
-     * are forgotten meanwhile. */
+    /* For a chunk without a record, the table must assume that replicas born before the
+     * last forgotten mark for deletion are invalid. That index keeps rising as other
+     * chunks are forgotten. The value from the first lookup is kept, so that it does
+     * not invalidate the replicas of a running upload. */
     if (out->recorded || !chunk->looked_up)
         chunk->condemned = out->condemned;
     chunk->looked_up = true;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunks that something is going on with: uploads pin them, or they are cared for. What
- * is known of a chunk is not kept here: the tables know (facts.h). */
+/* The in-memory state of active chunks, which are those that have a pin or a repair
+ * job. References and replicas are not cached here; they are always read from the
+ * tables (facts.h). The module runs on the storage thread. */
 #ifndef BROKER_CORE_CHUNKS_CHUNKS_H
 #define BROKER_CORE_CHUNKS_CHUNKS_H
 
@@ -8,22 +9,22 @@
 
 typedef struct chunk {
     copykey_t key;
-    list_t pins;            /* of uploads */
-    claim_t claim;          /* theirs */
-    struct repair_job *job; /* care's, NULL none */
-    uint32_t held;          /* functions on the stack that still need it */
+    list_t pins;            /* the pins of uploads */
+    claim_t claim;          /* the replicas that those pins need */
+    struct repair_job *job; /* NULL: no repair job */
+    uint32_t held;          /* callers on the stack that still use the chunk */
     bool looked_up;
-    uint64_t condemned; /* copies born before that do not count */
+    uint64_t condemned; /* replicas born before this log index do not count */
 } chunk_t;
 
 extern const core_part_t chunks_part; /* chunk_t by key */
 
 chunk_t *chunks_find (const core_t *core, const copykey_t *key);
-/* What the tables know of KEY; DFS_OK, or why it cannot be told. */
+/* Looks up KEY in the tables. Returns DFS_OK or an error. */
 int chunks_lookup (core_t *core, const copykey_t *key, core_chunk_t *out);
-/* The chunk, made if need be. */
+/* Returns the chunk for KEY, and creates it if necessary. */
 chunk_t *chunks_get (core_t *core, const copykey_t *key);
-/* Frees it if nobody uses it. */
+/* Frees CHUNK if it has no pin, no job and no holder. */
 void chunks_release (core_t *core, chunk_t *chunk);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Walks the drop list and fills one order for each worker. Each worker has at most one
+ * order in flight. */
 #include "broker/core/chunks/drops.h"
 
 #include <stdlib.h>
@@ -6,21 +8,20 @@
 #include "broker/core/chunks/walk.h"
 #include "broker/core/proposals.h"
 
-#define ORDER_TIMEOUT (10 * SEC) /* for an order, and for the change that confirms it  \
-                                  */
-#define ORDER_SLOW  SEC          /* then the others do not wait for that worker */
-#define RETRY_DELAY (2 * SEC)
-#define HELD_DELAY  (10 * SEC)
-#define DONE_MAX    256    /* confirmed by a walk itself at once */
-#define ADDED_MAX   131072 /* while a walk is under way */
-#define NEVER       UINT64_MAX
+#define ORDER_TIMEOUT (10 * SEC) /* for an order and its confirming change */
+#define ORDER_SLOW    SEC        /* the walk waits only so long for one worker */
+#define RETRY_DELAY   (2 * SEC)
+#define HELD_DELAY    (10 * SEC)
+#define DONE_MAX      256    /* pending rows that a walk confirms without an order */
+#define ADDED_MAX     131072 /* new drops allowed since the last walk began */
+#define NEVER         UINT64_MAX
 
-/* What one worker is told at once. */
+/* One batch of drops for one worker. */
 typedef struct drop_order {
-    uint64_t id; /* 0: it is being filled */
+    uint64_t id; /* 0: the order is still being filled */
     uint64_t sent;
     uint32_t worker;
-    size_t n; /* that are not confirmed */
+    size_t n; /* items that are not yet confirmed */
     reclaim_row_t items[CORE_DROP_ITEMS];
 } drop_order_t;
 
@@ -28,13 +29,12 @@ typedef struct drops {
     map_t *orders; /* by worker */
     chunk_walk_t walk;
     bool walking;
-    bool waits;           /* the walk does, for a worker's answer */
-    bool stopped;         /* reclaim is held: only surplus copies go */
-    bool unknown_workers; /* the walk passed over copies of workers that may be members
-                           */
-    size_t held;          /* and so many that are the last ones */
-    uint64_t again;       /* when another walk is wanted */
-    uint64_t added;       /* copies, since the walk began */
+    bool waits;           /* the walk waits for a worker's reply */
+    bool stopped;         /* reclaim is suspended, so only trims proceed */
+    bool unknown_workers; /* the walk skipped workers that may be members */
+    size_t held;          /* trims that it skipped to protect a last replica */
+    uint64_t again;       /* the time at which the next walk is due */
+    uint64_t added;       /* drops added since the walk began */
 } drops_t;
 
 static void begin_drops (core_t *core)
@@ -76,9 +76,10 @@ bool drops_full (const core_t *core)
     return core->drops->added >= ADDED_MAX;
 }
 
-/* --- what workers confirm --- */
+/* --- confirmations --- */
 
-/* What no entry takes off the list is met again. */
+/* If the entry was rejected, its rows stay on the list, and another walk must find
+ * them. */
 static void on_proposed (core_t *core, int code)
 {
     core_ring (core, TIMER_DROPS);
@@ -111,14 +112,14 @@ static void end_order (core_t *core, drop_order_t *order)
     core_ring (core, TIMER_DROPS);
 }
 
-/* What was ordered and is not confirmed is told again. */
+/* Ends ORDER. A later walk orders its unconfirmed drops again. */
 static void fail_order (core_t *core, drop_order_t *order)
 {
     end_order (core, order);
     walk_again (core, core->now + RETRY_DELAY);
 }
 
-/* The worker has said that it is gone: an entry will say so, too. */
+/* Queues a log entry row for KEY, whose deletion the worker has confirmed. */
 static void confirm (core_t *core, drop_order_t *order, const copykey_t *key)
 {
     for (size_t i = 0; i < order->n; i++)
@@ -149,8 +150,9 @@ bool drops_result (core_t *core, const event_order_t *event)
     for (size_t i = 0; event->code == DFS_OK && i < event->n; i++) {
         int code = event->verified[i].code;
 
-        /* Not there, or a younger copy. One that it has just put away is confirmed by
-         * the change that follows, when that is durable. */
+        /* These codes mean that the worker has no such replica, or only a younger one.
+         * A replica that it has just quarantined is confirmed by the change that
+         * follows once the deletion is durable. */
         if (PLANTED (BUG_NO_CONFIRMATION) || code == DFS_ENOENT ||
             code == DFS_ECONFLICT || code == DFS_EDAMAGED)
             confirm (core, order, &event->verified[i].key);
@@ -204,7 +206,8 @@ static void send_orders (core_t *core)
             send_order (core, order);
 }
 
-/* False when the walk has to wait for the worker. */
+/* Adds ROW to its worker's order. Returns false if the walk must wait for the
+ * worker. */
 static bool order_drop (core_t *core, const reclaim_row_t *row)
 {
     drops_t *self = core->drops;
@@ -227,8 +230,9 @@ static bool order_drop (core_t *core, const reclaim_row_t *row)
     return true;
 }
 
-/* A copy was one too many when the entry was made. Whether another worker that is there
- * has a good one is looked at before it goes: the last one stays where it is. */
+/* Returns whether the replica in ROW must be kept because no other live worker has a
+ * good one. The replica was surplus when the entry was applied, but others may have
+ * been lost since. */
 static bool is_last (core_t *core, const reclaim_row_t *row)
 {
     core_chunk_t found;
@@ -246,7 +250,7 @@ static bool visit_drop (core_t *core, const reclaim_row_t *row,
     worker_t *worker = members_find (core, row->worker);
 
     (void)found;
-    /* A worker that is no member any more has nothing that counts. */
+    /* The replicas of a removed worker do not count, so they need no order. */
     if (!worker && members_all_synced (core)) {
         if (proposals_pending (core, on_proposed) < DONE_MAX)
             add_done (core, row);
@@ -298,8 +302,8 @@ static void scan_page (core_t *core)
                                                : 1));
 }
 
-/* Rows are on the list until an entry takes them off: a walk begins when those that the
- * last one met are dealt with. */
+/* Starts a walk if one is due. Rows stay on the list until a log entry removes them, so
+ * the orders and entries of the previous walk must have ended. */
 static void begin_walk (core_t *core)
 {
     drops_t *self = core->drops;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies that count as gone by an entry of the log: a walk through their list tells the
- * workers to let go of them, and what a worker has confirmed is taken off the list by
- * another entry. */
+/* Deletes dropped replicas from the workers. A log entry puts a replica on the drop
+ * list, after which it counts as deleted. This module walks the list, orders the
+ * workers to delete the replicas, and proposes a second entry that removes the
+ * confirmed rows. A trim never deletes the last live replica of a referenced chunk. The
+ * module runs on the leader's storage thread. */
 #ifndef BROKER_CORE_CHUNKS_DROPS_H
 #define BROKER_CORE_CHUNKS_DROPS_H
 
@@ -9,20 +11,21 @@
 
 extern const core_part_t drops_part;
 
-/* An entry put a copy on the list. */
+/* Reports that a log entry has added a replica to the drop list. */
 void drops_added (core_t *core);
-/* This broker leads, or reclaim is not held any more. */
+/* Requests a walk, when this broker becomes the leader or reclaim resumes. */
 void drops_wake (core_t *core);
-/* So many copies have come to the list that whoever finds more waits. */
+/* Returns whether the list has grown so much that reclaim must stop adding to it. */
 bool drops_full (const core_t *core);
-/* Copies that workers were told of, and those that they confirmed. */
+/* Returns the number of drops in memory, which are either ordered or confirmed. */
 size_t drops_count (const core_t *core);
-/* WORKER reported that its copy of KEY is gone, and not of a time long ago. */
+/* Confirms a drop when WORKER, which must be synced, reports its replica of KEY as
+ * gone. */
 void drops_gone (core_t *core, const copykey_t *key, uint32_t worker);
-/* True when it was one of ours. */
+/* Handles the result of an order. Returns false if the order is not a drop order. */
 bool drops_result (core_t *core, const event_order_t *event);
 void drops_worker_changed (core_t *core, worker_t *worker);
-/* Sends what can be sent; at the end of each step. */
+/* Expires orders and continues the walk. It runs at the end of each step. */
 void drops_flush (core_t *core);
 
 #endif

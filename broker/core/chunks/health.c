@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A table states which replicas count for each purpose, and the classification compares
+ * those counts with the policy. */
 #include "broker/core/chunks/health.h"
 
-/* A good copy counts for everything on a worker that is up, has listed what it has and
- * is to keep it. On others: */
+/* An intact replica counts for every purpose if its worker is live, synced and not
+ * evacuating. This table lists the other workers that count for each purpose. */
 static const struct {
     bool dead;
-    bool unreachable; /* not heard of lately: it may be back at any moment */
-    bool unproven; /* nor was it live since it was dead, or since this broker began */
-    bool unsynced; /* not all that it has is known yet */
-    bool leaving;  /* it is drained, or its disks fail */
+    bool unreachable; /* suspect or joining, and may return at any moment */
+    bool unproven;    /* likewise, and not live since its death or our startup */
+    bool unsynced;    /* not all of its replicas are known yet */
+    bool leaving;     /* it is draining, or its disks fail */
 } counted[] = {
     [FOR_READ] = {.unsynced = true, .leaving = true},
     [FOR_HAVE] = {.leaving = true},
@@ -72,7 +74,7 @@ bool health_length_differs (const core_chunk_t *found, uint64_t length)
            found->length != length;
 }
 
-/* --- where copies stand --- */
+/* --- failure domains --- */
 
 uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t level)
 {
@@ -92,8 +94,8 @@ uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t le
     return distinct;
 }
 
-/* Copies should stand in as many domains of each level as there are. One more copy may
- * mend a level where they do not, if some domain of it takes chunks. */
+/* Replicas should span as many domains on each level as possible. If they do not, one
+ * more replica helps, provided that more domains on that level accept chunks. */
 static void check_domains (core_t *core, worker_t *const *workers, uint32_t n,
                            chunk_health_t *health)
 {
@@ -108,7 +110,7 @@ static void check_domains (core_t *core, worker_t *const *workers, uint32_t n,
     }
 }
 
-/* --- the verdict --- */
+/* --- classification --- */
 
 static uint32_t larger (uint32_t a, uint32_t b)
 {
@@ -125,7 +127,7 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                              .live = health_replicas (core, found, FOR_HAVE, NULL)};
 
     health.repair = present < health.want;
-    /* While some are made what is not certain is made up for as well. */
+    /* Once replicas must be created anyway, the uncertain ones are replaced as well. */
     if (n_stay < health.want)
         health.missing = health.want - health_replicas (core, found, FOR_TRIM, NULL);
     if (health.live < claim->waited) {
@@ -146,7 +148,7 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
         return health;
     check_domains (core, stay, n_stay, &health);
     if (n_stay + PLANTED (BUG_TRIM_ONE_TOO_MANY) > health.want) {
-        health.next = NEXT_TRIM; /* first: what is left stands better then */
+        health.next = NEXT_TRIM; /* trim first, which may improve the spread */
         health.apart = 0;
     } else if (health.apart > 0) {
         health.next = NEXT_REPLICATE;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reclaim runs in rounds. Each round walks the unreferenced chunks, and then the chunks
+ * that are marked for deletion. Chunks of abandoned uploads have a separate queue. */
 #include "broker/core/chunks/reclaim.h"
 
 #include <stdlib.h>
@@ -19,15 +21,15 @@ typedef struct abandoned {
 } abandoned_t;
 
 struct reclaim {
-    uint64_t since; /* this broker leads */
-    uint64_t next;  /* round: through free chunks, then through condemned ones */
+    uint64_t since; /* when this broker became the leader */
+    uint64_t next;  /* the start of the next round */
     bool idle;      /* between two rounds */
     chunk_walk_t walk;
-    /* The oldest condemned chunks may all wait for workers that are away: they are
-     * passed over until a worker comes, goes or tells what it has. */
-    bool all_blocked;       /* this round met nothing else */
-    chunk_walk_t skip_to;   /* behind those */
-    abandoned_t *abandoned; /* a ring */
+    /* The oldest marked chunks may all wait for workers that are not live. Rounds skip
+     * these chunks until a worker changes its state or becomes synced. */
+    bool all_blocked;       /* this walk has seen only such chunks */
+    chunk_walk_t skip_to;   /* the position after those chunks */
+    abandoned_t *abandoned; /* a ring buffer */
     size_t first, n_abandoned;
 };
 
@@ -65,7 +67,7 @@ static uint64_t round_every (const core_t *core)
     return every < ROUND_MIN ? ROUND_MIN : every > ROUND_MAX ? ROUND_MAX : every;
 }
 
-/* Something failed: another round begins later. */
+/* Ends the round after a failure, and schedules the next one. */
 static void abort_round (core_t *core)
 {
     reclaim_t *self = core->reclaim;
@@ -75,7 +77,7 @@ static void abort_round (core_t *core)
     core_alarm (core, TIMER_RECLAIM, self->next);
 }
 
-/* --- entries --- */
+/* --- log entries --- */
 
 static void on_proposed (core_t *core, int code)
 {
@@ -91,7 +93,7 @@ static void add_row (core_t *core, enum core_proposal what, core_reclaim_t row)
 
 /* --- a round --- */
 
-/* An upload is at work on it, or copies are on their way. */
+/* Returns whether the chunk is pinned by an upload or is being replicated. */
 static bool in_use (const core_t *core, const copykey_t *key)
 {
     const chunk_t *chunk = chunks_find (core, key);
@@ -99,8 +101,9 @@ static bool in_use (const core_t *core, const copykey_t *key)
     return chunk && (!list_empty (&chunk->pins) || repair_in_flight (chunk));
 }
 
-/* The copies of FOUND that were condemned at INDEX go, where their workers are there;
- * the others when those are back. False when there are only such. */
+/* Drops the replicas of FOUND that were born before INDEX and are on live workers. The
+ * others are dropped when their workers return. Returns false if only those are
+ * left. */
 static bool drop_replicas (core_t *core, const core_chunk_t *found, uint64_t index)
 {
     bool progress = false;
@@ -121,8 +124,8 @@ static bool drop_replicas (core_t *core, const core_chunk_t *found, uint64_t ind
     return progress;
 }
 
-/* Condemns a free chunk; what becomes of one that is condemned, when its grace is over.
- */
+/* Marks an unreferenced chunk for deletion, or takes the next step for a marked chunk
+ * whose grace period has ended. */
 static bool visit_chunk (core_t *core, const reclaim_row_t *row,
                          const core_chunk_t *found)
 {
@@ -132,7 +135,7 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
 
     if (found && row->time_ns + core->config.reclaim_grace_ns > core->log_time &&
         !PLANTED (BUG_NO_GRACE)) {
-        self->idle = true; /* so it is with all that follow */
+        self->idle = true; /* all later rows are in their grace period, too */
         return false;
     }
     switch (in_use (core, &row->key) ? NEXT_NOTHING
@@ -162,7 +165,7 @@ static void begin_list (reclaim_t *self, enum chunk_list list)
     self->idle = false;
 }
 
-/* The next page of the round; false between two rounds. */
+/* Processes the next page of the round. Returns false between two rounds. */
 static bool scan_page (core_t *core)
 {
     reclaim_t *self = core->reclaim;
@@ -184,7 +187,7 @@ static bool scan_page (core_t *core)
     return true;
 }
 
-/* --- what uploads left behind --- */
+/* --- abandoned uploads --- */
 
 void reclaim_abandoned (core_t *core, const copykey_t *key, bool in_flight)
 {
@@ -197,13 +200,15 @@ void reclaim_abandoned (core_t *core, const copykey_t *key, bool in_flight)
         (abandoned_t){*key, due};
 }
 
-/* False when nothing is due. */
+/* Marks the abandoned chunks that are due and have no record. Returns false if none was
+ * due. */
 static bool check_abandoned (core_t *core)
 {
     reclaim_t *self = core->reclaim;
     size_t visited = 0;
 
-    /* One that is not due yet is looked at in its turn; a later one waits behind it. */
+    /* The queue is first in, first out, so a chunk that is not yet due delays later
+     * ones. */
     for (; self->n_abandoned > 0 && visited < WALK_PAGE; visited++) {
         const copykey_t key = self->abandoned[self->first].key;
         core_chunk_t found;
@@ -237,7 +242,8 @@ void reclaim_status (const core_t *core, core_status_t *out)
          !members_all_synced (core) || core->clock_off);
 }
 
-/* Enough is known to say that nothing refers to a chunk, and where its copies are. */
+/* Returns whether the leader knows enough to be sure that a chunk is unreferenced, and
+ * where its replicas are. Otherwise it schedules another attempt. */
 static bool may_act (core_t *core)
 {
     uint64_t from = core->reclaim->since + core->config.upload_timeout_ns;

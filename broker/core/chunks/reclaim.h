@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Gives back what nothing refers to: free chunks are condemned, and when their grace is
- * over their copies are dropped and their records forgotten, each by an entry. What
- * workers have that the namespace does not know goes the same way, slowly, and if there
- * is much of it nothing goes any more until an operator says so. Any doubt stops
- * reclaim. */
+/* Reclaims the chunks that nothing refers to. One log entry marks such a chunk for
+ * deletion. After the grace period, further entries drop its replicas and remove its
+ * record.
+ *
+ * Replicas that the namespace does not know take the same route, slowly. If there are
+ * many of them, reclaim is suspended until an operator resumes it. Reclaim also waits
+ * whenever the leader's view may be incomplete. The module runs on the leader's storage
+ * thread. */
 #ifndef BROKER_CORE_CHUNKS_RECLAIM_H
 #define BROKER_CORE_CHUNKS_RECLAIM_H
 
@@ -13,25 +16,26 @@ typedef struct reclaim reclaim_t;
 
 extern const core_part_t reclaim_part;
 
-/* This broker leads. */
+/* Starts reclaim when this broker becomes the leader. */
 void reclaim_begin (core_t *core);
-/* An upload ended without a commit that names KEY: nobody may refer to it. IN_FLIGHT:
- * copies of it may still come. */
+/* Reports that an upload ended without committing KEY, which may thus be unreferenced.
+ * IN_FLIGHT means that replicas of the chunk may still arrive. */
 void reclaim_abandoned (core_t *core, const copykey_t *key, bool in_flight);
-/* A worker is there, is not any more, or is synced. */
+/* Reports that a worker has changed its state or become synced. */
 void reclaim_worker_changed (core_t *core);
-/* An entry holds it, or does so no more: looks again at what is to be done. */
+/* Makes the next round due now, after a log entry has suspended or resumed reclaim. */
 void reclaim_wake (core_t *core);
 void reclaim_flush (core_t *core);
 void reclaim_status (const core_t *core, core_status_t *out);
 
-/* reclaim_unknown.c: looks through what workers have for chunks that the namespace does
- * not know, left over from uploads that nobody remembers. A few are condemned; many
- * mean that the namespace is not what it was, and hold reclaim. */
+/* reclaim_unknown.c scans the workers' replicas for chunks that the namespace does not
+ * know, which forgotten uploads leave behind. A few such chunks are marked for
+ * deletion. Many of them suggest that the namespace has lost data, and suspend
+ * reclaim. */
 extern const core_part_t unknown_part;
 void reclaim_unknown_begin (core_t *core);
-/* The next step, when it is time; returns when that is. Copies born up to FORGIVEN were
- * accepted by an operator. */
+/* Continues the scan if it is due, and returns the time at which it is due next. An
+ * operator has accepted the replicas that were born up to the log index ACCEPTED. */
 uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted);
 
 #endif

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Scans one worker after another for replicas that the namespace does not know, as
+ * described in reclaim.h. A replica counts only if it is older than any running upload
+ * can be. This file runs on the storage thread. */
 #include "broker/core/chunks/reclaim.h"
 
 #include <stdio.h>
@@ -6,23 +9,23 @@
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
 
-#define COLLECT_MAX       512       /* of one worker in one pass */
+#define COLLECT_MAX       512       /* chunks marked per worker and pass */
 #define PAUSE             (20 * MS) /* between two pages */
-#define TOLERATED         32        /* so many an upload may leave */
-#define TOLERATED_ONE_IN  100       /* one in so many */
+#define TOLERATED         32  /* unknown replicas that an upload may leave behind */
+#define TOLERATED_ONE_IN  100 /* the tolerated share beyond that */
 #define PASS_INTERVAL_MIN (2 * SEC)
 
 typedef struct unknown {
-    /* Log indexes of the past: what was born before OLD is older than an upload may
-     * last. */
+    /* The log indexes of the last two barriers. A replica born before OLD_INDEX is
+     * older than the upload timeout. */
     uint64_t old_index;
     uint64_t new_index;
     uint64_t new_at;
-    uint64_t next; /* page or pass */
+    uint64_t next; /* the time of the next page or pass */
     uint64_t accepted;
-    chunk_walk_t walk; /* of nobody: no pass is under way */
+    chunk_walk_t walk; /* worker 0: no pass is running */
     uint64_t visited;
-    uint64_t unexplained; /* those that no operator accepted */
+    uint64_t unexplained; /* unknown replicas that no operator has accepted */
     uint64_t future;
     core_reclaim_t items[COLLECT_MAX];
     size_t n_items;
@@ -35,7 +38,7 @@ void reclaim_unknown_begin (core_t *core)
     core->unknown->new_at = core->now;
 }
 
-/* What was not taken is found again by the next pass. */
+/* The result does not matter, because the next pass finds rejected rows again. */
 static void on_proposed (core_t *core, int code)
 {
     (void)core;
@@ -44,7 +47,7 @@ static void on_proposed (core_t *core, int code)
 
 /* --- a pass, worker by worker --- */
 
-/* The member with the least id above ID; 0: there is none. */
+/* Returns the lowest member ID above ID, or 0 if there is none. */
 static uint32_t next_worker (const core_t *core, uint32_t id)
 {
     size_t n;
@@ -75,7 +78,7 @@ static void hold (core_t *core, const char *name)
     unknown_t *self = core->unknown;
     char text[150];
 
-    /* The text is stored in the metadata; namespace/reword_rows.c matches it. */
+    /* The text is stored in the metadata; namespace/db/reword_rows.c matches it. */
     if (self->future > 0)
         snprintf (text, sizeof text, "%.40s has %llu copies from a later time", name,
                   (unsigned long long)self->future);
@@ -150,7 +153,7 @@ static void scan_page (core_t *core)
         end_worker (core);
 }
 
-/* --- old enough --- */
+/* --- the age of replicas --- */
 
 static void on_barrier (core_t *core, int code)
 {
@@ -160,8 +163,9 @@ static void on_barrier (core_t *core, int code)
     }
 }
 
-/* An entry that only makes the index move: what is granted from now on is born later,
- * and what was granted before the last one is older than an upload may last. */
+/* Proposes a barrier, which is an empty entry that only advances the log index. Later
+ * grants have a later birth, and grants from before the previous barrier are older than
+ * the upload timeout. */
 static void propose_barrier (core_t *core)
 {
     unknown_t *self = core->unknown;

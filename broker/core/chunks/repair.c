@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Manages the repair jobs and their queues, and starts orders for them in the order of
+ * priority. */
 #include "broker/core/chunks/repair.h"
 
 #include <stdlib.h>
@@ -6,8 +8,8 @@
 #include "broker/core/chunks/repair_private.h"
 
 #define ORDER_CREDIT (4 * MIB)
-#define DISPATCH_MAX 256 /* jobs looked at in one step */
-#define BUSY_MAX     16  /* in a row that cannot start end the round */
+#define DISPATCH_MAX 256 /* jobs examined in one call */
+#define BUSY_MAX     16  /* so many jobs that cannot start end a queue's turn */
 #define BUSY_DELAY   (20 * MS)
 #define STUCK_DELAY  (10 * SEC)
 #define FAILED_DELAY (200 * MS)
@@ -45,7 +47,7 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
     if (job->candidate)
         job->candidate->job = NULL;
     job->candidate = NULL;
-    /* One that is to be looked at again is what it was until then. */
+    /* A job that waits for a recheck keeps its lost status until then. */
     if (queue != QUEUE_RECHECK)
         set_lost (core, job, queue == QUEUE_LOST);
     job->queue = queue;
@@ -56,7 +58,7 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
         core_ring (core, TIMER_CARE);
 }
 
-/* VERDICT is what JOB is about from now on; keeps the counts. */
+/* Sets the health of JOB's chunk and updates the counters. */
 static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
 {
     repair_t *self = core->care;
@@ -72,7 +74,7 @@ static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
     job->move = move;
 }
 
-/* A move will change what worker ID holds by BYTES. */
+/* Records that a move will change the bytes stored on worker ID by BYTES. */
 static void plan (core_t *core, uint32_t id, int64_t bytes)
 {
     worker_t *worker = members_find (core, id);
@@ -81,7 +83,7 @@ static void plan (core_t *core, uint32_t id, int64_t bytes)
         worker->moving += bytes;
 }
 
-/* JOB brings no copy to its target, or has. */
+/* Clears the rebalancing target of JOB, which was either reached or abandoned. */
 static void end_target (core_t *core, repair_job_t *job)
 {
     if (job->target > 0)
@@ -93,7 +95,8 @@ void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found
 {
     chunk_health_t health = health_classify (core, found, &job->chunk->claim);
 
-    /* A move is no necessity: it is given up for anything else, or when it fails. */
+    /* A rebalancing move is optional. It is abandoned when the chunk needs anything
+     * else, or after a failure. */
     if (health.next != NEXT_NOTHING || health.live == 0 || job->failures > 0 ||
         health_has_replica (core, found, FOR_ANY, job->target) ||
         !members_find (core, job->target))
@@ -206,7 +209,8 @@ void repair_mark_stuck (core_t *core, repair_job_t *job)
             core, (internal_event_t){.kind = INTERNAL_STUCK, .key = job->chunk->key});
 }
 
-/* Jobs whose waiting is over go back to be sorted; false when there are more. */
+/* Moves the jobs whose delay has ended to QUEUE_RECHECK. Returns false if more are
+ * due. */
 static bool requeue_due (core_t *core)
 {
     repair_t *self = core->care;
@@ -227,17 +231,17 @@ static bool requeue_due (core_t *core)
     return true;
 }
 
-/* --- starting --- */
+/* --- starting orders --- */
 
 enum started { STARTED, BUSY, SETTLED, ENDED };
 
-/* There is no target for JOB now. */
+/* Handles a job for which placement found no target. */
 static enum started handle_no_target (core_t *core, repair_job_t *job,
                                       const placement_t *placement)
 {
     if (placement->starved)
         return BUSY;
-    /* Nobody needs a copy that only stands better. */
+    /* A replica that would only improve the balance or the spread is optional. */
     if ((job->target > 0 || job->health.apart > 0) && job->n_orders == 0) {
         repair_free_job (core, job);
         return ENDED;
@@ -282,7 +286,7 @@ static enum started start_one (core_t *core, repair_job_t *job,
     LIST_EACH (repair_order_t, order, &job->orders, in_job)
         if (placement.n_taken < CORE_REPLICAS + GRANT_TARGETS)
             taken[placement.n_taken++] = order->target;
-    /* Whether there is any, before the work of looking for a target. */
+    /* Check for a source first, because the search for a target is expensive. */
     if (!repair_pick_source (core, job, found, NULL, limit, &busy))
         return busy ? BUSY : SETTLED;
     placement_choose (core, &placement);
@@ -299,13 +303,13 @@ static enum started start_one (core_t *core, repair_job_t *job,
     return STARTED;
 }
 
-/* No copy can be read now. */
+/* Parks a job whose chunk has no readable replica. */
 static void wait_for_replicas (core_t *core, repair_job_t *job)
 {
     /* A lost chunk is checked again too, because its files may have been deleted. */
     repair_delay (core, job,
                   job->health.next == NEXT_WAIT ? QUEUE_UNCERTAIN : QUEUE_LOST);
-    /* Where only uploads wanted it, their clients send it again. */
+    /* If only uploads need the chunk, their clients send it again. */
     if (!job->health.repair && job->health.next == NEXT_LOST)
         repair_free_job (core, job);
     else if (!list_empty (&job->chunk->pins))
@@ -313,7 +317,8 @@ static void wait_for_replicas (core_t *core, repair_job_t *job)
             core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
 }
 
-/* Judges JOB; it leaves the queue it is in, except when it has to wait its turn. */
+/* Classifies JOB's chunk and takes the next step. The job leaves its queue unless the
+ * result is BUSY. */
 static enum started run_job (core_t *core, repair_job_t *job)
 {
     const chunk_health_t *health = &job->health;
@@ -360,8 +365,8 @@ static enum started run_job (core_t *core, repair_job_t *job)
     return STARTED;
 }
 
-/* Those that came last are found again by a pass; chunks that somebody waits for stay.
- */
+/* Frees the newest jobs of a queue that exceeds max_repairs; a later sweep finds their
+ * chunks again. Jobs with orders in flight or with pinned chunks are kept. */
 static void limit_queue (core_t *core, enum queue which)
 {
     repair_t *self = core->care;
@@ -380,7 +385,7 @@ static void limit_queue (core_t *core, enum queue which)
     }
 }
 
-/* Until then nothing of queue Q is begun; a time that has passed: now it is. */
+/* Returns the time before which no job of queue Q may start. */
 static uint64_t held_until (const repair_t *self, int q)
 {
     if (q < QUEUE_ONE)
@@ -418,7 +423,7 @@ void repair_dispatch (core_t *core)
             }
             if (run_job (core, job) != BUSY)
                 continue;
-            /* To the end: others may have free workers. */
+            /* Move the job to the back, because other jobs may have idle workers. */
             repair_enqueue (core, job, q);
             if (++failures < BUSY_MAX && failures < self->counts[q])
                 continue;

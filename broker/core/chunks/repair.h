@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Cares for chunks that have copies missing or one too many: one job for each, judged
- * again after each thing that happens to it. Copies go from worker to worker: fewest
- * live copies first, then oldest; many at once over the whole cluster, bounded per
- * worker; tried elsewhere when it fails. A copy goes after the others were hashed. */
+/* Repairs chunks that are under-replicated, over-replicated or badly placed. Each such
+ * chunk has one job, which classifies the chunk again after every change.
+ *
+ * Replicas are copied from worker to worker. Chunks with the fewest live replicas go
+ * first, and then the oldest jobs. Many orders run in parallel, with a limit for each
+ * worker, and a failed order is retried on other workers. A surplus replica is dropped
+ * only after the remaining replicas have been verified. The module runs on the leader's
+ * storage thread. */
 #ifndef BROKER_CORE_CHUNKS_REPAIR_H
 #define BROKER_CORE_CHUNKS_REPAIR_H
 
@@ -11,55 +15,60 @@
 
 typedef struct repair repair_t;
 
-extern const core_part_t care_part, copying_part; /* that: repair_order_t by id */
+extern const core_part_t care_part, copying_part; /* the map is repair_order_t by ID */
 
-/* CHUNK needs copies, or fewer of them, by what FOUND says of it now. */
+/* Creates or updates the job of CHUNK, which needs more or fewer replicas according to
+ * FOUND. */
 void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found);
-/* As repair_schedule; if nothing else is the matter it gets a copy on TARGET, and that
- * on SOURCE goes. When that has come about, or will not, TIMER_BALANCE rings. */
+/* Schedules CHUNK like repair_schedule. If the chunk needs nothing else, the job moves
+ * its replica from SOURCE to TARGET. TIMER_BALANCE rings when the move completes or is
+ * abandoned. */
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
                   uint32_t source, uint32_t target);
-/* Something happened to CHUNK. */
+/* Handles an internal event for CHUNK, which must have a job. */
 void repair_chunk_changed (core_t *core, chunk_t *chunk,
                            const internal_event_t *internal);
-/* WORKER refused to take CHUNK. */
+/* Fails the orders that send CHUNK to WORKER, which has refused it. */
 void repair_refused (core_t *core, chunk_t *chunk, uint32_t worker);
-/* True when the order was one of ours. */
+/* Handles the result of an order. Returns false if the order is not a repair order. */
 bool repair_result (core_t *core, const event_order_t *event);
 core_timer_f repair_order_timer;
-/* WORKER is not there any more: its copies do not count for a batch. */
+/* Removes the chunks from the trim batch that rely on WORKER, which is no longer
+ * live. */
 void repair_trim_worker_down (core_t *core, const worker_t *worker);
 void repair_worker_changed (core_t *core, worker_t *worker);
-/* Starts what can be started; at the end of each step. */
+/* Starts as many orders as the limits allow. It runs at the end of each step. */
 void repair_dispatch (core_t *core);
-/* Lets go of copies that are too many, when there is time for it; likewise. */
+/* Drops surplus replicas if no repair is pending. It runs at the end of each step. */
 void repair_trim (core_t *core);
-/* Only chunks with one live copy until UNTIL (0: no hold). */
+/* Pauses repair until UNTIL, except for chunks that have only one live replica or that
+ * an upload waits for. 0 ends the pause. */
 void repair_hold (core_t *core, uint64_t until);
-/* Only what an upload waits for until UNTIL (0: no wait): a worker is expected back. */
+/* Defers repair until UNTIL because a worker is expected back, except for chunks that
+ * an upload waits for. 0 ends the delay. */
 void repair_defer (core_t *core, uint64_t until);
 
-/* Copies of CHUNK are on their way. */
+/* Returns whether an order for CHUNK is in flight. */
 bool repair_in_flight (const chunk_t *chunk);
-/* How much there is to do. What nothing can be done for now does not count; much of it
- * is forgotten. */
+/* The number of jobs relative to max_repairs. Jobs that cannot make progress do not
+ * count, and are discarded if there are too many. */
 enum repair_load {
     REPAIR_LOAD_LIGHT,
-    REPAIR_LOAD_HALF,     /* of what is enough */
-    REPAIR_LOAD_FULL,     /* only chunks with one copy are taken on */
-    REPAIR_LOAD_OVERFULL, /* whoever looks for more waits */
+    REPAIR_LOAD_HALF,     /* at least half of the limit */
+    REPAIR_LOAD_FULL,     /* only chunks with at most one replica get a job */
+    REPAIR_LOAD_OVERFULL, /* sweeps pause */
 };
 enum repair_load repair_load (const core_t *core);
-/* Chunks short of copies that something can be done for now. */
+/* Returns the number of under-replicated chunks whose repair can make progress. */
 size_t repair_backlog (const core_t *core);
-/* Nothing that can be done is left to do. */
+/* Returns whether all jobs, if there are any, are blocked or only wait for a trim. */
 bool repair_idle (const core_t *core);
-/* Nothing is missing anywhere, and everybody is synced: there is time for
- * what is no necessity. */
+/* Returns whether there is time for optional work: repair has no backlog and is not
+ * paused, and all workers are synced. */
 bool repair_settled (const core_t *core);
-/* Chunks with more copies than are wanted. */
+/* Returns the number of over-replicated chunks that have a job. */
 size_t repair_surplus (const core_t *core);
-/* So far: copies made and let go, jobs forgotten. */
+/* Running totals of replicas created, replicas trimmed and jobs discarded. */
 typedef struct repair_totals {
     uint64_t made, trimmed, forgotten;
 } repair_totals_t;

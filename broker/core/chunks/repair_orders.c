@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Replicate orders that are in the air: given, ended, failed, late. */
+/* Tracks Replicate orders from dispatch to completion, failure or timeout. An order
+ * holds credit on its target until it ends, and succeeds only when the target reports
+ * the new replica. This file runs on the storage thread. */
 #include <stdlib.h>
 
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/cluster/credit.h"
 
 #define RATE_PAUSE (10 * SEC)
-#define ORDER_WAIT (10 * SEC) /* and a second more for each 4 MiB */
+#define ORDER_WAIT (10 * SEC) /* the timeout, plus one second per 4 MiB */
 #define ORDER_RATE (4 * MIB)
 
 /* --- orders --- */
@@ -31,14 +33,15 @@ void repair_end_order (core_t *core, repair_order_t *order)
     core_ring (core, TIMER_PLACE);
 }
 
-/* Others than WORKER are tried first for a while. */
+/* Makes JOB prefer other workers to WORKER for its next attempts. */
 static void blame (repair_job_t *job, uint32_t worker)
 {
     if (!is_among (worker, job->bad, BAD_WORKERS))
         job->bad[job->next_bad++ % BAD_WORKERS] = worker;
 }
 
-/* One of the two could not do it, or they do not reach each other. */
+/* Fails ORDER and schedules a retry. SOURCE and TARGET say which workers may be at
+ * fault. */
 static void fail_order (core_t *core, repair_order_t *order, bool source, bool target)
 {
     repair_job_t *job = order->job;
@@ -66,7 +69,7 @@ static void count_progress (core_t *core, uint64_t bytes)
     if (passed < SEC / 4)
         return;
     if (passed > RATE_PAUSE) {
-        self->rate = 0; /* the first after a pause: how long it took is not known */
+        self->rate = 0; /* the duration of the first order after a pause is unknown */
         self->rate_since = core->now;
     } else {
         uint64_t rate = self->rate_bytes * (SEC / MS) / (passed / MS);
@@ -113,7 +116,7 @@ void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
     replicate->target = actions_dup (core->out, &address, sizeof address);
 }
 
-/* --- what happens to orders --- */
+/* --- results of orders --- */
 
 void repair_chunk_changed (core_t *core, chunk_t *chunk,
                            const internal_event_t *internal)
@@ -150,12 +153,13 @@ bool repair_result (core_t *core, const event_order_t *event)
 
     if (!order || order->source != event->worker)
         return order != NULL;
-    /* Sent is not stored: the target's own report ends it. */
+    /* The source has only sent the chunk. The target's report ends the order. */
     if (event->code == DFS_OK)
         return true;
     core_log (core, LOG_WARN, "replicate_failed", "node=%u target=%u code=%d",
               event->worker, order->target, event->code);
-    /* Whose copy is gone or damaged is known; who is cut off is not. */
+    /* A missing or damaged replica is the source's fault. Any other failure may be the
+     * fault of either worker. */
     fail_order (core, order, true,
                 event->code != DFS_ENOENT && event->code != DFS_EDAMAGED);
     return true;

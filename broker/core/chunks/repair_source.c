@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* From where a copy is made, and whether clients and the bandwidth allow it. */
+/* Chooses the source of a repair order, and throttles repair to protect client traffic
+ * and to obey the configured bandwidth. This file runs on the storage thread. */
 #include "broker/core/chunks/repair_private.h"
 
-#define BUSY_BYTES   (16 * MIB) /* of a target's window beside clients */
-#define RAMP_SECONDS 4          /* times, a second each, when they have gone */
+#define BUSY_BYTES   (16 * MIB) /* repair's window while clients are active */
+#define RAMP_SECONDS 4          /* after their reads stop, it doubles each second */
 
-/* What the bytes of one more copy have to wait for at SOURCE, and the way to TARGET. */
+/* Returns the cost in bytes of one more order: the backlog of SOURCE plus its distance
+ * from TARGET. */
 static uint64_t cost (const repair_job_t *job, const worker_t *source,
                       const worker_t *target)
 {
@@ -41,8 +43,8 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
     return best;
 }
 
-/* Bytes that may be on their way at once from or to WORKER, clients' reads left their
- * room. They pause and go on: what is opened is opened step by step. */
+/* Returns the repair bytes that may be in flight from or to WORKER, given the reads of
+ * clients. Readers often pause and resume, so the window opens gradually. */
 static uint64_t worker_window (const core_t *core, worker_t *worker)
 {
     uint64_t doubled;
@@ -80,7 +82,7 @@ bool repair_use_bandwidth (core_t *core, uint64_t bytes)
     self->tokens_at = core->now;
     if (self->tokens > limit)
         self->tokens = limit;
-    /* A chunk larger than a second's worth goes when the bucket is full. */
+    /* A chunk that exceeds one second of bandwidth is sent when the bucket is full. */
     if (self->tokens < bytes && self->tokens < limit)
         return false;
     self->tokens -= bytes < self->tokens ? bytes : self->tokens;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Figures of all jobs, for those who leave them time, and for people; jobs that wait
- * for workers. */
+/* Maintains the counters of the repair jobs, which status reports and which optional
+ * work consults before it starts. This file also wakes blocked jobs when a worker
+ * changes. It runs on the storage thread. */
 #include "broker/core/chunks/repair_private.h"
 
-#define ETA_AFTER (1 * SEC) /* of repair, before that its rate says little */
+#define ETA_AFTER (1 * SEC) /* the rate is unreliable until repair has run so long */
 
 void repair_account (core_t *core, repair_job_t *job, bool enters)
 {
@@ -51,8 +52,8 @@ void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t 
     }
 }
 
-/* Only those are looked at again that WORKER may help, or whose lot it is: there may be
- * many, and workers of which one or the other is full change all the time. */
+/* Wakes only the queues that the change of WORKER can affect. The queues may be long,
+ * and nearly full workers change their eligibility all the time. */
 static void wake_jobs (core_t *core, worker_t *worker)
 {
     repair_t *self = core->care;
@@ -72,7 +73,7 @@ static void wake_jobs (core_t *core, worker_t *worker)
         core_ring (core, TIMER_CARE);
 }
 
-/* WORKER neither takes copies any more nor sends them. */
+/* Ends all orders that have WORKER as their source or target. */
 static void end_orders (core_t *core, uint32_t worker)
 {
     const map_t *orders = core->copying;
@@ -115,7 +116,7 @@ size_t core_lost (const core_t *core, copykey_t *out, size_t max)
     return n;
 }
 
-/* Jobs that something can be done for, and that is no trifle. */
+/* Returns the number of jobs that are neither blocked nor waiting for a trim. */
 static size_t active (const repair_t *self)
 {
     size_t n = self->jobs;
@@ -156,7 +157,8 @@ enum repair_load repair_load (const core_t *core)
                              : REPAIR_LOAD_LIGHT;
 }
 
-/* Seconds, rounded up, for what can be repaired now: 0 only when there is nothing. */
+/* Estimates the seconds that the active jobs need, rounded up. The result is 0 only if
+ * there are none. */
 static uint64_t eta (const core_t *core, uint64_t rate)
 {
     const repair_t *self = core->care;
@@ -176,7 +178,8 @@ void repair_status (const core_t *core, core_status_t *out)
     out->repair_queued = active (self) - self->counts[QUEUE_RUNNING];
     out->repair_waiting = self->counts[QUEUE_STUCK] + self->counts[QUEUE_UNCERTAIN];
     out->repair_done = self->tally.made;
-    /* Before and after it there is none; a bound on it leaves pauses between orders. */
+    /* The rate is 0 unless repair is running. The margin covers the pauses between
+     * orders that a bandwidth limit causes. */
     out->repair_bytes_per_second =
         core->now < self->rate_at + 5 * SEC && active (self) > 0 ? self->rate : 0;
     out->repair_eta_seconds = eta (core, out->repair_bytes_per_second);

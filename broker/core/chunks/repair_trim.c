@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunks with more copies than they need: late, and only after the other copies were
- * hashed on order and found whole, an entry says that one of them counts as gone. In
- * batches; whatever happens to a chunk meanwhile takes it out of the batch. */
+/* Trims over-replicated chunks in batches. After a delay, the workers verify the
+ * replicas that will remain. Only if enough of them are intact does a log entry drop
+ * the surplus replica. Any change to a chunk removes it from the batch. This file runs
+ * on the storage thread. */
 
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/chunks/verify.h"
 #include "broker/core/proposals.h"
 
-#define SURPLUS_MAX 65536 /* jobs: more are found by the next pass over all chunks */
-#define BATCH_BYTES (256 * MIB) /* hashed by each worker at most */
-#define RETRY_DELAY (500 * MS)  /* while the cluster has something better to do */
+#define SURPLUS_MAX 65536       /* jobs; the next full sweep finds the rest */
+#define BATCH_BYTES (256 * MIB) /* the most that one worker hashes per batch */
+#define RETRY_DELAY (500 * MS)  /* while repair has more important work */
 
 void repair_queue_trim (core_t *core, repair_job_t *job)
 {
     repair_t *self = core->care;
 
     if (job->queue >= QUEUE_SURPLUS_NOW)
-        return; /* it has its turn */
+        return; /* the job already waits for a trim */
     if (job->source > 0)
         repair_delay (core, job, QUEUE_SURPLUS_NOW);
     else if (self->counts[QUEUE_SURPLUS] < SURPLUS_MAX)
@@ -32,9 +33,10 @@ size_t repair_surplus (const core_t *core)
     return counts[QUEUE_SURPLUS_NOW] + counts[QUEUE_SURPLUS] + counts[QUEUE_BATCH];
 }
 
-/* --- which copy may go --- */
+/* --- choosing the replica to drop --- */
 
-/* Distinct domains, over all levels, of the N workers but the one at LEFT_OUT. */
+/* Returns the number of distinct domains, summed over all levels, of the N workers
+ * without the one at index LEFT_OUT. */
 static uint32_t spread (worker_t *const *workers, uint32_t n, uint32_t left_out)
 {
     worker_t *others[CORE_REPLICAS];
@@ -48,8 +50,8 @@ static uint32_t spread (worker_t *const *workers, uint32_t n, uint32_t left_out)
     return sum;
 }
 
-/* In millionths, without the copies that go with this batch: its next ones shall not
- * all be of the same worker. */
+/* Returns the fill of WORKER in millionths, without the replicas that this batch
+ * already drops. A batch therefore does not take all its victims from one worker. */
 static uint64_t fill (const repair_t *self, const worker_t *worker)
 {
     uint64_t used = worker->beat.used, pending = 0;
@@ -62,8 +64,8 @@ static uint64_t fill (const repair_t *self, const worker_t *worker)
     return (used >> 10) * 1000000 / (capacity > 0 ? capacity : 1);
 }
 
-/* The copy without which the others stand best: of equals that of SOURCE, else that of
- * the fullest worker. */
+/* Returns the index of the replica whose removal leaves the best spread. Ties go to
+ * SOURCE, and then to the fullest worker. */
 static uint32_t choose_victim (const repair_t *self, worker_t *const *workers,
                                uint32_t n, uint32_t source)
 {
@@ -86,14 +88,14 @@ static uint32_t choose_victim (const repair_t *self, worker_t *const *workers,
 
 /* --- the batch --- */
 
-/* Only surplus copies that are there to stay are enough for one of them to go. */
+/* Returns whether COPIES remaining replicas satisfy the policy of JOB's chunk. */
 static bool is_enough (uint32_t copies, const repair_job_t *job)
 {
     return copies + PLANTED (BUG_TRIM_ONE_TOO_MANY) >= job->health.want;
 }
 
-/* JOB goes with the batch, or back to where it belongs; false when the batch has no
- * room for it. */
+/* Adds JOB to the batch, or requeues it if its chunk cannot be trimmed now. Returns
+ * false if the batch is too full for it. */
 static bool add_to_batch (core_t *core, repair_job_t *job)
 {
     repair_t *self = core->care;
@@ -206,7 +208,7 @@ void repair_trim_worker_down (core_t *core, const worker_t *worker)
 {
     repair_t *self = core->care;
 
-    /* It may come back with another disk. */
+    /* The worker may return with a different disk, so its verification is void. */
     for (size_t i = 0; i < self->n_batch; i++)
         for (uint32_t k = 0; k < self->batch[i].n; k++)
             if (self->batch[i].job && self->batch[i].keepers[k] == worker->member.id)
@@ -214,7 +216,8 @@ void repair_trim_worker_down (core_t *core, const worker_t *worker)
     core_ring (core, TIMER_TRIM);
 }
 
-/* The copies that are known to be whole, and are there to stay, are enough. */
+/* Returns whether enough verified replicas of CANDIDATE remain, and fills in the row
+ * OUT. */
 static bool may_trim (core_t *core, const trim_candidate_t *candidate,
                       core_reclaim_t *out)
 {
@@ -234,7 +237,8 @@ static bool may_trim (core_t *core, const trim_candidate_t *candidate,
     return is_enough (out->n_keep, candidate->job);
 }
 
-/* The entry passes over what does not hold any more when it is applied. */
+/* The entry skips rows whose conditions no longer hold when it is applied, so the
+ * tables show which replicas were dropped. */
 static void on_proposed (core_t *core, int code)
 {
     repair_t *self = core->care;

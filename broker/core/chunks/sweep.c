@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Runs one sweep at a time, with at most a page of chunks in each step. Sweeps of
+ * single workers go before a full sweep. This file also pauses repair after a mass
+ * failure. */
 #include "broker/core/chunks/sweep.h"
 
 #include <stdlib.h>
@@ -8,48 +11,48 @@
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/walk.h"
 
-#define CHECKS_MAX 4096 /* more: all chunks are looked at instead */
+#define CHECKS_MAX 4096 /* beyond this, a full sweep replaces the single checks */
 
 #define RETRY_DELAY (1 * SEC)
 
-/* What has changed since the last pass is counted anew so much later, if nobody else
- * asks for a pass. */
+/* The delay after which a full sweep refreshes outdated counts, unless one runs earlier
+ * for another reason. */
 #define RECOUNT_AFTER  (3 * SEC)
 #define RESCAN_AFTER   (60 * SEC)
-#define RECOUNT_FACTOR 20 /* times as long as a pass takes */
+#define RECOUNT_FACTOR 20 /* the delay grows by so many durations of a sweep */
 
-/* What a pass over all chunks counts. */
+/* The counts that a full sweep collects. */
 typedef struct pass_tally {
     uint64_t surplus;
     uint64_t crowded[DOMAIN_DEPTH];
 } pass_tally_t;
 
 typedef struct sweep {
-    size_t n_workers; /* that are unswept */
-    bool all_wanted;  /* every chunk; after the workers */
+    size_t n_workers; /* workers that are unswept */
+    bool all_wanted;  /* a full sweep is due after those of the workers */
     bool sweeping_all;
-    bool skipped;      /* chunks were left out because care was full */
-    bool known;        /* everybody had caught up once since this broker leads */
-    chunk_walk_t walk; /* the sweep that has started */
+    bool skipped;      /* chunks were skipped because repair was full */
+    bool known;        /* all workers have caught up once under this leader */
+    chunk_walk_t walk; /* the position of the running sweep */
     bool started;
-    uint64_t retry_at; /* a page could not be had: asked again then */
-    /* single chunks */
+    uint64_t retry_at; /* when to retry a page that could not be read */
+    /* The single chunks to check. */
     copykey_t *checks;
     size_t n_checks;
     size_t cap_checks;
-    /* hold */
-    bool deaths;  /* in this step */
-    bool changes; /* of any worker, in this step */
+    /* The pause of repair after a mass failure. */
+    bool deaths;  /* a worker died in this step */
+    bool changes; /* a worker changed in this step */
     bool held;
     uint64_t held_until;
-    uint64_t deaths_after; /* earlier ones do not count for a hold */
-    /* passes over all chunks */
-    pass_tally_t tally; /* of the one that runs */
+    uint64_t deaths_after; /* earlier deaths do not count toward a pause */
+    /* Full sweeps. */
+    pass_tally_t tally; /* the counts of the running sweep */
     uint64_t began;
-    uint64_t took;                 /* the last one */
-    uint64_t pass_at;              /* the next one, though nothing happened */
-    uint64_t recount_at;           /* 0: not for what has changed */
-    repair_totals_t totals_before; /* when the last one began */
+    uint64_t took;                 /* the duration of the last sweep */
+    uint64_t pass_at;              /* the time of the next periodic sweep */
+    uint64_t recount_at;           /* the time of a sweep to refresh counts; 0: none */
+    repair_totals_t totals_before; /* at the start of the last sweep */
 } sweep_t;
 
 static void end_sweeps (core_t *core)
@@ -77,7 +80,8 @@ static void check_chunk (core_t *core, const core_chunk_t *found)
     if ((chunk && chunk->job) || health.next == NEXT_TRIM) {
         repair_schedule (core, chunks_get (core, &found->key), found);
     } else if (health.missing > 0) {
-        /* What has one copy, or none, is taken on however much there is to do. */
+        /* An under-replicated chunk with at most one live replica gets a job at any
+         * load. */
         if (repair_load (core) >= REPAIR_LOAD_FULL &&
             (health.live > 1 || !health.repair))
             self->skipped = true;
@@ -125,7 +129,7 @@ static void run_checks (core_t *core)
 
 /* --- a sweep --- */
 
-/* The copies of WORKER are to be looked at; or they need not be. */
+/* Sets whether the replicas of WORKER need a sweep. */
 static void set_unswept (core_t *core, worker_t *worker, bool unswept)
 {
     core->sweep->n_workers += unswept;
@@ -133,7 +137,7 @@ static void set_unswept (core_t *core, worker_t *worker, bool unswept)
     worker->unswept = unswept;
 }
 
-/* WHOLE: every page of it was looked at. */
+/* Ends the running sweep. COMPLETE means that it visited every page. */
 static void end_sweep (core_t *core, bool complete)
 {
     sweep_t *self = core->sweep;
@@ -158,7 +162,7 @@ static void end_sweep (core_t *core, bool complete)
     self->walk.worker = 0;
 }
 
-/* Up to MAX chunks more; returns their number. */
+/* Checks up to MAX more chunks, and returns their number. */
 static size_t scan_page (core_t *core, size_t max)
 {
     sweep_t *self = core->sweep;
@@ -176,7 +180,7 @@ static size_t scan_page (core_t *core, size_t max)
     return visited;
 }
 
-/* --- what is wanted --- */
+/* --- scheduling sweeps --- */
 
 void sweep_begin (core_t *core)
 {
@@ -190,7 +194,7 @@ void sweep_begin (core_t *core)
             sweep_worker_changed (core, all[i], WORKER_UP);
 }
 
-/* The rest of the copies of WORKER needs nothing. */
+/* Cancels the pending or running sweep of WORKER's replicas. */
 static void cancel_worker_sweep (core_t *core, worker_t *worker)
 {
     set_unswept (core, worker, false);
@@ -216,13 +220,14 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
     repair_defer (core, members_restart_deadline (core));
     if (!worker->member.draining)
         worker->drain_scanned = false;
-    /* Surplus and crowded copies are counted anew. */
+    /* A returning worker changes the counts of surplus and crowded replicas. */
     if (worker_live (worker) &&
         (before == WORKER_DEAD || before == WORKER_JOINING ||
          (before == WORKER_DRAINING && worker->state == WORKER_UP)))
         self->all_wanted = true;
     if (worker->state == WORKER_REMOVED) {
-        /* Storage forgets what it had: what was not looked at is found among all. */
+        /* The location table discards the worker's replicas, so only a full sweep can
+         * find the chunks that were not yet checked. */
         self->all_wanted |= worker->unswept || before != WORKER_DEAD;
         cancel_worker_sweep (core, worker);
     } else if (worker->state == WORKER_DEAD ||
@@ -230,11 +235,12 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
         self->deaths |= worker->state == WORKER_DEAD;
         set_unswept (core, worker, true);
     } else if (worker_live (worker)) {
-        cancel_worker_sweep (core, worker); /* it is back */
+        cancel_worker_sweep (core, worker); /* the worker is back */
     }
 }
 
-/* Some domain has nobody now: new copies may have to share one. */
+/* Returns whether some domain has no eligible worker, so that new replicas may have to
+ * share a domain. */
 static bool domains_short (core_t *core)
 {
     for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
@@ -265,8 +271,8 @@ void sweep_committed (core_t *core, const event_t *event)
         sweep_check (core, &committed->keys[i]);
 }
 
-/* Copies were made or let go since the last pass began, and what it counted may not be
- * true any more. */
+/* Returns whether replicas that were created or trimmed since the start of the last
+ * full sweep may have outdated its counts. */
 static bool counts_are_stale (core_t *core)
 {
     const sweep_t *self = core->sweep;
@@ -284,8 +290,9 @@ static bool counts_are_stale (core_t *core)
     return domains_short (core);
 }
 
-/* Chunks were left out because care was full, and it has got on since: by so much that
- * another pass is worth its time. When it does not they wait for a later pass. */
+/* Returns whether chunks were skipped because repair was full, and repair has since
+ * made enough progress to justify another sweep. Without progress, a sweep is scheduled
+ * for later. */
 static bool should_rescan (core_t *core)
 {
     const sweep_t *self = core->sweep;
@@ -297,8 +304,8 @@ static bool should_rescan (core_t *core)
     return repair_totals (core).made != self->totals_before.made;
 }
 
-/* A sweep is under way, or begins now; false when nothing is to be looked at, or has to
- * wait. */
+/* Starts a sweep if one is due and none is running. Returns whether a sweep may proceed
+ * now. */
 static bool begin_sweep (core_t *core)
 {
     sweep_t *self = core->sweep;
@@ -327,9 +334,10 @@ static bool begin_sweep (core_t *core)
     return repair_load (core) < REPAIR_LOAD_OVERFULL;
 }
 
-/* --- hold --- */
+/* --- pausing repair --- */
 
-/* Many failure domains that vanish at once: a switch died, not disks. */
+/* Pauses repair if many failure domains fail at once, which suggests a network fault
+ * rather than lost disks. */
 static void check_hold (core_t *core)
 {
     sweep_t *self = core->sweep;
@@ -348,7 +356,7 @@ static void check_hold (core_t *core)
     repair_hold (core, self->held_until);
 }
 
-/* The vanished ones are back: the hold has no reason any more. */
+/* Ends the pause when enough of the failed domains have returned. */
 static void check_hold_end (core_t *core)
 {
     sweep_t *self = core->sweep;
@@ -394,7 +402,7 @@ bool sweep_idle (const core_t *core)
 
 void sweep_status (const core_t *core, core_status_t *out)
 {
-    /* Reported and not looked at yet: they may need repair. */
+    /* Chunks that wait for a check may need repair. */
     out->repair_queued += core->sweep->n_checks;
     out->knows = core->sweep->known;
 }
@@ -422,7 +430,7 @@ void sweep_flush (core_t *core)
     }
     if (self->n_checks > 0)
         run_checks (core);
-    /* A sweep that finds nothing counts as well: steps are short. */
+    /* An empty page counts as well, which keeps the step short. */
     while (visited < WALK_PAGE && begin_sweep (core))
         visited += scan_page (core, WALK_PAGE - visited) + 1;
     if (visited >= WALK_PAGE || self->n_checks > 0)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Keeps a result row for each replica of a request, and sends one order to each worker.
+ * Positive codes mark the rows that have no result. */
 #include "broker/core/chunks/verify.h"
 
 #include <stdlib.h>
@@ -8,21 +10,21 @@
 
 #define PEEK_WAIT   (5 * SEC)
 #define CLIENT_WAIT (60 * SEC)
-#define HASH_WAIT   (120 * SEC) /* for the next answer, where no client waits */
-#define WAITING     1           /* no DFS_E code is positive */
-#define DROPPING    2           /* the same of a copy that goes by an entry */
+#define HASH_WAIT   (120 * SEC) /* between replies, if no client waits */
+#define WAITING     1           /* no result yet; no DFS_E code is positive */
+#define DROPPING    2           /* likewise, and a log entry has dropped the replica */
 #define OMITTED     3
 
-/* One request, with a row for each copy. */
+/* One request, with a row for each replica. */
 typedef struct verification {
-    uint64_t id; /* of its timer, and of the order to each worker */
+    uint64_t id; /* also identifies its timer and the order to each worker */
     uint64_t session;
     uint64_t seq;
     uint32_t chunks;
     bool peek;
-    verify_done_f *done; /* NULL: a client asked */
+    verify_done_f *done; /* NULL: a client made the request */
     uint64_t deadline;
-    size_t waiting; /* results */
+    size_t waiting; /* rows that have no result yet */
     core_verified_t *results;
     size_t n;
     size_t cap;
@@ -52,7 +54,7 @@ static void reply (core_t *core, const verification_t *verification, int code)
                                  verification->n * sizeof *verification->results);
 }
 
-/* --- copies that go --- */
+/* --- replicas that are dropped during a verification --- */
 
 void verify_dropped (core_t *core, const copykey_t *key, uint32_t worker)
 {
@@ -67,8 +69,8 @@ void verify_dropped (core_t *core, const copykey_t *key, uint32_t worker)
                 verification->results[i].code = DROPPING;
 }
 
-/* The code of a copy that its worker does not have. One that catches up may have lost
- * it by an entry that was confirmed under another leader. */
+/* Returns the code for a replica that its worker does not have. A worker that is not
+ * synced may have dropped the replica legitimately, under another leader. */
 static int code_of_missing (const core_t *core, const core_verified_t *result)
 {
     const worker_t *worker = members_find (core, result->worker);
@@ -78,8 +80,8 @@ static int code_of_missing (const core_t *core, const core_verified_t *result)
     return worker && worker->synced ? DFS_ENOENT : DFS_EAGAIN;
 }
 
-/* Takes out the rows that are LEFT_OUT; false when too few stay of a chunk: others were
- * made since. */
+/* Removes the OMITTED rows. Returns false if too few rows of a chunk would remain,
+ * which means that other replicas were created after the request began. */
 static bool remove_omitted (verification_t *verification)
 {
     size_t kept = 0;
@@ -103,8 +105,8 @@ static bool remove_omitted (verification_t *verification)
     return true;
 }
 
-/* What a worker has that was heard a moment ago is not out of reach yet: it is asked
- * for again when it has come back, or is dead. */
+/* Returns whether a replica is on a worker that has only recently become unreachable.
+ * The client then repeats the request until the worker is back or dead. */
 static bool is_uncertain (const core_t *core, const verification_t *verification)
 {
     for (size_t i = 0; i < verification->n && !verification->peek; i++) {
@@ -139,7 +141,7 @@ static bool is_waiting (const core_verified_t *result)
     return result->code == WAITING || result->code == DROPPING;
 }
 
-/* Every result of WORKER (0: of all) that is still missing becomes CODE. */
+/* Sets each missing result of WORKER to CODE. WORKER 0 means all workers. */
 static void settle (verification_t *verification, uint32_t worker, int code)
 {
     for (size_t i = 0; i < verification->n; i++)
@@ -179,7 +181,7 @@ static void send_order (core_t *core, verification_t *verification, uint32_t wor
     action->u.verify_order.peek = verification->peek;
 }
 
-/* One for each worker that can answer, within WAIT. */
+/* Sends one order to each worker that has a WAITING row. WAIT is the timeout. */
 static void send_orders (core_t *core, verification_t *verification, uint64_t wait)
 {
     verification->id = core_id (core);
@@ -206,8 +208,8 @@ static void send_orders (core_t *core, verification_t *verification, uint64_t wa
 static void add_replicas (core_t *core, verification_t *verification,
                           const core_chunk_t *chunk)
 {
-    /* The copies that it shall have are on live workers: what is known to be bad, or is
-     * on a dead worker, has been made good. */
+    /* If live workers have enough replicas, repair has already replaced the damaged
+     * replicas and those on dead workers, so they are not reported. */
     uint32_t good = health_replicas (core, chunk, FOR_READ, NULL);
     bool enough = good > 0 && good >= chunk->replicas;
     size_t rows = 0;
@@ -227,7 +229,7 @@ static void add_replicas (core_t *core, verification_t *verification,
         add_result (verification, chunk, 0, DFS_ELOST);
 }
 
-/* A row of results for each copy; one order per worker that can answer. */
+/* Handles a client's Verify request. */
 void verify_event (core_t *core, const event_t *event)
 {
     const event_verify_t *request = &event->u.verify;

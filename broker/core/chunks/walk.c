@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads one page of rows through facts.h, and looks up the chunk of each row. */
 #include "broker/core/chunks/walk.h"
 
 int walk_page (core_t *core, chunk_walk_t *walk, size_t max, size_t *visited,

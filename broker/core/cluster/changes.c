@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Tracks the sequence numbers and inventory pages of each store, and defers inventory
+ * pages until the storage thread is idle. */
 #include "broker/core/cluster/changes.h"
 
 #include <stdlib.h>
@@ -7,26 +9,27 @@
 #include "broker/core/cluster/members.h"
 #include "broker/core/internal_event.h"
 
-#define GAP_TIMEOUT     (2 * SEC) /* then the connection starts anew */
-#define PAGE_WINDOW     4         /* of one listing on their way or at storage */
-#define PAGES_CONGESTED 64        /* of all listings that wait: each sends one then */
-#define IDLE_BATCH      64        /* pieces that are done at once */
+#define GAP_TIMEOUT     (2 * SEC) /* a gap that lasts longer closes the connection */
+#define PAGE_WINDOW     4         /* pages of one inventory in flight or deferred */
+#define PAGES_CONGESTED 64        /* with so many deferred pages, each window is 1 */
+#define IDLE_BATCH      64        /* deferred reports applied in one step */
 
-/* What listings say waits until nothing else needs the tables: a page takes
- * milliseconds, there may be thousands, and nobody misses one of them as a change is
- * missed. What comes behind it, of the same worker, keeps its order. */
+/* Inventory pages are deferred until nothing else needs the tables: a page takes
+ * milliseconds, there may be thousands, and a late page matters less than a late
+ * change. Later reports of the same worker queue behind its pages to keep their
+ * order. */
 typedef struct changes {
-    list_t deferred; /* waiting_t */
-    size_t pages;    /* of listings, among those */
+    list_t deferred; /* deferred_report_t */
+    size_t pages;    /* the number of inventory pages in DEFERRED */
 } changes_t;
 
 typedef struct deferred_report {
     list_t node;
     event_changes_t report;
-    core_change_t items[]; /* of SAID */
+    core_change_t items[]; /* the items of REPORT */
 } deferred_report_t;
 
-/* WAITING, which is the caller's now, waits no longer. */
+/* Removes ITEM from the queue and passes its ownership to the caller. */
 static deferred_report_t *dequeue (core_t *core, deferred_report_t *item)
 {
     worker_t *worker = members_find (core, item->report.worker);
@@ -60,7 +63,7 @@ static action_ack_t *acknowledge (core_t *core, const worker_t *worker,
     return ack;
 }
 
-/* More pages of a listing may come as those that came are stored. */
+/* Advances the window of inventory pages as the received pages are stored. */
 static void grant_pages (core_t *core, const worker_t *worker, store_state_t *store)
 {
     uint64_t window = core->changes->pages < PAGES_CONGESTED ? PAGE_WINDOW : 1;
@@ -80,7 +83,8 @@ static void count_gap (core_t *core, const worker_t *worker, store_state_t *stor
                   worker->member.name, store->gaps, (unsigned long long)store->mark);
 }
 
-/* A hole before what came: the acknowledgement says from where to send again. */
+/* Handles a gap in the sequence. The acknowledgment tells the worker where to
+ * resume. */
 static void handle_gap (core_t *core, worker_t *worker, store_state_t *store)
 {
     if (store->gap_since == 0) {
@@ -97,8 +101,7 @@ static void handle_gap (core_t *core, worker_t *worker, store_state_t *store)
     }
 }
 
-/* The pages before what came are not the whole. The worker begins anew on another
- * connection. */
+/* Abandons an incomplete inventory. The worker starts again on a new connection. */
 static void fail_inventory (core_t *core, const worker_t *worker, store_state_t *store)
 {
     if (store->broken)
@@ -110,7 +113,8 @@ static void fail_inventory (core_t *core, const worker_t *worker, store_state_t 
     members_close (core, worker->member.id, worker->conn);
 }
 
-/* SAID is in the tables now (CODE), up to MARK. */
+/* Updates STORE after the table has processed REPORT with the result CODE. MARK is the
+ * applied sequence number. */
 static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
                           const event_changes_t *report, int code, uint64_t mark)
 {
@@ -135,7 +139,7 @@ static void finish_apply (core_t *core, worker_t *worker, store_state_t *store,
         acknowledge (core, worker, store);
     else if (report->inventory && !report->inventory_end && store->numbered)
         grant_pages (core, worker, store);
-    /* A listing may have taken copies away that nobody reported as gone. */
+    /* An inventory may have removed replicas that were never reported as gone. */
     core->any_lost |= report->inventory_end;
     worker_check_synced (core, worker);
 }
@@ -172,7 +176,7 @@ void changes_reset (core_t *core, const worker_t *worker, store_state_t *store)
         fail_inventory (core, worker, store);
 }
 
-/* --- for later --- */
+/* --- deferred reports --- */
 
 bool changes_pending (const core_t *core)
 {
@@ -198,8 +202,8 @@ void changes_idle (core_t *core, const event_t *event)
     list_t *deferred = &core->changes->deferred;
 
     (void)event;
-    /* And what comes behind it, if that is no page: a worker that has listed all it has
-     * is up to date soon. */
+    /* Apply the first report, and also the following ones up to the next inventory
+     * page. A worker thus becomes synced soon after its inventory ends. */
     for (int i = 0; i < IDLE_BATCH && !list_empty (deferred); i++) {
         deferred_report_t *item = LIST_OF (deferred->next, deferred_report_t, node);
         worker_t *worker = members_find (core, item->report.worker);
@@ -224,7 +228,7 @@ void changes_discard (core_t *core, const worker_t *worker)
                 free (dequeue (core, item));
 }
 
-/* --- what comes --- */
+/* --- incoming reports --- */
 
 static void accept_report (core_t *core, worker_t *worker, store_state_t *store,
                            const event_changes_t *changes, size_t skip)
@@ -251,7 +255,8 @@ static void accept_report (core_t *core, worker_t *worker, store_state_t *store,
         apply (core, worker, store, &report);
 }
 
-/* A page of a listing; false when it is none to be stored. */
+/* Checks the number of an inventory page. Returns false if the page must not be
+ * stored. */
 static bool accept_page (core_t *core, worker_t *worker, store_state_t *store,
                          const event_changes_t *changes)
 {
@@ -262,7 +267,7 @@ static bool accept_page (core_t *core, worker_t *worker, store_state_t *store,
     if (PLANTED (BUG_PAGE_MISSING))
         page = store->pages;
     if (page == 0 && store->pages > 0)
-        store->pages = 0; /* the worker begins anew */
+        store->pages = 0; /* the worker has restarted its inventory */
     if (page != store->pages) {
         fail_inventory (core, worker, store);
         return false;
@@ -308,7 +313,7 @@ void changes_event (core_t *core, const event_t *event)
     if (!changes->inventory) {
         if (changes->n == 0)
             return;
-        /* What happens during a listing is said again behind it. */
+        /* The worker repeats changes made during an inventory after the inventory. */
         if (store->listing)
             return;
         if (changes->first_seq > store->sent + 1) {
@@ -316,7 +321,7 @@ void changes_event (core_t *core, const event_t *event)
             return;
         }
         skip = store->sent + 1 - changes->first_seq;
-        /* Sent again because the acknowledgement was lost. */
+        /* The worker repeated the report because the acknowledgment was lost. */
         if (skip >= changes->n) {
             if (!store->inventory)
                 acknowledge (core, worker, store);

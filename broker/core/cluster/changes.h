@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Change sequences of the workers' stores: handed to storage in order and without
- * repeats, acknowledged when applied; `stored`, `gone` and `damaged` reach the chunks
- * that the core follows at once. */
+/* Applies the replica changes and inventories that workers report for their stores. The
+ * module passes changes to the location table in order and without duplicates, and
+ * acknowledges them once they are applied. Each applied change raises an
+ * INTERNAL_CHANGE event. The module runs on the storage thread. */
 #ifndef BROKER_CORE_CLUSTER_CHANGES_H
 #define BROKER_CORE_CLUSTER_CHANGES_H
 
 #include "broker/core/cluster/members.h"
 
-#define CHANGES_INITIAL_PAGES                                                          \
-    1 /* pages of a listing that are taken before one is stored */
+#define CHANGES_INITIAL_PAGES 1 /* inventory pages allowed before the first is stored  \
+                                 */
 
 extern const core_part_t changes_part;
-/* Storage knows nothing of STORE: it starts from nothing. */
+/* Starts STORE with an empty inventory, because the location table does not know it. */
 void changes_reset (core_t *core, const worker_t *worker, store_state_t *store);
 core_event_f changes_event;
-/* Pages of listings wait for a time when nothing else needs the tables; one is stored.
- */
+/* changes_pending returns whether deferred reports wait for the tables to be idle.
+ * changes_idle applies some of them, but at most one inventory page. */
 bool changes_pending (const core_t *core);
 core_event_f changes_idle;
-/* What WORKER said on another connection, and waits, is not wanted any more. */
+/* Discards the deferred reports that WORKER sent on an earlier connection. */
 void changes_discard (core_t *core, const worker_t *worker);
 
 #endif

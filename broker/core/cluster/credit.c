@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Computes credit from the configured ingest window and each worker's granted bytes. */
 #include "broker/core/cluster/credit.h"
 
 #include <assert.h>
 
-#define CREDIT_MAX     (16 * MIB) /* of one chunk */
+#define CREDIT_MAX     (16 * MIB) /* per chunk */
 #define CREDIT_MIN     MIB
-#define RESERVE_REPAIR (8 * MIB) /* of a window... */
-#define RESERVE_SMALL  (8 * MIB) /* ...and for chunks up to CREDIT_LEAST */
+#define RESERVE_REPAIR (8 * MIB) /* the part of a window reserved for repair */
+#define RESERVE_SMALL  (8 * MIB) /* reserved for chunks of up to CREDIT_MIN */
 
 enum credit_class credit_class_of (uint64_t length)
 {

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Credit: how many bytes of a worker's ingest window a grant may fill. Windows are
- * shared fairly between the sessions that upload, with parts kept for small chunks and
- * for repair; what is given out never exceeds the window. */
+/* Flow control for incoming chunks. Credit is the number of bytes of a worker's ingest
+ * window that a grant may occupy. The uploading sessions share the windows fairly, and
+ * parts of each window are reserved for small chunks and for repair. The credit issued
+ * for a worker never exceeds its window. The module runs on the storage thread. */
 #ifndef BROKER_CORE_CLUSTER_CREDIT_H
 #define BROKER_CORE_CLUSTER_CREDIT_H
 
 #include "broker/core/cluster/members.h"
 
-/* Of chunks that share a part of a window. */
+/* The class of a transfer determines which reserves of a window it may use. */
 enum credit_class { CLASS_SMALL, CLASS_LARGE, CLASS_REPAIR };
 
-/* That of a client's chunk. */
+/* Returns the class of a client's chunk. */
 enum credit_class credit_class_of (uint64_t length);
-/* Bytes that one chunk of LENGTH gets while ACTIVE sessions upload. */
+/* Returns the credit for one chunk of LENGTH bytes while ACTIVE sessions upload. */
 uint64_t credit_share (const core_t *core, uint64_t length, size_t active);
-/* Most that a session may have out at once (one chunk is always possible). */
+/* Returns the most credit that one session may hold. A session may always send one
+ * chunk, regardless of this limit. */
 uint64_t credit_session_cap (const core_t *core, size_t active);
-/* BYTES more fit into WORKER's window in CLASS. */
+/* Returns whether WORKER's window has BYTES available for CLASS. */
 bool credit_fits (const core_t *core, const worker_t *worker, enum credit_class class,
                   uint64_t bytes);
 void credit_acquire (worker_t *worker, uint64_t bytes);

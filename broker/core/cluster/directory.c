@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What others are told of the workers: addresses, the directory, announcements. */
+/* Publishes the membership: the directory of worker addresses, and the announcements
+ * that list dead workers. This file also counts failure domains. It is part of the
+ * members module and runs on the storage thread. */
 #include "broker/core/cluster/members_private.h"
 
 #define STEADY_AFTER (10 * SEC)
-#define STEADY_BEATS 10 /* heartbeats between two announcements without news */
+#define STEADY_BEATS 10 /* heartbeat intervals between announcements in steady state   \
+                         */
 
-/* A failure domain is a whole location path. It vanished when every worker in it is
- * dead and the last one died after SINCE, in this term. Called on deaths only. */
+/* Here a failure domain is a complete location path. A domain has failed if all its
+ * workers are dead, and the last one died after SINCE and in this term. */
 void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
                              size_t *all)
 {
     enum { DEAD_BEFORE = 1, DEAD_SINCE, ALIVE };
     const members_t *self = core->members;
-    map_t *seen = map_new (0); /* by domain: the most that one in it is */
+    map_t *seen = map_new (0); /* the highest status of a worker in each domain */
     size_t cursor = 0;
     uintptr_t status;
 
@@ -52,7 +55,7 @@ uint32_t members_eligible_domains (const core_t *core, uint32_t level)
     return core->members->eligible_domains.levels[level];
 }
 
-/* --- telling others --- */
+/* --- announcements --- */
 
 static void send_announcement (core_t *core)
 {
@@ -71,8 +74,9 @@ static void send_announcement (core_t *core)
     action->u.announce.n_lost = n;
 }
 
-/* One that leads now does not take another's word, nor its own of a time when it may
- * have been cut off: who is dead gets the time of a start to say that it is not. */
+/* A new leader does not trust earlier deaths, because it may itself have been cut off
+ * at the time. Dead workers return to JOINING, which gives them as much time to report
+ * as at startup. */
 void members_role (core_t *core)
 {
     const members_t *self = core->members;
@@ -82,7 +86,8 @@ void members_role (core_t *core)
 
         if (worker->state != WORKER_DEAD)
             continue;
-        /* Who dies again then has not vanished now, with the others. */
+        /* A worker that has long been dead does not count as part of a mass failure
+         * when it times out again. */
         worker->long_dead |=
             core->now > worker->since + 2 * core->config.heartbeat_timeout_ns;
         members_set_state (core, worker, WORKER_JOINING);
@@ -98,7 +103,8 @@ void members_schedule_announce (core_t *core)
     core_alarm (core, TIMER_ANNOUNCE, core->now + core->config.heartbeat_ns);
 }
 
-/* An announcement may be lost: news are told again and again for a while. */
+/* An announcement can be lost, so it is repeated frequently for a while after a
+ * change. */
 static void announce_again (core_t *core)
 {
     members_t *self = core->members;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Identifies a domain by a hash that is chained over the components of its path. */
 #include "broker/core/cluster/domains.h"
 
 #include <string.h>
 
 #include "common/units.h"
 
-#define DISTANCE_COST (4 * MIB) /* of one component */
+#define DISTANCE_COST (4 * MIB) /* per component that differs */
 
 domain_path_t domains_path (const char *location)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Those that take new chunks, in order of where they stand: each domain is a run of
- * them, found by halving. */
+/* The workers that accept new chunks, sorted by location and ID. Each failure domain is
+ * thus a contiguous range, which a binary search finds. This file is part of the
+ * members module and runs on the storage thread. */
 #include <string.h>
 
 #include "broker/core/cluster/members_private.h"
@@ -8,14 +9,15 @@
 /* Compares the first DEPTH components. */
 static int order_paths (const domain_path_t *a, const domain_path_t *b, uint32_t depth)
 {
-    /* Behind the last component there are zeros, and no domain has that number. */
+    /* A path is padded with zeros, and no domain has the number 0. */
     for (uint32_t i = 0; i < depth; i++)
         if (a->nodes[i] != b->nodes[i])
             return a->nodes[i] < b->nodes[i] ? -1 : 1;
     return 0;
 }
 
-/* The first that is not before PATH (its first DEPTH components) and ID. */
+/* Returns the index of the first worker that does not sort before the first DEPTH
+ * components of PATH and ID. */
 static size_t position (const members_t *self, const domain_path_t *path,
                         uint32_t depth, uint32_t id)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Connections of workers: hello, the marks of their stores, the end. */
+/* Handles the start and the end of a worker's connection. The reply to a hello tells
+ * the worker which changes of each store the broker has applied. A worker has at most
+ * one connection. This file is part of the members module and runs on the storage
+ * thread. */
 #include <string.h>
 
 #include "broker/core/cluster/changes.h"
@@ -52,7 +55,8 @@ static void update_address (core_t *core, worker_t *worker, const event_hello_t 
     core->members->directory_changed = true;
 }
 
-/* The stores that HELLO names. How often one was met with gaps goes with it. */
+/* Replaces WORKER's stores with those in HELLO. A known store keeps its count of
+ * gaps. */
 static void update_stores (core_t *core, worker_t *worker, const event_hello_t *hello)
 {
     store_state_t stores[CORE_STORES] = {0};
@@ -72,7 +76,7 @@ static void update_stores (core_t *core, worker_t *worker, const event_hello_t *
         worker->beat.used += reported->used;
         worker->beat.chunks += reported->chunks;
     }
-    /* One that it had at its last hello is not there, or has lost its content. */
+    /* A store from the previous hello is missing or has lost its content. */
     if (kept < worker->n_stores) {
         core->any_lost = true;
         core_log (core, LOG_WARN, "worker_lost_store", "node=%s", worker->member.name);
@@ -81,8 +85,8 @@ static void update_stores (core_t *core, worker_t *worker, const event_hello_t *
     worker->n_stores = hello->n_stores;
 }
 
-/* The tables forget the stores that WORKER did not name, and say how far they know the
- * others. */
+/* Removes the stores that WORKER did not list from the location table, and sends the
+ * worker the applied sequence number of each remaining store. */
 static void welcome (core_t *core, worker_t *worker)
 {
     const core_facts_t *facts = &core->config.facts;
@@ -94,7 +98,8 @@ static void welcome (core_t *core, worker_t *worker)
         stores[i] = worker->stores[i].store;
     if (facts->keep (facts->arg, worker->member.id, stores, worker->n_stores, marks) !=
         DFS_OK) {
-        /* To begin anew would take away copies that are only not readable now. */
+        /* Starting from an empty table would discard replicas whose records are only
+         * temporarily unreadable. */
         members_close (core, worker->member.id, worker->conn);
         return;
     }
@@ -104,8 +109,8 @@ static void welcome (core_t *core, worker_t *worker)
         marks[i].pages = store->page_limit = CHANGES_INITIAL_PAGES;
         store->mark = store->sent = marks[i].seq;
         store->known = true;
-        /* The store was set back: what is known is another past, and only a listing
-         * tells what it has. */
+        /* If the table is ahead of the store, the store was rolled back. The table then
+         * describes a different history, and only an inventory can correct it. */
         store->listing = marks[i].seq > store->store.last_seq;
         if (store->listing)
             marks[i].incarnation = 0;
@@ -116,7 +121,7 @@ static void welcome (core_t *core, worker_t *worker)
                                            .marks = marks,
                                            .n = worker->n_stores};
     worker->welcomed = true;
-    /* What an earlier incarnation of an unknown store had is forgotten. */
+    /* Discard the replicas that an earlier incarnation of an unknown store had. */
     for (size_t i = 0; i < worker->n_stores; i++)
         if (worker->stores[i].mark == 0)
             changes_reset (core, worker, &worker->stores[i]);
@@ -136,7 +141,7 @@ void members_hello (core_t *core, const event_t *event)
     }
     if (worker->conn != 0 && worker->conn != hello->conn)
         members_close (core, hello->worker, worker->conn);
-    /* A new process has forgotten its grants and streams. */
+    /* A restarted worker has lost its grants and streams. */
     if (worker->incarnation != 0 && worker->incarnation != hello->incarnation &&
         worker_live (worker))
         members_set_state (core, worker, WORKER_SUSPECT);

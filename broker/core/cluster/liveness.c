@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* States of workers: signs of life, silence, probes, flaps. */
+/* The failure detector. It changes the state of a worker on heartbeats, timeouts and
+ * probe results, and damps a worker that flaps: such a worker gets no new chunks for a
+ * while. This file is part of the members module and runs on the storage thread. */
 #include <string.h>
 
 #include "broker/core/cluster/members_private.h"
 
 #define PROBE_EVERY      (200 * MS)
-#define REFUSED_TIMEOUT  SEC /* who refuses connections for so long is dead */
+#define REFUSED_TIMEOUT  SEC /* a worker that refuses connections so long is dead */
 #define FLAP_WINDOW      (60 * SEC)
-#define FLAP_FREE        2 /* times in a window that cost nothing */
+#define FLAP_FREE        2 /* flaps that cause no damping */
 #define FLAP_PENALTY     (2 * SEC)
 #define FLAP_PENALTY_MAX (60 * SEC)
-#define RESTART_WAIT_MAX (60 * SEC) /* a worker that stopped in order is waited for */
+#define RESTART_WAIT_MAX (60 * SEC) /* the longest wait after a clean stop */
 
 /* --- states --- */
 
-/* Until then the silence of WORKER changes nothing. */
+/* Returns the time at which WORKER changes state unless a message arrives from it. */
 static uint64_t timeout_at (const core_t *core, const worker_t *worker)
 {
     const core_config_t *config = &core->config;
@@ -39,7 +41,7 @@ static bool wants_probe (const worker_t *worker)
     return worker->state == WORKER_SUSPECT && worker->conn == 0 && worker->probe == 0;
 }
 
-/* When WORKER has to be looked at next. */
+/* Returns the time at which WORKER must be checked next. */
 static uint64_t next_check (const core_t *core, const worker_t *worker)
 {
     uint64_t next = timeout_at (core, worker);
@@ -52,8 +54,8 @@ static uint64_t next_check (const core_t *core, const worker_t *worker)
     return next;
 }
 
-/* All that are well are looked at together, by one wake-up: when the first has to be.
- */
+/* Returns the earliest check time of any live worker. All live workers are checked
+ * then, so they need only one wakeup. */
 static uint64_t next_round (core_t *core)
 {
     members_t *self = core->members;
@@ -79,7 +81,7 @@ void members_set_timer (core_t *core, worker_t *worker)
         return;
     if (next <= core->now)
         next = core->now + 1;
-    /* A later deadline is found when the earlier one runs out. */
+    /* An earlier timer is already set, and its handler will set the later one. */
     if (worker->timer > core->now && worker->timer <= next)
         return;
     if (worker_live (worker) && next_round (core) < next)
@@ -88,8 +90,8 @@ void members_set_timer (core_t *core, worker_t *worker)
     core_timer (core, next, TIMER_WORKER, worker->member.id);
 }
 
-/* One that dies without a word is a reason to copy at once, also what the others have.
- */
+/* Stops waiting for workers that stopped cleanly. An unexpected death calls for
+ * immediate repair, which includes their chunks. */
 static void clear_restart_deadlines (members_t *self)
 {
     for (size_t i = 0; i < self->n_all; i++)
@@ -191,8 +193,9 @@ void members_timer (core_t *core, uint64_t id)
     members_set_timer (core, worker);
 }
 
-/* While nobody listened nobody was silent: what was said meanwhile is about to be read.
- * Not again and again: a broker that is always late still finds out who is dead. */
+/* Time in which the broker was stalled does not count against the workers, because
+ * their messages may be waiting to be read. The correction applies at most once per
+ * heartbeat timeout, so a broker that is always late still detects failures. */
 void members_compensate_delay (core_t *core, uint64_t late)
 {
     const members_t *self = core->members;
@@ -227,7 +230,7 @@ void members_probe (core_t *core, const event_t *event)
     if (probe->outcome != PROBE_REFUSED)
         worker->refused_since = 0;
     else if (worker->refused_since == 0)
-        /* A connection that closed counts as the first refusal. */
+        /* The loss of the connection counts as the first refusal. */
         worker->refused_since = worker->since;
     if (worker->refused_since > 0 &&
         core->now >= worker->refused_since + REFUSED_TIMEOUT)
@@ -236,7 +239,7 @@ void members_probe (core_t *core, const event_t *event)
         members_set_timer (core, worker);
 }
 
-/* A sign of life: brings back who is welcome on a connection that stands. */
+/* Records a message from WORKER, and revives it if it has a welcomed connection. */
 static void mark_seen (core_t *core, worker_t *worker)
 {
     worker->heard = core->now;
@@ -269,7 +272,8 @@ void members_heartbeat (core_t *core, const event_t *event)
     if (!worker ||
         (worker->incarnation != 0 && beat->incarnation != worker->incarnation))
         return;
-    /* What it has is still read, but has to be elsewhere, too; or no longer. */
+    /* The replicas on a failing worker stay readable but need replacements, so a change
+     * in either direction requires a sweep. */
     if ((worker->beat.condition == CONDITION_FAILING) !=
         (beat->condition == CONDITION_FAILING))
         core->any_lost = true;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Maintains the table of workers and answers queries about it. members_private.h lists
+ * the other files of the module. */
 #include "broker/core/cluster/members.h"
 
 #include <assert.h>
@@ -7,13 +9,12 @@
 
 #include "broker/core/cluster/members_private.h"
 
-#define SPARE_MIN (64 * MIB) /* room that a worker must have to get new chunks */
-#define READ_BACKLOG_MIN                                                               \
-    (1 * MIB) /* a large file's reader asks for more than that ahead */
-#define GAPS_MAX       8
-#define BEHIND_TIMEOUT (60 * SEC) /* without anything of it that could be used */
+#define SPARE_MIN        (64 * MIB) /* free space that a worker needs for new chunks */
+#define READ_BACKLOG_MIN (1 * MIB)  /* the read-ahead of a large file exceeds this */
+#define GAPS_MAX         8
+#define BEHIND_TIMEOUT   (60 * SEC) /* without a report that could be applied */
 #define SLOW_DISK_TIMEOUT                                                              \
-    (30 * SEC) /* a disk that takes no writes for longer is not slow */
+    (30 * SEC) /* a disk that is read-only for longer is not just slow */
 
 void members_notify (core_t *core, worker_t *worker, int before)
 {
@@ -43,7 +44,7 @@ static void end_members (core_t *core)
 const core_part_t members_part = {
     .size = sizeof (members_t), .begin = begin_members, .end = end_members};
 
-/* --- questions --- */
+/* --- queries --- */
 
 worker_t *members_find (const core_t *core, uint32_t id)
 {
@@ -100,7 +101,8 @@ void worker_check_synced (core_t *core, worker_t *worker)
     members_notify (core, worker, worker->state);
 }
 
-/* What it announced and has not reported yet may be that copies are gone. */
+/* Changes that the worker has announced but not yet reported may include lost
+ * replicas. */
 void worker_must_sync (worker_t *worker)
 {
     for (size_t i = 0; i < worker->n_stores; i++) {
@@ -113,8 +115,8 @@ void worker_must_sync (worker_t *worker)
     }
 }
 
-/* Who is away when a term begins has to tell when it is back, on whatever connection.
- */
+/* A worker that is not live when a term begins must sync again when it returns, even on
+ * the same connection. */
 static void term_begins (worker_t *worker)
 {
     worker->synced = worker->synced && worker_live (worker);
@@ -247,7 +249,7 @@ size_t members_draining (const core_t *core)
     return core->members->n_draining;
 }
 
-/* --- who takes new chunks --- */
+/* --- eligibility for new chunks --- */
 
 static bool has_space (const worker_t *worker)
 {
@@ -312,7 +314,8 @@ void members_set_location (core_t *core, worker_t *worker)
 
 void members_set_condition (core_t *core, worker_t *worker, int condition)
 {
-    /* What gets no new chunks for want of room is full, whatever it still takes. */
+    /* A worker that gets no new chunks for lack of space counts as full, even if it
+     * would still accept some. */
     if (condition == CONDITION_OK && worker->beat.capacity > 0 && !has_space (worker))
         condition = CONDITION_FULL;
     if (worker->condition != condition) {
@@ -407,10 +410,10 @@ void members_member (core_t *core, const event_t *event)
     worker_t *worker = members_find (core, member->id);
     core_member_t next = *member;
 
-    members_schedule_announce (core); /* of the tables: the level may be another one */
+    members_schedule_announce (core); /* the format level may have changed as well */
     if (member->removed && !worker)
         return;
-    /* What the running process says of its address is younger than the record. */
+    /* The address from the running process is newer than that in the member record. */
     if (worker && worker->conn != 0) {
         memcpy (next.host, worker->member.host, sizeof next.host);
         next.port = worker->member.port;
@@ -419,7 +422,8 @@ void members_member (core_t *core, const event_t *event)
         if (worker->located)
             memcpy (next.location, worker->member.location, sizeof next.location);
     }
-    /* The whole directory is told whenever any of it changed. */
+    /* The event repeats all members whenever any of them changes, so most are
+     * unchanged. */
     if (worker && same_member (&worker->member, &next))
         return;
     core->members->directory++;

@@ -1,89 +1,89 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Workers: who is a member, which state each is in, what it last said of itself. States
- * change by hellos, heartbeats, silence, closed connections and refused probes; a
- * INTERNAL_WORKER tells of each change. */
+/* Tracks the workers: their membership, their state and their latest reports. Hellos,
+ * heartbeats, timeouts, closed connections and refused probes change a worker's state,
+ * and each change raises an INTERNAL_WORKER event. A worker is synced once the location
+ * table has applied all changes that the worker had at its hello. The module runs on
+ * the storage thread, and its table outlasts a change of term. */
 #ifndef BROKER_CORE_CLUSTER_MEMBERS_H
 #define BROKER_CORE_CLUSTER_MEMBERS_H
 
 #include "broker/core/cluster/domains.h"
 #include "broker/core/state.h"
 
-/* One disk of a worker, and how far its changes have come. */
+/* One disk of a worker, and the progress of its change reports. */
 typedef struct store_state {
-    core_store_t store; /* last_seq: what the worker announced */
-    uint64_t goal;      /* last_seq at the hello: until then not all is known */
-    uint64_t sent;      /* highest sequence handed to storage on this connection */
-    uint64_t mark;      /* applied by storage */
-    uint64_t gap_since; /* a hole was met then and asked for; 0 none */
-    uint32_t gaps;      /* in a row: nothing was applied in between */
-    uint64_t
-        progress_at; /* when something of it was applied last, or it was asked for */
-    bool inventory;  /* in the middle of a full listing */
-    bool listing;    /* its last page has not come */
-    bool numbered;   /* the pages of its listing are numbered, and given out */
-    uint64_t pages;  /* of its listing that came; 0: none has begun */
-    uint64_t stored; /* of those, applied */
-    uint64_t page_limit; /* pages of it that may be sent */
-    bool broken;         /* nothing more is taken on this connection */
-    bool known;          /* storage said how far it is */
+    core_store_t store;   /* last_seq is the highest that the worker announced */
+    uint64_t goal;        /* MARK must reach this for the worker to be synced */
+    uint64_t sent;        /* highest sequence number accepted on this connection */
+    uint64_t mark;        /* highest sequence number applied to the table */
+    uint64_t gap_since;   /* when a resend was requested for a gap; 0: no gap */
+    uint32_t gaps;        /* consecutive gaps without an applied report */
+    uint64_t progress_at; /* the time of the last applied report, or of the hello */
+    bool inventory;       /* an inventory is not yet completely applied */
+    bool listing;         /* the last page of an inventory has not arrived */
+    bool numbered;        /* the inventory has numbered pages and flow control */
+    uint64_t pages;       /* inventory pages received; 0: none has begun */
+    uint64_t stored;      /* inventory pages applied */
+    uint64_t page_limit;  /* inventory pages that the worker may send in total */
+    bool broken;          /* further reports on this connection are ignored */
+    bool known;           /* MARK has been read from the table */
 } store_state_t;
 
 typedef struct worker {
-    core_member_t member; /* host, port, location as last said by a hello */
+    core_member_t member; /* host, port and location are from the last hello */
     domain_path_t path;
     int state; /* enum worker_state; draining counts as up */
     int condition;
     uint64_t condition_since;
     uint64_t conn; /* 0: none */
     bool welcomed;
-    uint64_t incarnation; /* of its process */
-    uint64_t heard;       /* 0 never */
-    uint64_t since;       /* of its state */
-    uint64_t
-        restart_deadline; /* it stopped in order and is expected until then; 0: no */
-    uint64_t timer;       /* when its timer runs out, 0 none is set */
-    uint64_t probe;       /* in the air, 0 none */
+    uint64_t incarnation;      /* identifies the worker's process */
+    uint64_t heard;            /* the time of its last message; 0: never */
+    uint64_t since;            /* the time at which it entered STATE */
+    uint64_t restart_deadline; /* after a clean stop: when it is due back; else 0 */
+    uint64_t timer;            /* when its timer expires; 0: not set */
+    uint64_t probe;            /* the ID of the probe in flight; 0: none */
     uint64_t probe_next;
     uint64_t refused_since;
-    uint32_t flaps; /* of late */
+    uint32_t flaps; /* how often it recently became suspect */
     uint64_t flap_at;
-    uint64_t damped_until;  /* gets nothing new before */
-    event_heartbeat_t beat; /* without stores */
+    uint64_t damped_until;  /* it gets no new chunks before this time */
+    event_heartbeat_t beat; /* the last heartbeat, without stores */
     bool has_beat;
     store_state_t stores[CORE_STORES];
     size_t n_stores;
     bool has_hello;
-    bool was_live;       /* it was live since it was dead last, or since the start */
-    bool synced_in_term; /* it was synced in this term */
-    bool long_dead;      /* it was dead already when this term began */
-    bool located;        /* its hello said where it stands */
-    bool synced;         /* what it had at its hello has come: its copies are known */
-    size_t deferred;     /* things that it said and that wait (changes.c) */
-    bool eligible;       /* new chunks: it is one of members_eligible */
-    uint64_t last_reply; /* the answer to a Place that names it already */
-    bool unswept;        /* its copies are to be looked at (sweep.c) */
-    bool drain_scanned;  /* draining: all its chunks were looked at since it began */
-    uint64_t leaving;    /* of those, chunks that are to be copied elsewhere */
-    bool damped;         /* counted: up, and gets nothing new for a while */
+    bool was_live;       /* it has been live since its last death, or since startup */
+    bool synced_in_term; /* it has been synced in this term */
+    bool long_dead;      /* it was already dead when this term began */
+    bool located;        /* its hello included a location */
+    bool synced;         /* the changes up to its hello are applied */
+    size_t deferred;     /* the number of its deferred reports (changes.c) */
+    bool eligible;       /* it is in members_eligible and gets new chunks */
+    uint64_t last_reply; /* the last Placed reply that includes its address */
+    bool unswept;        /* its replicas wait for a sweep (sweep.c) */
+    bool drain_scanned;  /* all its chunks were swept since its drain began */
+    uint64_t leaving;    /* draining: its chunks that have a repair job */
+    bool damped;         /* it is up but damped, and counted in n_damped */
 
-    /* credit: bytes of its ingest window given out */
+    /* The bytes of its ingest window that are issued as credit. */
     uint64_t granted;
-    /* reading: bytes ordered since its last heartbeat */
+    /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
-    /* copying */
-    bool drops_skipped; /* copies that it shall let go of wait for it */
+    /* The state of repair, rebalancing and reclaim. */
+    bool drops_skipped; /* drop orders wait for this worker to return */
     struct repair_view {
         int state;
         bool synced;
-        bool eligible; /* new chunks */
-    } repair_view;     /* when it was told of a change last */
-    uint64_t read_at;  /* clients were seen to read from it in earnest then, 0 never */
+        bool eligible;
+    } repair_view;    /* the worker as repair last saw it */
+    uint64_t read_at; /* when clients last read heavily from it; 0: never */
     uint32_t copying_from;
     uint32_t copying_to;
-    uint64_t copying_bytes; /* credit of the orders that it is the target of */
-    uint64_t stored;        /* bytes of it that were known when balance looked */
-    int64_t moving;         /* by so many moves will change that */
-    list_t slots;           /* of grants that wait for it */
+    uint64_t copying_bytes; /* credit of the repair orders that target it */
+    uint64_t stored;        /* its replica bytes at the last balance_measure */
+    int64_t moving;         /* the change to STORED from the moves in flight */
+    list_t slots;           /* the grant slots that target it */
     struct worker *next_removed;
 } worker_t;
 
@@ -94,84 +94,97 @@ extern const core_part_t members_part;
 core_event_f members_member, members_hello, members_closed, members_heartbeat,
     members_probe;
 core_timer_f members_timer;
-/* A sign of life of worker ID. */
+/* Records that a message from worker ID has arrived. */
 void members_seen (core_t *core, uint32_t id);
-/* Asks the reactor to close a connection: its worker says hello again. */
+/* Asks the reactor to close a connection. The worker will then send a new hello. */
 void members_close (core_t *core, uint32_t id, uint64_t conn);
-/* This step comes LATE ns after the time that was asked for: the broker was away. */
+/* Extends the workers' timeouts when this step runs LATE ns after its scheduled
+ * time. */
 void members_compensate_delay (core_t *core, uint64_t late);
-/* This broker leads now, or does not any more: it is announced at once. */
+/* Handles the gain or loss of leadership, and announces it immediately. */
 void members_role (core_t *core);
-/* Grants and orders are forgotten. */
+/* Clears each worker's accounting of grants and orders. */
 void members_reset_work (core_t *core);
-/* Sends what this step changed of the directory. */
+/* Sends the directory and the announcement if they are due in this step. */
 void members_flush (core_t *core);
 
-/* --- questions --- */
+/* --- queries --- */
 
-/* Returns borrowed, valid until the worker is removed; NULL when not a member. */
+/* Returns worker ID, or NULL if it is not a member. The pointer is borrowed, and is
+ * valid until the worker is removed. */
 worker_t *members_find (const core_t *core, uint32_t id);
-/* The store of WORKER that has this id and incarnation, or NULL. */
+/* Returns the store of WORKER that has this ID and incarnation, or NULL. */
 store_state_t *worker_store (worker_t *worker, const uint8_t id[16],
                              uint64_t incarnation);
-/* Serves reads and counts as a live copy. */
+/* Returns whether WORKER is up or draining. It then serves reads, and its replicas are
+ * live. */
 bool worker_live (const worker_t *worker);
-/* Not heard enough of, may be back at any moment. */
+/* Returns whether WORKER is suspect or joining, and so may become live at any
+ * moment. */
 bool worker_uncertain (const worker_t *worker);
-/* Bytes that clients were promised from it and do not have yet, as far as is known. */
+/* Estimates the bytes that WORKER still has to send to clients. */
 uint64_t worker_read_backlog (const worker_t *worker);
-/* Clients read from it in earnest: copying leaves them room. */
+/* Returns whether clients read heavily from WORKER, so that repair must yield to
+ * them. */
 bool worker_serving_reads (const worker_t *worker);
-/* It is to be emptied: it is drained, or its disks fail. */
+/* Returns whether WORKER must be emptied, because it is draining or its disks fail. */
 bool worker_evacuating (const worker_t *worker);
-/* What it had when it said hello is applied: its copies are known. */
+/* Returns whether the changes that WORKER had at its hello are applied, so that its
+ * replicas are known. */
 bool worker_caught_up (const worker_t *worker);
-/* Every member is synced, in this term: what is not known is not there. */
+/* Returns whether every member has synced in this term. A replica that is not in the
+ * location table then does not exist. */
 bool members_all_synced (const core_t *core);
-/* A term begins: who is away has to tell anew. */
+/* Starts a term. Workers that are not live must sync again. */
 void members_term (core_t *core);
-/* Tells the others when WORKER has just said all that it had at its hello, or when the
- * term began or it came back in it. */
+/* Marks WORKER as synced and raises an event, once all changes are applied that it had
+ * at its hello, at the start of the term, or at its return in this term. */
 void worker_check_synced (core_t *core, worker_t *worker);
-/* It does not get there: what it tells cannot be used again and again, or nothing comes
- * any more. Nobody waits for it. */
+/* Returns whether WORKER fails to catch up, because its reports repeatedly cannot be
+ * applied or have stopped. The core does not wait for such a worker. */
 bool worker_behind (const core_t *core, const worker_t *worker);
-/* Every worker that is neither dead nor behind is synced: what is not known
- * now is not there, or no better than that. */
+/* Returns whether every worker that is neither dead nor behind has caught up. A replica
+ * that is not in the location table is then absent or unusable. */
 bool members_caught_up (const core_t *core);
 uint64_t worker_free_space (const worker_t *worker);
-/* Refused a chunk for its own sake: nothing new until its next heartbeat. */
+/* Sets the condition of WORKER until its next heartbeat, for example after it refused a
+ * chunk because of its disk. */
 void members_set_condition (core_t *core, worker_t *worker, int condition);
-/* All that are not removed. */
+/* Returns all workers that are not removed. */
 worker_t *const *members_all (const core_t *core, size_t *n);
-/* Those that take new chunks: those of one domain are next to each other. */
+/* Returns the workers that accept new chunks. The workers of a domain are adjacent. */
 worker_t *const *members_eligible (const core_t *core, size_t *n);
-/* The first of those among them that stand in the same domain of LEVEL as PATH, which
- * is deeper than that; *N of them. */
+/* Finds the eligible workers that share PATH's domain on LEVEL. Returns the index of
+ * the first one in members_eligible, and their number in *N. PATH must have more than
+ * LEVEL components. */
 size_t members_eligible_range (const core_t *core, const domain_path_t *path,
                                uint32_t level, size_t *n);
 size_t members_in_state (const core_t *core, enum worker_state state);
 size_t members_uncertain (const core_t *core);
-/* One counts as dead for its silence alone: its connection stands. */
+/* Returns whether a worker is dead only by timeout, while its connection is still
+ * open. */
 bool members_dead_but_connected (const core_t *core);
-/* Those that got nothing new for a while, as they came and went, take new chunks again;
- * false: there are none. */
+/* Ends the damping of all flapping workers. Returns whether any worker became
+ * eligible. */
 bool members_end_damping (core_t *core);
-/* When one that is there and gets nothing new, as its disk is slow, is to be looked at
- * again; 0: none is. */
+/* A worker that is up and has only recently become read-only may just have a slow disk.
+ * Returns the earliest time at which that assumption expires, or 0 if there is no such
+ * worker. */
 uint64_t members_slow_disk_deadline (const core_t *core);
-/* Workers that are there and take nothing new for want of room. */
+/* Returns the number of workers that are up but too full for new chunks. */
 uint32_t members_full (const core_t *core);
-/* Until then dead workers that stopped in order are waited for; 0: for none. */
+/* Returns the time until which repair waits for dead workers that stopped cleanly, or
+ * 0. */
 uint64_t members_restart_deadline (const core_t *core);
-/* Members that are to be emptied. */
+/* Returns the number of members that are marked as draining. */
 size_t members_draining (const core_t *core);
-/* Domains of LEVEL (0: the first component) that members which stay stand in, whether
- * they are there now or not. */
+/* Returns the number of domains on LEVEL (0 is the first component) that have a member
+ * which is not draining, whether that member is live or not. */
 uint32_t members_domains (core_t *core, uint32_t level);
-/* Those in which somebody takes new chunks. */
+/* Returns the number of domains on LEVEL that have an eligible worker. */
 uint32_t members_eligible_domains (const core_t *core, uint32_t level);
-/* Failure domains that lost all their workers since SINCE, and all there are. */
+/* Counts the failure domains that have lost all their workers since SINCE in *GONE, and
+ * all failure domains in *ALL. */
 void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
                              size_t *all);
 

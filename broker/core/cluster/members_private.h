@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of members, shared by its files: members.c (who is one), hello.c
- * (connections), liveness.c (states), directory.c (what others are told). */
+/* The state that the files of the members module share: members.c (the table), hello.c
+ * (connections), liveness.c (failure detection), eligible.c (workers that accept new
+ * chunks) and directory.c (announcements). Only the storage thread uses it. */
 #ifndef BROKER_CORE_CLUSTER_MEMBERS_PRIVATE_H
 #define BROKER_CORE_CLUSTER_MEMBERS_PRIVATE_H
 
@@ -12,46 +13,46 @@ typedef struct members {
     worker_t **all;
     size_t n_all;
     size_t cap_all;
-    worker_t *removed;   /* in this step: others let go of them before it ends */
-    worker_t **eligible; /* in order of where they stand (eligible.c) */
+    worker_t *removed;   /* removed in this step, and freed at its end */
+    worker_t **eligible; /* sorted by location (eligible.c) */
     size_t n_eligible;
     size_t cap_eligible;
     size_t in_state[WORKER_REMOVED + 1];
-    size_t n_damped;   /* up, and get nothing new for a while */
-    size_t n_draining; /* are to be emptied */
+    size_t n_damped;   /* workers that are up but damped */
+    size_t n_draining; /* members that are marked as draining */
     uint64_t directory;
-    bool directory_changed; /* an address: sent at once, others send there */
-    bool states_changed;    /* only states: sent with the next announcement */
+    bool directory_changed; /* an address changed: send the directory at once */
+    bool states_changed; /* only states changed: send it with the next announcement */
     bool announce;
-    domains_t eligible_domains; /* where those stand that take new chunks... */
-    domains_t member_domains;   /* ...and where those do that are to stay; unless... */
-    bool stale;                 /* ...that is to be counted anew */
-    uint64_t round_at;          /* when those that are well are looked at next */
+    domains_t eligible_domains; /* the domains of the eligible workers */
+    domains_t member_domains;   /* the domains of the members that are not draining */
+    bool stale;                 /* MEMBER_DOMAINS must be counted again */
+    uint64_t round_at;          /* the time of the next check of the live workers */
     uint64_t announcement;
-    uint64_t changed_at; /* a role or a worker's state changed */
+    uint64_t changed_at; /* the last change of the role or of a worker's state */
 } members_t;
 
 void members_set_state (core_t *core, worker_t *worker, int state);
-/* Something to be announced with the next heartbeat's interval, and a few times more.
- */
+/* Schedules an announcement within one heartbeat interval, and several repetitions. */
 void members_schedule_announce (core_t *core);
-/* A INTERNAL_WORKER. */
+/* Raises an INTERNAL_WORKER event. */
 void members_notify (core_t *core, worker_t *worker, int before);
 void members_free_removed (members_t *self);
-/* Looks at the worker again when its state may have to change. */
+/* Schedules the next check of WORKER for the time at which its state may change. */
 void members_set_timer (core_t *core, worker_t *worker);
-/* Probes its ingest port now. */
+/* Probes the ingest port of WORKER now. */
 void members_send_probe (core_t *core, worker_t *worker);
-/* True when it has begun or ceased to take new chunks. */
+/* Updates the eligibility of WORKER for new chunks, and returns whether it changed. */
 bool members_update_eligible (core_t *core, worker_t *worker);
-/* eligible.c: WORKER takes new chunks from now on, or no more. Its path is what it was.
- */
+/* These functions add WORKER to the eligible workers and remove it. Its path must not
+ * change between the two calls. */
 void eligible_add (core_t *core, worker_t *worker);
 void eligible_remove (core_t *core, worker_t *worker);
-/* LOCATION of its member record is new. The domains count those that take new chunks:
- * a path never changes but here. */
+/* Updates WORKER's path from the location in its member record. The eligible workers
+ * are sorted and counted by path, so only this function may change a path. */
 void members_set_location (core_t *core, worker_t *worker);
-/* What it has announced so far is to come before it counts as synced. */
+/* Makes WORKER count as synced only after all changes that it has announced so far are
+ * applied. */
 void worker_must_sync (worker_t *worker);
 
 #endif

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Chooses one target at a time. In a large cluster, the search samples the workers
+ * outside the domains that already have a replica, instead of scanning all workers. */
 #include "broker/core/cluster/placement.h"
 
 #include <string.h>
 
-#define SCAN_ALL 32 /* so many workers are all looked at */
-#define SAMPLE   12 /* of more, so many at random */
+#define SCAN_ALL 32 /* up to so many workers are all considered */
+#define SAMPLE   12 /* the size of the random sample otherwise */
 
-/* Best candidate so far: the fewer components shared with those that have a copy, the
- * better; equals by weighted lot. */
+/* The best candidate so far. A candidate is the better, the fewer location components
+ * it shares with the holders of a replica. A weighted random choice breaks ties. */
 typedef struct best {
     worker_t *worker;
     uint32_t common;
-    uint64_t weight; /* sum of the equals' weights */
+    uint64_t weight; /* the sum of the weights of the tied candidates */
 } best_t;
 
 static uint64_t weight (const worker_t *worker)
@@ -24,8 +26,8 @@ static uint64_t weight (const worker_t *worker)
     return free_mib * (1000 - busy) / (16 + (worker->granted >> 20)) + 1;
 }
 
-/* What is worked on: who has a copy, or gets one. One that is gone, or leaves, does not
- * say where the next one goes. */
+/* The state of a search. NEAR lists the workers that have or will get a replica. It
+ * omits dead and evacuating workers, whose locations must not influence the choice. */
 typedef struct search {
     placement_t *request;
     const worker_t *near[CORE_REPLICAS + GRANT_TARGETS];
@@ -33,19 +35,19 @@ typedef struct search {
     size_t n_chosen;
 } search_t;
 
-/* Neighbours in the array of those that take chunks. */
+/* A range in the array of eligible workers. */
 typedef struct run {
     size_t first;
     size_t n;
 } run_t;
 
 typedef struct runs {
-    run_t of[CORE_REPLICAS + GRANT_TARGETS]; /* in order */
+    run_t of[CORE_REPLICAS + GRANT_TARGETS]; /* sorted by FIRST */
     size_t n;
-    size_t workers; /* in all of them */
+    size_t workers; /* the total over all ranges */
 } runs_t;
 
-/* Components that WORKER shares with the nearest of those that have a copy. */
+/* Returns the number of components that WORKER shares with the nearest holder. */
 static uint32_t nearness (const search_t *search, const worker_t *worker)
 {
     uint32_t common = 0;
@@ -81,7 +83,7 @@ static bool is_suitable (const search_t *search, const worker_t *worker, bool av
     return true;
 }
 
-/* Looks at WORKER: into BEST when it has credit, else into POOR. */
+/* Enters WORKER as a candidate for BEST if it has credit, and else for NO_CREDIT. */
 static void consider (core_t *core, const search_t *search, worker_t *worker,
                       best_t *best, best_t *no_credit)
 {
@@ -103,7 +105,7 @@ static void consider (core_t *core, const search_t *search, worker_t *worker,
         side->worker = worker;
 }
 
-/* The domains of LEVEL that those with a copy stand in. */
+/* Finds the ranges of the domains on LEVEL that contain a holder. */
 static void find_runs (const core_t *core, const search_t *search, uint32_t level,
                        runs_t *out)
 {
@@ -118,16 +120,16 @@ static void find_runs (const core_t *core, const search_t *search, uint32_t leve
         while (at > 0 && out->of[at - 1].first > run.first)
             at--;
         if (run.n == 0 || (at > 0 && out->of[at - 1].first == run.first))
-            continue; /* of nobody, or known already */
+            continue; /* the range is empty or already listed */
         memmove (&out->of[at + 1], &out->of[at], (out->n++ - at) * sizeof run);
         out->of[at] = run;
         out->workers += run.n;
     }
 }
 
-/* Components that the best possible worker shares with those that have a copy, at
- * least: level D is free of them if some of the N workers lie outside all of their
- * domains. Those are the ones that are not in RUNS. */
+/* Returns the fewest components that any of the N eligible workers shares with the
+ * holders. This is the first level on which some worker lies outside the domains of all
+ * holders. RUNS receives the ranges of those domains. */
 static uint32_t least_common (const core_t *core, const search_t *search, size_t n,
                               runs_t *runs)
 {
@@ -145,7 +147,7 @@ static uint32_t least_common (const core_t *core, const search_t *search, size_t
     return d;
 }
 
-/* One of the N workers that are not in RUNS, by lot. */
+/* Returns a random one of the N workers that lies outside RUNS. */
 static worker_t *draw (core_t *core, worker_t *const *workers, size_t n,
                        const runs_t *runs)
 {
@@ -156,8 +158,9 @@ static worker_t *draw (core_t *core, worker_t *const *workers, size_t n,
     return workers[at];
 }
 
-/* One more target, or NULL. Of many workers a few of the right ones are looked at: when
- * none of those has credit hardly any other has, and credit that comes back is told. */
+/* Returns one more target, or NULL. In a large cluster, only a sample of the best
+ * placed workers is considered. If none of them has credit, hardly any other has, and
+ * the release of credit triggers a retry. */
 static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
                              bool *exists)
 {
@@ -180,7 +183,7 @@ static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
                 consider (core, search, worker, &best, &no_credit);
         }
     }
-    /* A sample that met nobody does not prove that there is nobody. */
+    /* A sample without a suitable worker does not prove that none exists. */
     if (!best.worker && !no_credit.worker) {
         for (size_t i = 0; i < n; i++)
             if (is_suitable (search, workers[i], avoid))

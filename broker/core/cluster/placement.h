@@ -1,31 +1,36 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which workers get a chunk: distinct failure domains as far as there are any, then
- * weighted by free space and load, random among those. */
+/* Chooses the workers for new replicas of a chunk. The choice prefers distinct failure
+ * domains as long as there are any. Among equally distant workers it is random,
+ * weighted by free space and load. The module keeps no state and runs on the storage
+ * thread. */
 #ifndef BROKER_CORE_CLUSTER_PLACEMENT_H
 #define BROKER_CORE_CLUSTER_PLACEMENT_H
 
 #include "broker/core/cluster/credit.h"
 
 typedef struct placement {
-    /* asked */
+    /* The caller sets these members. */
     uint64_t length;
     uint64_t credit;
     enum credit_class class;
-    const uint32_t *taken; /* workers that have or get a copy: not again, and the others
-                              shall be far from them */
+    /* The workers that have or will get a replica. They are excluded, and the chosen
+     * workers should be far from them. */
+    const uint32_t *taken;
     size_t n_taken;
-    uint32_t only;         /* > 0: that one or none */
-    const uint32_t *avoid; /* only when there is nobody else */
+    uint32_t only;         /* > 0: choose this worker or none */
+    const uint32_t *avoid; /* choose these only if there is no alternative */
     size_t n_avoid;
-    uint32_t apart;   /* > 0: only those that share less components with any of them */
-    bool anywhere;    /* nearness does not count: those far away were tried in vain */
-    size_t n;         /* at most GRANT_TARGETS */
-    uint32_t busy_to; /* > 0: not workers with so many copy orders (repair) */
-    /* answered */
-    bool starved; /* right ones exist and have no credit: wait */
-    bool full;    /* workers were left out for want of space */
+    /* > 0: a target must share fewer components than this with each of TAKEN. */
+    uint32_t apart;
+    bool anywhere; /* ignore distance, because distant workers have failed */
+    size_t n;      /* the number of targets wanted; at most GRANT_TARGETS */
+    /* > 0: a worker with so many incoming repair orders counts as out of credit. */
+    uint32_t busy_to;
+    /* placement_choose sets these members. */
+    bool starved; /* the best workers have no credit, so the caller should wait */
+    bool full;    /* some workers were skipped for lack of space */
     worker_t *chosen[GRANT_TARGETS];
-    size_t n_chosen; /* N or less than N; as many as can be had now */
+    size_t n_chosen; /* as many as are available now, and at most N */
 } placement_t;
 
 void placement_choose (core_t *core, placement_t *request);

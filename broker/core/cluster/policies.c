@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Stores the policies in a map, with their replica counts clamped to the valid
+ * range. */
 #include "broker/core/cluster/policies.h"
 
 #include <stdlib.h>
@@ -18,7 +20,7 @@ void policies_set (core_t *core, const core_policy_t *policy)
         map_put (core->policies, id, stored);
     }
     stored->replicas = policy->replicas > 0 ? policy->replicas : 1;
-    if (stored->replicas > REPLICAS_MAX) /* of a log that took more */
+    if (stored->replicas > REPLICAS_MAX) /* the log may hold a larger value */
         stored->replicas = REPLICAS_MAX;
     stored->min_replicas = policy->min_replicas > 0 ? policy->min_replicas : 1;
     if (stored->min_replicas > stored->replicas)

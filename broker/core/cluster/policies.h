@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Policies as the log has them, and the rule how many copies are enough. */
+/* The core's copy of the policies in the metadata log, and the rule that decides how
+ * many replicas suffice. The module runs on the storage thread. */
 #ifndef BROKER_CORE_CLUSTER_POLICIES_H
 #define BROKER_CORE_CLUSTER_POLICIES_H
 
@@ -9,10 +10,12 @@
 
 extern const core_part_t policies_part; /* core_policy_t by id */
 void policies_set (core_t *core, const core_policy_t *policy);
-/* ID 0 is the default. Returns borrowed, NULL when there is none. */
+/* Returns the policy ID as a borrowed pointer, or NULL. ID 0 means the default
+ * policy. */
 const core_policy_t *policies_find (const core_t *core, uint32_t id);
-/* COPIES will do now: all, or fewer (never below the least) while as many workers are
- * dead as copies are missing. */
+/* Returns whether COPIES replicas suffice for now. Fewer than the policy requires
+ * suffice if they reach its minimum and at least as many workers are dead as replicas
+ * are missing. */
 bool policy_enough (const core_t *core, const core_policy_t *policy, uint32_t copies);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Creates and finds sessions. core.c removes a session when its client disconnects. */
 #include "broker/core/cluster/sessions.h"
 
 #include <stdlib.h>

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Client sessions that are connected: what each has out and which workers serve it. */
+/* The connected client sessions, with their uploads, their credit and the workers that
+ * serve their reads. All sessions end with the leader's term. The module runs on the
+ * storage thread. */
 #ifndef BROKER_CORE_CLUSTER_SESSIONS_H
 #define BROKER_CORE_CLUSTER_SESSIONS_H
 
@@ -10,22 +12,22 @@ typedef struct core_session {
     uint64_t id;
     uint8_t client_key[32];
     domain_path_t path;
-    /* uploads (place.c, grants.c) */
+    /* The state of its uploads (place.c, grants.c). */
     list_t uploads;
-    list_t requests;   /* Place */
-    list_t waiting[2]; /* pins that wait, by enum credit_class */
-    list_t ring;       /* in the round of sessions with waiting pins */
+    list_t requests;   /* pending Place requests */
+    list_t waiting[2]; /* waiting pins, by enum credit_class */
+    list_t ring;       /* node in the ring of sessions with waiting pins */
     size_t n_waiting;
     size_t n_grants;
-    uint64_t outstanding;    /* bytes of credit */
-    uint32_t timeout_factor; /* factor of its grants' deadlines, 1 … 64 */
-    bool busy;               /* counted as active */
-    /* what became of its chunks in this step (grants.c) */
+    uint64_t outstanding;    /* bytes of credit in use */
+    uint32_t timeout_factor; /* multiplies the timeouts of its grants; 1 to 64 */
+    bool busy;               /* counted in core->uploading */
+    /* The results for its chunks, to be sent at the end of this step (grants.c). */
     core_durable_t *durables;
     size_t n_durables;
     size_t cap_durables;
     list_t notify;
-    /* reads (route.c): workers that have orders of it */
+    /* The workers that have received read orders for it (route.c). */
     uint32_t *readers;
     size_t n_readers;
     size_t cap_readers;
@@ -33,7 +35,8 @@ typedef struct core_session {
 
 extern const core_part_t sessions_part; /* core_session_t by id */
 core_event_f sessions_open;
-/* Returns borrowed, valid until it is gone; NULL. */
+/* Returns session ID, or NULL. The pointer is borrowed and valid until the session
+ * ends. */
 core_session_t *sessions_find (const core_t *core, uint64_t id);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Picks a worker for each piece of a Fetch, and forwards cancellations to the
+ * workers. */
 #include "broker/core/reads/route.h"
 
 #include <stdlib.h>
@@ -6,11 +8,11 @@
 
 #include "broker/core/chunks/health.h"
 
-/* --- picking --- */
+/* --- choosing a replica --- */
 
 static uint64_t cost (const core_session_t *session, const worker_t *worker)
 {
-    /* Without a place of the client all are equally far. */
+    /* If the client's location is unknown, all workers are equally far. */
     return worker_read_backlog (worker) +
            (session->path.depth > 0 ? domains_distance (&session->path, &worker->path)
                                     : 0);
@@ -46,7 +48,7 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
     return best;
 }
 
-/* SESSION reads from WORKER, which hears of it when it is gone. */
+/* Records that SESSION reads from WORKER, so that cancellations reach the worker. */
 static void add_reader (core_session_t *session, uint32_t worker)
 {
     if (is_among (worker, session->readers, session->n_readers))
@@ -66,7 +68,7 @@ void route_order (core_t *core, core_session_t *session,
         while (before < first && to[before] != to[first])
             before++;
         if (to[first] == 0 || before < first)
-            continue; /* an earlier piece is of the same worker, whose order has it */
+            continue; /* no worker, or an earlier order already includes this piece */
         batch = actions_alloc (core->out, (n - first) * sizeof *batch);
         send = &actions_add (core->out, ACTION_SEND_ORDER)->u.send;
         send->worker = to[first];
@@ -136,7 +138,7 @@ void route_fetch (core_t *core, const event_t *event)
     free (found);
 }
 
-/* --- cancelling --- */
+/* --- cancellation --- */
 
 static void cancel (core_t *core, core_session_t *session, const uint64_t *pieces,
                     size_t n)

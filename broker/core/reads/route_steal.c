@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Work stealing for reads, as described in route.h. A heartbeat from an idle worker
+ * makes the busiest worker yield half of the difference between their queues. */
 #include "broker/core/reads/route.h"
 
-#define BUSY_BYTES (8 * MIB) /* less waiting is not worth a message */
-#define BUSY_PART  4         /* idle: has not even this part of what the busy one has */
-#define BUSY_NS    (2 * SEC) /* what a heartbeat said is true for so long */
+#define BUSY_BYTES (8 * MIB) /* a shorter queue is not worth a message */
+#define BUSY_PART  4         /* an idle worker has less than 1/4 of the busy queue */
+#define BUSY_NS    (2 * SEC) /* how long a reported queue length is valid */
 
 typedef struct steal {
-    /* the busiest of those that were heard of lately, and has not been told */
+    /* The busiest worker in recent heartbeats that has not been ordered to yield. */
     uint32_t busy;
     uint64_t busy_bytes;
     uint64_t busy_at;
@@ -40,10 +42,10 @@ void steal_heartbeat (core_t *core, const event_t *event)
     action = actions_add (core->out, ACTION_YIELD_ORDER);
     action->u.yield.worker = self->busy;
     action->u.yield.bytes = (self->busy_bytes - queued) / 2;
-    self->busy = 0; /* until it says again that it is */
+    self->busy = 0; /* until its next heartbeat shows that it is still busy */
 }
 
-/* Tells the client which of the pieces come from somebody else. */
+/* Tells the client which pieces now come from another worker. */
 static void notify_client (core_t *core, const event_yielded_t *yielded,
                            const uint32_t *to)
 {
@@ -73,7 +75,7 @@ void steal_yielded (core_t *core, const event_t *event)
     uint32_t *to;
 
     if (!from || !session || yielded->n == 0 || yielded->n > CORE_FETCH_PIECES)
-        return; /* their client will miss them and ask again */
+        return; /* the client will time out and request the pieces again */
     pieces = actions_dup (core->out, yielded->pieces, yielded->n * sizeof *pieces);
     to = actions_alloc (core->out, yielded->n * sizeof *to);
     for (size_t i = 0; i < yielded->n; i++) {
@@ -87,7 +89,7 @@ void steal_yielded (core_t *core, const event_t *event)
         *queued -= length < *queued ? length : *queued;
         if (facts_chunk (core, &yielded->pieces[i].key, &found) == DFS_OK)
             other = route_pick (core, session, &piece, &found, &code);
-        if (!other) /* nobody else: it does it after all */
+        if (!other) /* no alternative: the original worker sends the piece */
             other = from;
         to[i] = other->member.id;
         other->ordered += length;

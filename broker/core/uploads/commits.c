@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The check before a Commit or Stage is proposed. */
+/* Checks that every chunk of a Commit or Stage request is durable before the request is
+ * proposed. The check runs on the storage thread, between two steps of the core. */
 #include "broker/core/uploads/uploads.h"
 
-/* *COPIES of KEY are durable. DFS_EINVAL: its length is not what the entry says (0: it
- * says nothing). */
+/* Stores the number of durable replicas of KEY in *COPIES. Returns DFS_EINVAL if the
+ * chunk's length differs from LENGTH, unless LENGTH is 0. */
 static int count_replicas (core_t *core, const copykey_t *key, uint64_t length,
                            uint32_t *copies)
 {
@@ -35,8 +36,8 @@ void core_commit (core_t *core, core_commit_t *request)
         request->code =
             count_replicas (core, &request->keys[i],
                             request->lengths ? request->lengths[i] : 0, &copies);
-        if (request->code == DFS_EINVAL &&
-            request->prove) /* that it is there is not told */
+        /* A client that must prove possession may not learn that the chunk exists. */
+        if (request->code == DFS_EINVAL && request->prove)
             request->code = DFS_OK, copies = 0;
         if (!policy_enough (core, policy, copies) ||
             (request->prove &&

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Tracks each grant until its targets have stored the chunk, refused it or timed out. A
+ * grant holds credit on each target whose result is still open. This file runs on the
+ * storage thread. */
 #include "broker/core/uploads/uploads.h"
 
 #include <assert.h>
@@ -7,16 +10,16 @@
 
 #include "broker/core/chunks/repair.h"
 
-#define GRANT_WAIT         (5 * SEC) /* the least, and more by... */
-#define GRANT_RATE         MIB       /* ...bytes a second of the slowest sender */
+#define GRANT_WAIT         (5 * SEC) /* the base timeout of a grant */
+#define GRANT_RATE         MIB       /* the slowest expected sender, in bytes/s */
 #define TIMEOUT_FACTOR_MAX 64
 #define EXPIRY_SLACK       (30 * SEC)
 
 enum slot_state { SLOT_WAITING, SLOT_STORED, SLOT_LOST };
 
-/* One target of a grant; it has credit while it is waited for. */
+/* One target of a grant. The slot holds credit while it is in SLOT_WAITING. */
 typedef struct grant_slot {
-    list_t in_worker; /* while the grant lives */
+    list_t in_worker; /* linked for the lifetime of the grant */
     struct active_grant *grant;
     uint32_t worker;
     enum slot_state state;
@@ -27,8 +30,8 @@ typedef struct active_grant {
     pin_t *pin;
     uint64_t credit;
     uint64_t deadline;
-    uint64_t timeout;        /* ns that progress buys */
-    uint32_t timeout_factor; /* the session's patience when it was given */
+    uint64_t timeout;        /* progress sets the deadline this far ahead */
+    uint32_t timeout_factor; /* the session's factor when the grant was issued */
     uint64_t consumed;
     uint32_t n;
     grant_slot_t slots[];
@@ -36,7 +39,7 @@ typedef struct active_grant {
 
 const core_part_t grants_part = {.drop = free};
 
-/* --- giving and taking back --- */
+/* --- issuing and ending grants --- */
 
 void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
                    const placement_t *chosen, core_placed_t *reply)
@@ -84,7 +87,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     core_timer (core, active->deadline, TIMER_GRANT, active->id);
 }
 
-/* SLOT is waited for no longer. */
+/* Moves a waiting SLOT to STATE and releases its credit. */
 static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
 {
     worker_t *worker = members_find (core, slot->worker);
@@ -120,7 +123,7 @@ void grants_end (core_t *core, pin_t *pin)
     pin->grant = NULL;
 }
 
-/* --- telling clients --- */
+/* --- notifying clients --- */
 
 static void notify_client (core_t *core, const pin_t *pin, uint32_t copies, int code)
 {
@@ -169,9 +172,10 @@ static void durable (core_t *core, pin_t *pin, uint32_t copies)
     uploads_pin_durable (core, pin);
 }
 
-/* --- what has become of it --- */
+/* --- the outcome of a grant --- */
 
-/* WAITING targets left, after taking note of what is stored. */
+/* Settles the slots whose workers have stored the chunk, and returns the number of
+ * slots that still wait. */
 static uint32_t waiting (core_t *core, active_grant_t *active,
                          const core_chunk_t *found)
 {
@@ -223,7 +227,8 @@ void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found)
         repair_schedule (core, chunk, found);
 }
 
-/* What cannot be looked up has no copy as far as anybody can tell. */
+/* Checks PIN against the tables. A chunk whose lookup fails counts as having no
+ * replica. */
 static void recheck (core_t *core, pin_t *pin)
 {
     core_chunk_t found;
@@ -233,7 +238,7 @@ static void recheck (core_t *core, pin_t *pin)
     grants_check (core, pin, &found);
 }
 
-/* Target I does not get the chunk, and so nobody behind it in the chain. */
+/* Gives up on target I, and thus on all later targets in the chain. */
 static void lose (core_t *core, active_grant_t *active, uint32_t i)
 {
     for (; i < active->n; i++)
@@ -244,7 +249,7 @@ void grants_check_worker (core_t *core, worker_t *worker, bool lost)
 {
     list_t all = {0};
 
-    /* Looking at a pin may end its grant, which takes the slot out of the list. */
+    /* Checking a pin may end its grant, which removes the slot from the list. */
     list_move_all (&all, &worker->slots);
     while (!list_empty (&all)) {
         grant_slot_t *slot = LIST_OF (all.next, grant_slot_t, in_worker);
@@ -271,7 +276,8 @@ void grants_timer (core_t *core, uint64_t id)
         return;
     }
     session = sessions_find (core, active->pin->upload->session);
-    /* Many that ran out together, as all of one worker do, count as one. */
+    /* Grants that expire together, such as all those of one worker, double the factor
+     * only once. */
     if (session && session->timeout_factor < TIMEOUT_FACTOR_MAX &&
         active->timeout_factor >= session->timeout_factor)
         session->timeout_factor *= 2;
@@ -285,7 +291,8 @@ void grants_progress (core_t *core, const event_t *event)
     upload_t *upload = uploads_find (core, progress->session, progress->upload);
     pin_t *pin = upload ? uploads_find_pin (core, upload, &progress->key) : NULL;
 
-    /* A late message may make no grant live for ever: bytes have to move. */
+    /* Only new bytes extend the deadline, so late messages cannot keep a grant alive
+     * forever. */
     if (!pin || !pin->grant || progress->consumed <= pin->grant->consumed)
         return;
     pin->grant->consumed = progress->consumed;
@@ -309,7 +316,8 @@ static int condition_of (int code)
     }
 }
 
-/* The content is not what its name says: no other target would take it. */
+/* Returns whether CODE blames the data that was sent, which no other target would
+ * accept either. */
 static bool sender_is_wrong (int code)
 {
     return code == DFS_EDAMAGED || code == DFS_EINVAL || code == DFS_EPROTO;

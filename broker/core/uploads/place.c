@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Handles Place requests. Each chunk gets exactly one reply: the cluster has it, a
+ * grant, or an error. Chunks that must wait are answered in later parts of the reply.
+ * This file runs on the storage thread. */
 #include "broker/core/uploads/uploads.h"
 
 #include <stdlib.h>
@@ -6,17 +9,17 @@
 
 #define CHUNK_MAX (64 * MIB)
 
-/* A Place that is not answered whole. */
+/* A Place request that is not yet completely answered. */
 typedef struct place_request {
     uint64_t session;
     uint64_t seq;
     uint64_t upload;
-    size_t waiting;       /* pins without an answer */
-    core_placed_t *ready; /* answers of this step */
+    size_t waiting;       /* pins that have no reply yet */
+    core_placed_t *ready; /* replies to send in this step */
     size_t n_ready;
     size_t cap_ready;
     list_t in_session;
-    list_t dirty; /* something to send */
+    list_t dirty; /* linked while the request has something to send */
 } place_request_t;
 
 static void free_request (core_t *core, place_request_t *request)
@@ -45,7 +48,7 @@ static void end_place (core_t *core)
 
 const core_part_t place_part = {.size = sizeof (core_place_t), .end = end_place};
 
-/* --- answers --- */
+/* --- replies --- */
 
 static void make_dirty (core_t *core, place_request_t *request)
 {
@@ -67,7 +70,7 @@ static core_placed_t *add_reply (core_t *core, place_request_t *request,
     return placed;
 }
 
-/* The answer for PIN, which waits no longer. */
+/* Takes PIN out of the wait queue, and returns its reply for the caller to fill in. */
 static core_placed_t *reply (core_t *core, pin_t *pin)
 {
     place_request_t *request = pin->request;
@@ -142,7 +145,8 @@ void place_flush (core_t *core)
 
 /* --- deciding --- */
 
-/* How long an item waits for workers before it is told that there are not enough. */
+/* Returns how long a pin waits for workers before it fails because there are too
+ * few. */
 static uint64_t workers_wait (const core_t *core)
 {
     return 2 * core->config.heartbeat_timeout_ns + core->config.heartbeat_ns;
@@ -158,7 +162,8 @@ static void have (core_t *core, pin_t *pin, uint32_t copies)
     uploads_pin_durable (core, pin);
 }
 
-/* The target nearest to the client comes first: the long way is gone once. */
+/* Puts the target that is nearest to the client first, so that the chunk travels the
+ * long distance only once. */
 static void order_targets (const core_session_t *session, placement_t *placement)
 {
     size_t best = 0;
@@ -175,7 +180,9 @@ static void order_targets (const core_session_t *session, placement_t *placement
     }
 }
 
-/* Those who have it hash what comes, as those who have not: as many targets as ever. */
+/* Makes the existing holders targets of a client that must prove possession. Holders
+ * hash the incoming data like any other target, and the grant has the usual number of
+ * targets. */
 static void add_holders (core_t *core, const core_chunk_t *found,
                          placement_t *placement, uint32_t replicas, uint32_t *live)
 {
@@ -193,8 +200,8 @@ static void add_holders (core_t *core, const core_chunk_t *found,
     *live = 0;
 }
 
-/* Looked up for each try but while nobody is known to have it: a change of its copies
- * tells. */
+/* Looks up PIN's chunk. The lookup is skipped while the chunk is known to be absent,
+ * because any change of its replicas clears that flag. */
 static int lookup_replicas (core_t *core, pin_t *pin, core_chunk_t *found)
 {
     int code = DFS_OK;
@@ -207,7 +214,7 @@ static int lookup_replicas (core_t *core, pin_t *pin, core_chunk_t *found)
     return code;
 }
 
-/* It waits for workers, or for credit. */
+/* Queues PIN to wait for workers (WORKERS) or for credit, and returns false. */
 static bool wait (core_t *core, pin_t *pin, core_session_t *session, bool workers)
 {
     if (workers)
@@ -246,7 +253,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         have (core, pin, live);
         return true;
     }
-    /* What a worker had before it came back is about to be reported. */
+    /* A holder that has just returned is not synced yet, but soon will be. */
     if (may_wait && !pin->prove &&
         health_replicas (core, &found, FOR_READ, NULL) > live)
         return wait (core, pin, session, true);
@@ -268,7 +275,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         return wait (core, pin, session, false);
     total = live + (uint32_t)placement.n_chosen;
     if (total < policy->replicas) {
-        /* Better a copy on one that comes and goes than none. */
+        /* A replica on a flapping worker is better than none. */
         if (members_end_damping (core))
             return place_try (core, pin, session);
         if (may_wait && members_uncertain (core) > 0)
@@ -282,7 +289,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
                 core_alarm (core, TIMER_PLACE, slow_until);
                 return wait (core, pin, session, false);
             }
-            /* With room on those that are full there would be enough. */
+            /* Report a lack of space if the full workers would have sufficed. */
             bool full = placement.full ||
                         policy_enough (core, policy, total + members_full (core));
             refuse (core, pin, full ? DFS_ENOSPC : DFS_ENOREPLICAS);
@@ -309,7 +316,7 @@ static void try_or_wait (core_t *core, pin_t *pin)
         refuse (core, pin, DFS_EAGAIN);
         return;
     }
-    /* Those of the same session that came before go first. */
+    /* Earlier pins of the same session and class go first. */
     if (!pin->query_only &&
         !list_empty (&session->waiting[credit_class_of (pin->length)]))
         wait_queue_add (core, pin, session);
@@ -319,7 +326,7 @@ static void try_or_wait (core_t *core, pin_t *pin)
 
 /* --- events --- */
 
-/* The pin of ITEM, to be decided on; NULL when it is answered already. */
+/* Returns the pin of ITEM, ready for a decision, or NULL if the item needs none. */
 static pin_t *start_item (core_t *core, place_request_t *request, upload_t *upload,
                           const event_place_item_t *item, const event_place_t *event)
 {
@@ -330,7 +337,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
         return NULL;
     }
     if (pin && pin->request == request)
-        return NULL; /* named twice: one answer */
+        return NULL; /* a chunk that is listed twice gets one reply */
     if (!pin)
         pin = uploads_pin_new (core, upload, &item->key, item->length);
     if (!pin) {
@@ -338,7 +345,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
         return NULL;
     }
     bool proved_before = pin->proved && pin->state == PIN_DURABLE;
-    /* Asked for again: whatever it was waiting for is void. */
+    /* A repeated request replaces the pin's earlier request and grant. */
     place_forget (core, pin);
     grants_end (core, pin);
     list_remove (&pin->queue);
@@ -356,7 +363,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     return pin;
 }
 
-/* The answer for KEY; or it waits. */
+/* Replies for KEY, or queues its pin. */
 static void decide (core_t *core, place_request_t *request, const copykey_t *key)
 {
     upload_t *upload = uploads_find (core, request->session, request->upload);

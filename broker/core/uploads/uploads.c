@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Manages the lifetime of uploads and pins. An upload is freed with its last pin, and
+ * an LRU list finds the uploads that have timed out. */
 #include "broker/core/uploads/uploads.h"
 
 #include <stdlib.h>
@@ -61,7 +63,7 @@ upload_t *uploads_get (core_t *core, core_session_t *session, uint64_t id,
         upload->id = id;
         map_add (core->uploads, hash_upload (key), upload);
     }
-    /* New, or the session was away meanwhile. */
+    /* The upload is new, or its session has reconnected. */
     if (list_empty (&upload->owned))
         list_push (&session->uploads, &upload->owned);
     upload->policy = policy;
@@ -81,11 +83,11 @@ void uploads_release (core_t *core, upload_t *upload)
     free (upload);
 }
 
-/* Nobody commits what UPLOAD has pinned. KEEP: only what is not durable, and will not
- * be. */
+/* Abandons the pins of UPLOAD. With KEEP, the pins that are durable or are being
+ * replicated remain. */
 static void unpin_all (core_t *core, upload_t *upload, bool keep)
 {
-    upload->held = true; /* its last pin does not free it */
+    upload->held = true; /* removing the last pin must not free the upload */
     LIST_EACH (pin_t, pin, &upload->pins, in_upload) {
         if (keep && (pin->state == PIN_DURABLE || pin->state == PIN_REPLICATING))
             continue;
@@ -96,7 +98,7 @@ static void unpin_all (core_t *core, upload_t *upload, bool keep)
     uploads_release (core, upload);
 }
 
-/* A client that is there waits for an answer about a chunk of UPLOAD. */
+/* Returns whether a connected client waits for a result for some chunk of UPLOAD. */
 static bool awaited (const core_t *core, const upload_t *upload)
 {
     if (!sessions_find (core, upload->session))
@@ -148,7 +150,8 @@ pin_t *uploads_pin_new (core_t *core, upload_t *upload, const copykey_t *key,
     core_place_t *self = core->place;
     pin_t *pin;
 
-    /* The commit of a chunk whose pin was forgotten looks its copies up. */
+    /* Evict the oldest durable pin. Its commit still works, because it looks up the
+     * replicas. */
     if (self->pins >= core->config.max_pins) {
         pin_t *oldest;
 
@@ -257,8 +260,8 @@ const core_policy_t *uploads_policy (const core_t *core, const pin_t *pin)
     return policy ? policy : &one;
 }
 
-/* CHUNK is in a file now: it may have come to more copies than that asks for, or to
- * fewer. */
+/* Queues a check of the newly committed CHUNK if it has more or fewer replicas than its
+ * files require. */
 static void check_committed (core_t *core, const chunk_t *chunk)
 {
     static const claim_t none = {0};
@@ -298,8 +301,8 @@ void uploads_committed (core_t *core, const event_t *event)
         unpin_all (core, upload, false);
 }
 
-/* Grants end with the connection; what is durable, or will be, stays pinned: the client
- * may come back and commit it. */
+/* Grants end with the connection. Chunks that are durable or are being replicated stay
+ * pinned, because the client may reconnect and commit them. */
 void uploads_session_gone (core_t *core, core_session_t *session)
 {
     LIST_EACH (upload_t, upload, &session->uploads, owned) {
@@ -326,7 +329,7 @@ void uploads_chunk_changed (core_t *core, chunk_t *chunk)
 
 void uploads_condemned (core_t *core, chunk_t *chunk)
 {
-    /* What was answered as durable is found at the commit. */
+    /* For pins that were already reported as durable, the commit detects the loss. */
     chunk->held++;
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
         if (pin->state == PIN_SENT || pin->state == PIN_REPLICATING)
@@ -352,7 +355,8 @@ void uploads_repair_stuck (core_t *core, chunk_t *chunk)
             pin->promise = live;
             grants_check (core, pin, &found);
         } else if (members_uncertain (core) == 0) {
-            /* Nobody will come: the client hears so when it places it again. */
+            /* No worker is about to return. The client gets the real error when it
+             * places the chunk again. */
             grants_fail (core, pin, DFS_EAGAIN);
         }
     }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Items of Place that wait for credit or workers: one queue per session and class, the
- * sessions in a ring. */
+/* Queues the pins that wait for credit or for workers. Each session has one queue for
+ * each credit class, and the sessions are served round-robin. This file runs on the
+ * storage thread. */
 #include "broker/core/uploads/uploads.h"
 
-#define RETRY_FAILURES 8   /* sessions in a row that get nothing end a round */
-#define RETRY_MAX      512 /* answers of one round */
+#define RETRY_FAILURES 8   /* consecutive sessions without success end a round */
+#define RETRY_MAX      512 /* successful turns per round */
 #define RETRY_DELAY    (5 * MS)
 
 void place_update_active (core_t *core, core_session_t *session)
@@ -49,7 +50,7 @@ void wait_queue_add (core_t *core, pin_t *pin, core_session_t *session)
 
 /* --- rounds over waiting pins --- */
 
-/* One of each class of SESSION; true when something was answered. */
+/* Retries the first pin of each class of SESSION. Returns whether any got a reply. */
 static bool try_session (core_t *core, core_session_t *session)
 {
     bool any = false;
@@ -85,7 +86,8 @@ void place_retry (core_t *core)
         } else {
             failures++;
         }
-        /* A whole round without success: credit that comes back will wake them. */
+        /* Every session has failed once. The next release of credit triggers a
+         * retry. */
         if (failures >= sessions)
             return;
         if (failures >= RETRY_FAILURES || replies >= RETRY_MAX) {
