@@ -11,7 +11,7 @@
 #include "broker/namespace/replicas/locations.h"
 
 /* The result of the last check. A zeroed struct is the initial state. */
-typedef struct past_room {
+typedef struct history_space {
     uint64_t down_to;  /* logical bytes that the history may hold */
     uint64_t check_at; /* the log time of the next check */
 } history_space_t;

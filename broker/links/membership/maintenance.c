@@ -283,7 +283,7 @@ void maintenance_scan (links_t *links)
         links->level >= 2 || links->now >= self->prune_at ? links_log_time (links) : 0;
     mail->at = self->prune_from;
     mail->lock_at = self->lock_from;
-    mail->room = self->past_room;
+    mail->room = self->history_space;
     mail->now = links_log_time (links);
     mail->snapshots = links->now >= self->snapshots_at;
     if (mail->snapshots)
@@ -360,7 +360,7 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
     if (self->prune_from.len > 0 && mail->at.len == 0)
         self->prune_at = links->now + PRUNE_REST;
     self->prune_from = mail->at;
-    self->past_room = mail->room;
+    self->history_space = mail->room;
     if (!links_is_serving (links) || links->pending->own > 0)
         return;
     free_locks (links, mail);

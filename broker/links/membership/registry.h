@@ -27,7 +27,7 @@ typedef struct roster {
     namespace_place_t prune_from; /* likewise, for what is to be pruned... */
     uint64_t prune_at;            /* ...not before this */
     namespace_place_t lock_from;  /* likewise, for sessions with locks */
-    history_space_t past_room;        /* likewise, for what history keeps beyond that */
+    history_space_t history_space;        /* likewise, for what history keeps beyond that */
     uint64_t snapshots_at;        /* likewise, for snapshots whose time is over */
     list_t waiters; /* requests: answered when the directory shows their `index` */
 } registry_t;
