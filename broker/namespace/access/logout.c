@@ -8,7 +8,7 @@
 
 enum { LOGOUTS_MAX = 64 };
 
-int op_logout (op_t *op, const Dfs__OpLogout *ask, dfs_error_t *err)
+int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
 {
     const Dfs__User *old = catalog_user (&op->ns->catalog, op->user);
 
@@ -21,7 +21,7 @@ int op_logout (op_t *op, const Dfs__OpLogout *ask, dfs_error_t *err)
     for (size_t i = 0; i < old->n_logouts; i++)
         if (old->logouts[i]->expires >= op->time / SEC)
             list[n++] = old->logouts[i];
-    list[n++] = (Dfs__OpLogout *)(uintptr_t)ask;
+    list[n++] = (Dfs__OpLogout *)(uintptr_t)request;
     if (n > LOGOUTS_MAX) { /* the oldest logout now ends all sessions up to its own */
         for (size_t i = 1; i < n; i++)
             first = list[i]->expires < list[first]->expires ? i : first;

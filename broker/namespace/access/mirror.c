@@ -16,7 +16,7 @@ static int read_acl (op_t *op, uint64_t dir, Dfs__RecAcl **out, dfs_error_t *err
 }
 
 /* One directory more, or less, has its home elsewhere. */
-static int count (op_t *op, int by, dfs_error_t *err)
+static int count_mirrors (op_t *op, int by, dfs_error_t *err)
 {
     Dfs__RecAcl none = DFS__REC_ACL__INIT, *all;
     uint8_t key[KEY_MAX];
@@ -50,13 +50,13 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
     acl->home = is ? (char *)(uintptr_t)home : NULL;
     acl->has_keeper = is;
     acl->keeper = is ? op->user : 0;
-    int rc = was == is ? 0 : count (op, is ? 1 : -1, err);
+    int rc = was == is ? 0 : count_mirrors (op, is ? 1 : -1, err);
     return rc < 0 || !is ? rc : mirror_enable_remote_links (op, err);
 }
 
 /* The directory that the change is in, or, of a directory, that itself. */
-static int place_of (op_t *op, const where_t *where, unsigned flags, enum use use,
-                     uint64_t *dir, dfs_error_t *err)
+static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use use,
+                        uint64_t *dir, dfs_error_t *err)
 {
     dfs_error_t why = {0}; /* what is wrong with the path is told by who does it */
     place_t at = {0};
@@ -75,18 +75,19 @@ static int place_of (op_t *op, const where_t *where, unsigned flags, enum use us
 }
 
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
-                dfs_error_t *err)
+                           dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
     Dfs__RecInode *rec;
     uint64_t dir;
 
-    if (use < USE_ENSURE || use == USE_RESTORE_FROM || use > USE_REMOVE_TREE || op->user == 0)
+    if (use < USE_ENSURE || use == USE_RESTORE_FROM || use > USE_REMOVE_TREE ||
+        op->user == 0)
         return 0;
     int rc = read_acl (op, 0, &acl, err);
     if (rc <= 0 || acl->followers == 0)
         return rc < 0 ? rc : 0;
-    rc = place_of (op, where, flags, use, &dir, err);
+    rc = changed_dir (op, where, flags, use, &dir, err);
     for (unsigned depth = 0; rc == 0 && dir != 0 && depth < DEPTH_MAX; depth++) {
         rc = read_acl (op, dir, &acl, err);
         if (rc > 0 && acl->home && acl->keeper != op->user)

@@ -13,6 +13,6 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
 int mirror_enable_remote_links (op_t *op, dfs_error_t *err);
 /* DFS_EROFS when WHERE would be changed and comes from elsewhere. */
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
-                dfs_error_t *err);
+                           dfs_error_t *err);
 
 #endif

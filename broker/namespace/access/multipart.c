@@ -17,7 +17,7 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base)
 }
 
 /* 1, 0 when there is none, negative. */
-static int find_top (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
+static int find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
 {
     const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
     view_t all = *view;
@@ -33,12 +33,12 @@ static int find_top (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *e
 }
 
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
-                 int *right, dfs_error_t *err)
+                          int *right, dfs_error_t *err)
 {
-    int may = DFS__RIGHT__RIGHT_ADD;
+    int granted = DFS__RIGHT__RIGHT_ADD;
     uint64_t top = 0;
 
-    int rc = find_top (view, arena, &top, err);
+    int rc = find_root (view, arena, &top, err);
     if (rc <= 0)
         return rc;
     for (unsigned depth = 0; dir != top; depth++) {
@@ -48,19 +48,19 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
         rc = inode_read (view, arena, dir, &rec, err);
         if (rc <= 0)
             return rc;
-        may = rec->by == program ? DFS__RIGHT__RIGHT_WRITE : 0;
+        granted = rec->by == program ? DFS__RIGHT__RIGHT_WRITE : 0;
         dir = rec->parent;
     }
-    *right = may > *right ? may : *right;
+    *right = granted > *right ? granted : *right;
     return 0;
 }
 
-int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
-                  uint64_t now, dfs_error_t *err)
+int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
+                          const place_t *at, uint64_t now, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     uint64_t top = 0;
-    int rc = at->inode && at->parent ? find_top (view, arena, &top, err) : 0;
+    int rc = at->inode && at->parent ? find_root (view, arena, &top, err) : 0;
 
     if (rc <= 0 || at->parent != top)
         return rc < 0 ? rc : 0;

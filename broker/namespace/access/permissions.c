@@ -15,9 +15,9 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-#define YOUNG       (24ULL * 3600 * SEC)
-#define NAMES_ASKED 1000 /* of a file */
-#define WAYS_LONG   512  /* more are not kept */
+#define RECENT_NS       (24ULL * 3600 * SEC)
+#define LINKS_CHECKED   1000 /* of a file */
+#define CACHED_DIRS_MAX 512  /* more are not kept */
 
 enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
 
@@ -32,7 +32,7 @@ static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **o
 
 /* What ACL says of USER itself; of a program, of whose it is. What everyone may, a
  * gateway may not. */
-static int said (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user)
+static int granted_by (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user)
 {
     int right = 0;
 
@@ -54,7 +54,7 @@ static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
 }
 
 /* Replaces *DIR by its parent, or by 0. */
-static int go_up (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
+static int to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     uint64_t end;
@@ -77,42 +77,43 @@ static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
         rc = resolve (view, &dir, err);
     for (unsigned depth = 0; rc == 0 && dir && dir != above && depth < DEPTH_MAX;
          depth++)
-        rc = go_up (view, arena, &dir, err);
+        rc = to_parent (view, arena, &dir, err);
     return rc < 0 ? rc : dir == above;
 }
 
-static int person_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                      int *right, dfs_error_t *err)
+static int user_permission (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                            int *right, dfs_error_t *err)
 {
     *right = principal_is_admin (view->catalog, user) ? MANAGE : 0;
     if (*right < MANAGE && resolve (view, &dir, err) < 0)
         return DFS_EDAMAGED;
-    for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX; depth++) {
+    for (unsigned depth = 0; *right < MANAGE && dir != 0 && depth < DEPTH_MAX;
+         depth++) {
         Dfs__RecAcl *acl;
         int rc = read_acl (view, arena, dir, &acl, err);
         if (rc < 0)
             return rc;
-        int here = rc > 0 ? said (view->catalog, acl, user) : 0;
+        int here = rc > 0 ? granted_by (view->catalog, acl, user) : 0;
         *right = here > *right ? here : *right;
         if ((rc > 0 && acl->closed) || dir == ROOT_INODE)
             return 0;
-        if ((rc = go_up (view, arena, &dir, err)) < 0)
+        if ((rc = to_parent (view, arena, &dir, err)) < 0)
             return rc;
     }
     return 0;
 }
 
-int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
-               dfs_error_t *err)
+int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                    int *right, dfs_error_t *err)
 {
     const Dfs__User *program = principal_program_key (view->catalog, user);
 
     *right = 0;
     if (!program)
-        return person_at (view, arena, user, dir, right, err);
+        return user_permission (view, arena, user, dir, right, err);
     int rc = is_below (view, arena, dir, program->dir, err);
     if (rc > 0)
-        rc = person_at (view, arena, program->owner, dir, right, err);
+        rc = user_permission (view, arena, program->owner, dir, right, err);
     if (*right > (int)program->most)
         *right = (int)program->most;
     return rc < 0 || !program->access || (int)program->most < ADD || *right >= WRITE
@@ -134,7 +135,7 @@ bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int ri
     if (read_acl (view, arena, 0, &acl, NULL) <= 0 || acl->privates > 0)
         return false;
     return read_acl (view, arena, ROOT_INODE, &acl, NULL) > 0 &&
-           said (view->catalog, acl, user) >= right;
+           granted_by (view->catalog, acl, user) >= right;
 }
 
 /* --- what leads to something --- */
@@ -152,8 +153,8 @@ bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
 }
 
 /* DIR and those above it come to LIST. */
-static int add_way (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
-                    size_t *n, size_t *cap, dfs_error_t *err)
+static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
+                          size_t *n, size_t *cap, dfs_error_t *err)
 {
     for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
         Dfs__RecInode *rec;
@@ -176,8 +177,8 @@ static int add_way (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
     return 0;
 }
 
-static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **out,
-                      size_t *n, dfs_error_t *err)
+static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
+                              uint64_t **out, size_t *n, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t cap = 0, len = key_id (key, ROOT_INODE);
@@ -194,7 +195,7 @@ static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **ou
         if (rc == 0)
             rc = permissions_at (view, arena, user, top, &right, err);
         if (rc == 0 && right >= READ)
-            rc = add_way (view, arena, top, out, n, &cap, err);
+            rc = add_ancestors (view, arena, top, out, n, &cap, err);
         if (rc < 0)
             return rc;
     }
@@ -205,10 +206,11 @@ static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **ou
         if (!acl)
             return broken (view, err, DFS_EDAMAGED,
                            "cannot decode the permissions of a directory", dir);
-        bool theirs = said (view->catalog, acl, user) >= READ;
-        rc = theirs && program ? is_below (view, arena, dir, program->dir, err) : theirs;
+        bool readable = granted_by (view->catalog, acl, user) >= READ;
+        rc = readable && program ? is_below (view, arena, dir, program->dir, err)
+                                 : readable;
         if (rc > 0)
-            rc = add_way (view, arena, dir, out, n, &cap, err);
+            rc = add_ancestors (view, arena, dir, out, n, &cap, err);
         if (rc < 0)
             return rc;
         len = key_id (key, dir + 1);
@@ -219,31 +221,31 @@ static int find_ways (view_t *view, arena_t *arena, uint32_t user, uint64_t **ou
 }
 
 /* What VIEW keeps for USER, or NULL: of now alone. */
-static ways_t *kept_of (const view_t *view, uint32_t user)
+static ways_t *cache_of (const view_t *view, uint32_t user)
 {
     return view->ways && !view->at ? &view->ways[user % WAYS_KEPT] : NULL;
 }
 
 /* Each look at a directory that nobody may read asks for them, and they take a look at
  * all that is shared with anybody. */
-int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint64_t **out, size_t *n,
-                 dfs_error_t *err)
+int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
+                              uint64_t **out, size_t *n, dfs_error_t *err)
 {
-    ways_t *kept = kept_of (view, user);
+    ways_t *cache = cache_of (view, user);
 
-    if (kept && kept->user == user && kept->epoch == view->ways_epoch) {
-        *out = kept->dirs;
-        *n = kept->n;
+    if (cache && cache->user == user && cache->epoch == view->ways_epoch) {
+        *out = cache->dirs;
+        *n = cache->n;
         return 0;
     }
-    int rc = find_ways (view, arena, user, out, n, err);
-    if (rc < 0 || !kept || *n > WAYS_LONG)
+    int rc = find_visible_dirs (view, arena, user, out, n, err);
+    if (rc < 0 || !cache || *n > CACHED_DIRS_MAX)
         return rc;
-    free (kept->dirs);
-    *kept = (ways_t){user, view->ways_epoch, memory_zalloc (*n * sizeof **out + 1), *n,
-                     kept->least};
+    free (cache->dirs);
+    *cache = (ways_t){user, view->ways_epoch, memory_zalloc (*n * sizeof **out + 1), *n,
+                      cache->least};
     if (*n > 0)
-        memcpy (kept->dirs, *out, *n * sizeof **out);
+        memcpy (cache->dirs, *out, *n * sizeof **out);
     return rc;
 }
 
@@ -251,8 +253,8 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user, uint6
 
 /* The directory whose right counts for what the walk found: that of the name, or, of a
  * directory where ITSELF, its own. */
-static int judged (view_t *view, arena_t *arena, const place_t *at, bool itself,
-                   uint64_t *dir, dfs_error_t *err)
+static int governing_dir (view_t *view, arena_t *arena, const place_t *at, bool itself,
+                          uint64_t *dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
@@ -266,20 +268,20 @@ static int judged (view_t *view, arena_t *arena, const place_t *at, bool itself,
 }
 
 /* USER made the inode less than a day ago. Of its owner's, a program has its own. */
-static int is_young (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
-                     uint64_t now, dfs_error_t *err)
+static int is_recent_own (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
+                          uint64_t now, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     int rc = inode_read (view, arena, id, &rec, err);
 
-    if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + YOUNG)
+    if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + RECENT_NS)
         return rc < 0 ? rc : 0;
     return principal_program_key (view->catalog, user) ? rec->by == user
-                                              : inode_owner (rec) == user;
+                                                       : inode_owner (rec) == user;
 }
 
-static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                       int *right, dfs_error_t *err)
+static int find_minimum (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                         int *right, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_id (key, ROOT_INODE);
@@ -287,7 +289,8 @@ static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir
     Dfs__RecAcl *all;
     int rc = permissions_at (view, arena, user, dir, right, err);
 
-    if (rc < 0 || principal_is_admin (view->catalog, principal_owner (view->catalog, user)))
+    if (rc < 0 ||
+        principal_is_admin (view->catalog, principal_owner (view->catalog, user)))
         return rc;
     rc = read_acl (view, arena, 0, &all, err);
     if (rc <= 0 || all->privates == 0)
@@ -299,7 +302,7 @@ static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir
         if (!acl)
             return broken (view, err, DFS_EDAMAGED,
                            "cannot decode the permissions of a directory", at);
-        int here = said (view->catalog, acl, user);
+        int here = granted_by (view->catalog, acl, user);
         if (acl->closed && here < *right) {
             rc = is_below (view, arena, at, dir, err);
             *right = rc > 0 ? here : *right;
@@ -312,19 +315,19 @@ static int find_least (view_t *view, arena_t *arena, uint32_t user, uint64_t dir
 }
 
 /* Gateways ask for it once a second for each key that is used. */
-int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir, int *right,
-                  dfs_error_t *err)
+int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                             int *right, dfs_error_t *err)
 {
-    ways_t *kept = kept_of (view, user);
+    ways_t *cache = cache_of (view, user);
 
-    if (kept && kept->least.user == user && kept->least.dir == dir &&
-        kept->least.epoch == view->ways_epoch) {
-        *right = kept->least.right;
+    if (cache && cache->least.user == user && cache->least.dir == dir &&
+        cache->least.epoch == view->ways_epoch) {
+        *right = cache->least.right;
         return 0;
     }
-    int rc = find_least (view, arena, user, dir, right, err);
-    if (rc == 0 && kept)
-        kept->least = (least_t){user, view->ways_epoch, dir, *right};
+    int rc = find_minimum (view, arena, user, dir, right, err);
+    if (rc == 0 && cache)
+        cache->least = (least_t){user, view->ways_epoch, dir, *right};
     return rc;
 }
 
@@ -353,15 +356,15 @@ static int least (enum use use, const place_t *at)
 
 /* File ID is asked for by its number, and judged by one of its names: *RIGHT is raised
  * to the most that USER has at another. */
-static int right_by_names (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
-                           int *right, dfs_error_t *err)
+static int permission_by_links (view_t *view, arena_t *arena, uint32_t user,
+                                uint64_t id, int *right, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_id (key, id);
     MDB_val k, v;
     int rc;
 
-    for (int i = 0; i < NAMES_ASKED; i++) {
+    for (int i = 0; i < LINKS_CHECKED; i++) {
         rc = table_seek (view, T_LINK, key, len, &k, &v, err);
         if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
             return rc < 0 ? rc : 0;
@@ -384,7 +387,7 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     bool tree = directory && (use == USE_REMOVE_TREE || use == USE_RESTORE_TO);
     int need = least (use, at), right = 0;
-    uint64_t dir, *ways;
+    uint64_t dir, *visible;
     size_t n;
 
     if (use == USE_SET_QUOTA && at->inode == ROOT_INODE)
@@ -392,19 +395,19 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     /* What a directory said that is gone is not asked any more. */
     if ((use == USE_HISTORY || use == USE_RESTORE_FROM) && at->rest_len > 0)
         return 0;
-    int rc = judged (view, arena, at, itself, &dir, err);
+    int rc = governing_dir (view, arena, at, itself, &dir, err);
     if (rc == 0)
         rc = permissions_at (view, arena, user, dir, &right, err);
     if (rc < 0)
         return rc;
     if (right < need && at->inode && !at->parent && !directory && !view->at)
-        rc = right_by_names (view, arena, user, at->inode, &right, err);
+        rc = permission_by_links (view, arena, user, at->inode, &right, err);
     if (right >= need && tree)
         rc = permissions_min_in_tree (view, arena, user, at->inode, &right, err);
     if (rc < 0 || right >= need)
         return rc < 0 ? rc : 1;
     if (need == WRITE && right == ADD && at->inode && use != USE_REMOVE_TREE && !tree)
-        return is_young (view, arena, user, at->inode, now, err);
+        return is_recent_own (view, arena, user, at->inode, now, err);
     if (use == USE_REMOVE_TREE)
         return multipart_may_remove (view, arena, user, at, now, err);
     if (use > USE_ENSURE || !directory)
@@ -412,16 +415,16 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     rc = permissions_at (view, arena, user, at->inode, &right, err);
     if (rc < 0 || right >= READ)
         return rc < 0 ? rc : 1;
-    rc = permissions_visible_dirs (view, arena, user, &ways, &n, err);
-    return rc < 0 ? rc : permissions_dirs_contain (ways, n, at->inode);
+    rc = permissions_visible_dirs (view, arena, user, &visible, &n, err);
+    return rc < 0 ? rc : permissions_dirs_contain (visible, n, at->inode);
 }
 
 /* It tells of nothing but the user. */
 static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
 {
-    uint64_t *ways;
+    uint64_t *visible;
     size_t n;
-    int rc = permissions_visible_dirs (view, arena, user, &ways, &n, err);
+    int rc = permissions_visible_dirs (view, arena, user, &visible, &n, err);
 
     if (rc < 0 || n > 0)
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
@@ -429,8 +432,9 @@ static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
                  principal_name (view->catalog, user));
 }
 
-int permissions_check_at (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
-                     unsigned flags, enum use use, uint64_t now, dfs_error_t *err)
+int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
+                          const where_t *where, unsigned flags, enum use use,
+                          uint64_t now, dfs_error_t *err)
 {
     view_t asked = *view;
     place_t at = {0};
@@ -459,16 +463,19 @@ int permissions_check_at (view_t *view, arena_t *arena, uint32_t user, const whe
     return rc > 0 ? 0 : rc < 0 ? rc : deny (view, arena, user, err);
 }
 
-int permissions_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
-                  unsigned flags, enum use use, dfs_error_t *err)
+int permissions_check (view_t *view, arena_t *arena, uint32_t user,
+                       const where_t *where, unsigned flags, enum use use,
+                       dfs_error_t *err)
 {
     return permissions_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
 }
 
-int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
+                               dfs_error_t *err)
 {
     int right = READ;
-    int rc = view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
+    int rc =
+        view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
 
     return rc < 0 ? rc : right >= READ ? 0 : refuse (err, DFS_EPERM);
 }

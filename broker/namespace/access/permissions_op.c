@@ -18,22 +18,32 @@ typedef struct need {
     where_t to;
     unsigned flags; /* enum walk_flags, for the first */
     unsigned to_flags;
-    uint64_t at;    /* the first is a path of then */
+    uint64_t at; /* the first is a path of then */
 } need_t;
 
 #define AT(msg, what)                                                                  \
-    (need_t) { .use = (what), .where = {(msg)->path_base, (msg)->path.data, (msg)->path.len} }
+    (need_t)                                                                           \
+    {                                                                                  \
+        .use = (what), .where = {(msg)->path_base, (msg)->path.data, (msg)->path.len } \
+    }
 #define FROM_TO(msg, what, then)                                                       \
-    (need_t) { .use = (what), .where = {(msg)->from_base, (msg)->from.data, (msg)->from.len}, \
-        .other = (then), .to = {(msg)->to_base, (msg)->to.data, (msg)->to.len} }
+    (need_t)                                                                           \
+    {                                                                                  \
+        .use = (what), .where = {(msg)->from_base, (msg)->from.data, (msg)->from.len}, \
+        .other = (then), .to = {                                                       \
+            (msg)->to_base,                                                            \
+            (msg)->to.data,                                                            \
+            (msg)->to.len                                                              \
+        }                                                                              \
+    }
 
 /* The name of an object may be that of a file or directory already, which make way. */
-static unsigned object (bool is)
+static unsigned object_flags (bool is_object)
 {
-    return is ? WALK_LIFT : 0;
+    return is_object ? WALK_LIFT : 0;
 }
 
-static enum use missing (bool is_object)
+static enum use use_for_create (bool is_object)
 {
     return is_object ? USE_ADD : USE_ENSURE;
 }
@@ -49,15 +59,15 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_COMMIT:
         need = AT (op->commit, op->commit->replace || op->commit->append
                                    ? USE_PUT
-                                   : missing (op->commit->object));
-        need.flags = object (op->commit->object);
+                                   : use_for_create (op->commit->object));
+        need.flags = object_flags (op->commit->object);
         return need;
     case DFS__OP__OP_MKDIR:
         need = AT (op->mkdir, multipart_is_root (&op->mkdir->path, op->mkdir->path_base)
                                   ? USE_NOTHING
-                                  : missing (op->mkdir->object));
+                                  : use_for_create (op->mkdir->object));
         need.flags =
-            (op->mkdir->parents ? WALK_FOLLOW : 0) | object (op->mkdir->object);
+            (op->mkdir->parents ? WALK_FOLLOW : 0) | object_flags (op->mkdir->object);
         return need;
     case DFS__OP__OP_MAKE:
         return AT (op->make, USE_ENSURE);
@@ -73,16 +83,17 @@ static need_t need_of (const Dfs__Op *op)
         return AT (op->rmdir, USE_REMOVE);
     case DFS__OP__OP_UNLINK:
         need = AT (op->unlink, op->unlink->recursive ? USE_REMOVE_TREE : USE_REMOVE);
-        need.flags = object (op->unlink->object);
+        need.flags = object_flags (op->unlink->object);
         return need;
     case DFS__OP__OP_RENAME:
         return FROM_TO (op->rename, USE_REMOVE,
                         op->rename->no_replace ? USE_ENSURE : USE_PUT);
     case DFS__OP__OP_CLONE:
         need = FROM_TO (op->clone, USE_READ,
-                        op->clone->no_replace ? missing (op->clone->object) : USE_PUT);
+                        op->clone->no_replace ? use_for_create (op->clone->object)
+                                              : USE_PUT);
         need.flags = WALK_FOLLOW;
-        need.to_flags = object (op->clone->object);
+        need.to_flags = object_flags (op->clone->object);
         need.at = op->clone->at;
         return need;
     case DFS__OP__OP_LINK: /* by its other name it can be changed */
@@ -90,8 +101,8 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_RESTORE:
         need = AT (op->restore, USE_RESTORE_FROM);
         need.other = USE_RESTORE_TO;
-        need.to = (where_t){op->restore->to_base, op->restore->to.data,
-                            op->restore->to.len};
+        need.to =
+            (where_t){op->restore->to_base, op->restore->to.data, op->restore->to.len};
         return need;
     case DFS__OP__OP_LOCK:
         need.use = op->lock->lock->type == DFS__LOCK_TYPE__LOCK_WRITE  ? USE_CHANGE
@@ -170,16 +181,16 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     if (principal_is_admin (op->view->catalog, op->user))
         return 0;
     /* A gateway has seen what it names: it hashed that, or read it for who asks. */
-    op->proves =
-        !principal_is_gateway (op->view->catalog, op->asker) &&
-        !permissions_everywhere (op->view, op->scratch, op->asker, DFS__RIGHT__RIGHT_READ);
+    op->proves = !principal_is_gateway (op->view->catalog, op->asker) &&
+                 !permissions_everywhere (op->view, op->scratch, op->asker,
+                                          DFS__RIGHT__RIGHT_READ);
     if (need.at)
         rc = history_view (op->view, need.at, op->index, &then, err);
     if (rc == 0)
         rc = permissions_check_at (need.at ? &then : op->view, op->scratch, op->user,
-                              &need.where, need.flags, need.use, op->time, err);
+                                   &need.where, need.flags, need.use, op->time, err);
     return rc < 0 || need.other == USE_NOTHING
                ? rc
                : permissions_check_at (op->view, op->scratch, op->user, &need.to,
-                                  need.to_flags, need.other, op->time, err);
+                                       need.to_flags, need.other, op->time, err);
 }

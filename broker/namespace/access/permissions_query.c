@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may read everything, and when somebody lost a right: what a broker knows of rights
- * without a look at the tables. */
+/* Who may read everything, and when somebody lost a right: what a broker knows of
+ * rights without a look at the tables. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +16,8 @@ bool namespace_reads_all (namespace_t *self, uint32_t user)
 {
     arena_reset (self->leaf);
     return state_begin (self, NULL) == 0 &&
-           permissions_everywhere (&self->view, self->leaf, user, DFS__RIGHT__RIGHT_READ);
+           permissions_everywhere (&self->view, self->leaf, user,
+                                   DFS__RIGHT__RIGHT_READ);
 }
 
 uint64_t namespace_rights_lost (namespace_t *self)
@@ -40,7 +41,7 @@ static int by_id (const void *id, const void *user)
 }
 
 /* The place of user ID in OUT, or NULL. */
-static bool *place_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
+static bool *flag_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
 {
     Dfs__User *const *at = n ? bsearch (&id, users, n, sizeof *users, by_id) : NULL;
 
@@ -48,20 +49,22 @@ static bool *place_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out
 }
 
 /* Marks in OUT those for whom SHARE is; true: for everyone. */
-static bool mark (const Dfs__Share *share, Dfs__User *const *users, size_t n, bool *out)
+static bool mark_readers (const Dfs__Share *share, Dfs__User *const *users, size_t n,
+                          bool *out)
 {
-    bool *at = place_of (share->who, users, n, out);
+    bool *at = flag_of (share->who, users, n, out);
     const Dfs__User *group = at ? users[at - out] : NULL;
 
     if (at)
         *at = true;
     for (size_t i = 0; group && !group->removed && i < group->n_members; i++)
-        if ((at = place_of (group->members[i], users, n, out)))
+        if ((at = flag_of (group->members[i], users, n, out)))
             *at = true;
     return share->who == 0;
 }
 
-void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, bool *out)
+void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
+                         bool *out)
 {
     uint8_t key[KEY_MAX];
     Dfs__RecAcl *all, *root;
@@ -78,13 +81,13 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, b
                             &dfs__rec_acl__descriptor, self->leaf, &root, NULL) > 0;
     for (size_t i = 0; open && i < root->n_shares; i++)
         if (root->shares[i]->right >= DFS__RIGHT__RIGHT_READ)
-            everyone |= mark (root->shares[i], users, n, out);
+            everyone |= mark_readers (root->shares[i], users, n, out);
     for (size_t i = 0; i < n; i++)
         out[i] = principal_is_admin (&self->catalog, users[i]->id) ||
                  (open && !users[i]->gateway && (everyone || out[i]));
     for (size_t i = 0; i < n; i++) { /* programs: with their owner */
         const bool *owner =
-            users[i]->owner ? place_of (users[i]->owner, users, n, out) : NULL;
+            users[i]->owner ? flag_of (users[i]->owner, users, n, out) : NULL;
         if (users[i]->owner)
             out[i] = owner && *owner && users[i]->dir == ROOT_INODE &&
                      users[i]->most >= DFS__RIGHT__RIGHT_READ;

@@ -21,7 +21,7 @@ int permissions_note_revoked (op_t *op, dfs_error_t *err)
 }
 
 /* Replaces *DIR by its parent, or by 0 if it has none. */
-static int go_up (op_t *op, uint64_t *dir, dfs_error_t *err)
+static int to_parent (op_t *op, uint64_t *dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     int rc =
@@ -33,7 +33,7 @@ static int go_up (op_t *op, uint64_t *dir, dfs_error_t *err)
 
 /* Replaces *DIR by the nearest directory, itself or an ancestor, that has shares or is
  * private (*CLOSED), or by 0 if there is none. */
-static int find_said (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
+static int find_nearest_acl (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -44,7 +44,7 @@ static int find_said (op_t *op, uint64_t *dir, bool *closed, dfs_error_t *err)
         *closed = rc > 0 && acl.closed;
         if (rc < 0 || *closed || acl.n_shares > 0)
             return rc < 0 ? rc : 0;
-        rc = go_up (op, dir, err);
+        rc = to_parent (op, dir, err);
         if (depth == DEPTH_MAX)
             *dir = 0;
     }
@@ -57,21 +57,21 @@ int permissions_note_move (op_t *op, uint64_t from, uint64_t to, dfs_error_t *er
 
     if (from == to || table_size (op->view, T_ACL) == 0)
         return 0;
-    int rc = find_said (op, &from, &closed, err);
+    int rc = find_nearest_acl (op, &from, &closed, err);
     if (rc == 0)
-        rc = find_said (op, &to, &closed, err);
+        rc = find_nearest_acl (op, &to, &closed, err);
     /* Further shares at the target only add permissions, and inherited ones still
      * apply. */
     while (rc == 0 && to && to != from && !closed) {
-        rc = go_up (op, &to, err);
+        rc = to_parent (op, &to, err);
         if (rc == 0)
-            rc = find_said (op, &to, &closed, err);
+            rc = find_nearest_acl (op, &to, &closed, err);
     }
     return rc < 0 || to == from ? rc : permissions_note_revoked (op, err);
 }
 
-static int find_who (const catalog_t *catalog, const char *name, uint32_t *who,
-                     dfs_error_t *err)
+static int find_principal (const catalog_t *catalog, const char *name, uint32_t *who,
+                           dfs_error_t *err)
 {
     const Dfs__User *user = principal_find (catalog, name);
 
@@ -82,56 +82,58 @@ static int find_who (const catalog_t *catalog, const char *name, uint32_t *who,
 }
 
 /* Returns true if the principal of SHARE was removed, so that it has no effect. */
-static bool is_void (const catalog_t *catalog, const Dfs__Share *share)
+static bool is_obsolete (const catalog_t *catalog, const Dfs__Share *share)
 {
     const Dfs__User *user = share->who ? catalog_user (catalog, share->who) : NULL;
 
     return share->who && (!user || user->removed);
 }
 
-int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
+int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
 {
     place_t at;
     Dfs__RecAcl acl;
     Dfs__Share share = DFS__SHARE__INIT;
     size_t n = 0;
-    int rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
+    int rc =
+        walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at, err);
 
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "rights belong to directories");
-    if (rc == 0 && ask->closed && at.inode == ROOT_INODE)
+    if (rc == 0 && request->closed && at.inode == ROOT_INODE)
         rc = fail (err, DFS_EINVAL, "nothing is above the root");
-    if (rc == 0 && ask->who)
-        rc = find_who (&op->ns->catalog, ask->who, &share.who, err);
+    if (rc == 0 && request->who)
+        rc = find_principal (&op->ns->catalog, request->who, &share.who, err);
     if (rc == 0 && principal_program_key (&op->ns->catalog, share.who))
-        rc = fail (err, DFS_EINVAL, "%s is a key of %s, and may what %s may", ask->who,
+        rc = fail (err, DFS_EINVAL, "%s is a key of %s, and may what %s may",
+                   request->who,
                    principal_name (&op->ns->catalog,
                                    principal_owner (&op->ns->catalog, share.who)),
                    principal_name (&op->ns->catalog,
                                    principal_owner (&op->ns->catalog, share.who)));
     if (rc == 0 && principal_is_gateway (&op->ns->catalog, share.who))
         rc = fail (err, DFS_EINVAL, "%s is a gateway, and only speaks for others",
-                   ask->who);
+                   request->who);
     if (rc == 0)
         rc = acl_read (op, at.inode, &acl, err);
     if (rc < 0)
         return rc;
     bool was_private = acl.closed, lost = false;
-    int right = ask->has_right ? (int)ask->right : 0;
+    int right = request->has_right ? (int)request->right : 0;
     Dfs__Share **shares =
         arena_alloc (op->scratch, (acl.n_shares + 1) * sizeof *shares);
     if (!shares)
         return refuse (err, DFS_ENOMEM);
     for (size_t i = 0; i < acl.n_shares; i++) {
-        if (ask->who && acl.shares[i]->who == share.who)
+        if (request->who && acl.shares[i]->who == share.who)
             lost = (int)acl.shares[i]->right > right;
-        else if (!is_void (&op->ns->catalog, acl.shares[i]))
+        else if (!is_obsolete (&op->ns->catalog, acl.shares[i]))
             shares[n++] = acl.shares[i];
     }
     /* A user who makes a directory private keeps the manage permission on it. */
-    bool keeps =
-        ask->closed && !ask->who && !principal_is_admin (&op->ns->catalog, op->user);
-    if (keeps) {
+    bool keeps_manage = request->closed && !request->who &&
+                        !principal_is_admin (&op->ns->catalog, op->user);
+    if (keeps_manage) {
         share.who = op->user;
         size_t kept = 0;
         for (size_t i = 0; i < n; i++)
@@ -139,10 +141,10 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
                 shares[kept++] = shares[i];
         n = kept;
     }
-    if (keeps || (ask->who && ask->has_right)) {
+    if (keeps_manage || (request->who && request->has_right)) {
         if (n >= SHARES_MAX)
             return fail (err, DFS_ETOOBIG, "it is shared with %d already", SHARES_MAX);
-        share.right = keeps ? DFS__RIGHT__RIGHT_MANAGE : ask->right;
+        share.right = keeps_manage ? DFS__RIGHT__RIGHT_MANAGE : request->right;
         set_field (&share, by, op->user);
         set_field (&share, time_ns, op->time);
         size_t to = n++;
@@ -152,11 +154,11 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
     }
     acl.shares = shares;
     acl.n_shares = n;
-    if (ask->has_closed) {
-        acl.has_closed = acl.closed = ask->closed;
-        lost |= ask->closed;
+    if (request->has_closed) {
+        acl.has_closed = acl.closed = request->closed;
+        lost |= request->closed;
     }
-    rc = ask->home ? mirror_set_primary (op, ask->home, &acl, err) : 0;
+    rc = request->home ? mirror_set_primary (op, request->home, &acl, err) : 0;
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);
@@ -169,7 +171,7 @@ int op_share (op_t *op, const Dfs__OpShare *ask, dfs_error_t *err)
 
 #define ANYONE UINT32_MAX /* a user who has only the permissions of everyone */
 
-int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
+int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
@@ -183,14 +185,14 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
     dfs__rights_reply__init (out);
     arena_reset (self->scratch);
     if (rc == 0)
-        rc = permissions_check (&self->view, self->scratch, asker, WHERE (ask),
+        rc = permissions_check (&self->view, self->scratch, asker, WHERE (request),
                                 WALK_FOLLOW, USE_READ, err);
     if (rc == 0)
-        rc = walk_existing (&self->view, self->scratch, WHERE (ask), WALK_FOLLOW, &at,
-                            err);
-    if (rc == 0 && ask->who)
-        rc = find_who (catalog, ask->who, &who, err);
-    if (rc == 0 && ask->who && who == 0)
+        rc = walk_existing (&self->view, self->scratch, WHERE (request), WALK_FOLLOW,
+                            &at, err);
+    if (rc == 0 && request->who)
+        rc = find_principal (catalog, request->who, &who, err);
+    if (rc == 0 && request->who && who == 0)
         who = ANYONE;
     if (rc == 0)
         rc = permissions_at (&self->view, self->scratch, who,
@@ -213,7 +215,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
         const Dfs__Share *share = acl->shares[i];
         const char *name = principal_name (catalog, share->who);
         const char *by = share->by ? principal_name (catalog, share->by) : NULL;
-        if (is_void (catalog, share))
+        if (is_obsolete (catalog, share))
             continue;
         Dfs__RightsRow *row = arena_alloc (arena, sizeof *row);
         if (!row)

@@ -19,10 +19,10 @@
 #include "msgs/path.h"
 
 enum {
-    PROGRAMS_EACH = 1024,
+    KEYS_PER_OWNER = 1024,
     ACCESS_LEN = 20,
-    USERS_MANY = USERS_MAX / 2, /* then keys that were removed are forgotten... */
-    FORGOTTEN = 2,              /* ...so many for each that is removed */
+    PURGE_THRESHOLD = USERS_MAX / 2, /* then keys that were removed are forgotten... */
+    PURGE_BATCH = 2,                 /* ...so many for each that is removed */
 };
 
 static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
@@ -35,16 +35,16 @@ static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
     return catalog_write (op, T_USER, user.id, &user.base, err);
 }
 
-/* Removed keys go on naming what was done with them, but each takes the place of a user.
- * The last of all users stays: numbers are not given again. */
-static int forget_old (op_t *op, dfs_error_t *err)
+/* Removed keys go on naming what was done with them, but each takes the place of a
+ * user. The last of all users stays: numbers are not given again. */
+static int purge_removed (op_t *op, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     int rc = 0, n = 0;
     uint8_t key[4];
 
-    for (size_t i = 0; rc == 0 && catalog->n_users > USERS_MANY && n < FORGOTTEN &&
-                       i + 1 < catalog->n_users;
+    for (size_t i = 0; rc == 0 && catalog->n_users > PURGE_THRESHOLD &&
+                       n < PURGE_BATCH && i + 1 < catalog->n_users;
          i++)
         if (catalog->users[i]->owner && catalog->users[i]->removed) {
             put32 (key, catalog->users[i]->id);
@@ -67,18 +67,19 @@ int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err)
 
 /* --- making and removing them --- */
 
-static int check_owner (const op_t *op, const Dfs__OpKeyEdit *ask,
+static int check_owner (const op_t *op, const Dfs__OpKeyEdit *request,
                         const Dfs__User **owner, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const char *name = ask->owner;
+    const char *name = request->owner;
 
     *owner = name ? principal_find (catalog, name) : catalog_user (catalog, op->user);
     if (principal_program_key (catalog, op->user))
         return fail (err, DFS_EPERM, "a program makes no keys");
-    if (name && !principal_is_admin (catalog, op->user) && (!*owner || (*owner)->id != op->user))
+    if (name && !principal_is_admin (catalog, op->user) &&
+        (!*owner || (*owner)->id != op->user))
         return fail (err, DFS_EPERM, "only administrators make keys for others");
-    if (ask->mount && !principal_is_admin (catalog, op->user))
+    if (request->mount && !principal_is_admin (catalog, op->user))
         return fail (err, DFS_EPERM,
                      "only administrators make keys that speak for a machine");
     if (!*owner || (*owner)->group || (*owner)->owner || (*owner)->gateway)
@@ -86,49 +87,53 @@ static int check_owner (const op_t *op, const Dfs__OpKeyEdit *ask,
     return 0;
 }
 
-static int check_room (const catalog_t *catalog, uint32_t owner, dfs_error_t *err)
+static int check_limits (const catalog_t *catalog, uint32_t owner, dfs_error_t *err)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < catalog->n_users; i++)
         n += catalog->users[i]->owner == owner && !catalog->users[i]->removed;
-    if (n >= PROGRAMS_EACH)
+    if (n >= KEYS_PER_OWNER)
         return fail (err, DFS_ETOOBIG, "%d keys for programs, and no more are kept",
-                     PROGRAMS_EACH);
+                     KEYS_PER_OWNER);
     return catalog->n_users < USERS_MAX ? 0 : fail (err, DFS_ETOOBIG, "too many users");
 }
 
 /* The way in: a public key, or the id of a key of access. */
-static int check_way (const catalog_t *catalog, const Dfs__OpKeyEdit *ask,
-                      dfs_error_t *err)
+static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *request,
+                             dfs_error_t *err)
 {
-    if (ask->has_key == (ask->access != NULL))
+    if (request->has_key == (request->access != NULL))
         return fail (err, DFS_EINVAL, "a program has one key");
-    if (ask->has_key)
-        return users_check_key (catalog, &ask->key, err);
-    if (strspn (ask->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != ACCESS_LEN ||
-        strlen (ask->access) != ACCESS_LEN)
+    if (request->has_key)
+        return users_check_key (catalog, &request->key, err);
+    if (strspn (request->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") !=
+            ACCESS_LEN ||
+        strlen (request->access) != ACCESS_LEN)
         return fail (err, DFS_EINVAL, "an id has %d letters and digits", ACCESS_LEN);
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->access &&
-            strcmp (catalog->users[i]->access, ask->access) == 0)
+            strcmp (catalog->users[i]->access, request->access) == 0)
             return fail (err, DFS_EEXIST, "there is a key with this id");
     return 0;
 }
 
 /* The directory that it reaches; its owner may look into it. */
-static int find_dir (op_t *op, const Dfs__OpKeyEdit *ask, uint32_t owner, uint64_t *dir,
-                     dfs_error_t *err)
+static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
+                     uint64_t *dir, dfs_error_t *err)
 {
     int right = 0;
     place_t at;
 
-    if (!ask->has_path || !ask->has_most || ask->most > DFS__RIGHT__RIGHT_WRITE)
-        return fail (err, DFS_EINVAL, "a program may read, add or write in a directory");
-    int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (ask), WALK_FOLLOW,
-                              USE_READ, op->time, err);
+    if (!request->has_path || !request->has_most ||
+        request->most > DFS__RIGHT__RIGHT_WRITE)
+        return fail (err, DFS_EINVAL,
+                     "a program may read, add or write in a directory");
+    int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (request),
+                                   WALK_FOLLOW, USE_READ, op->time, err);
     if (rc == 0)
-        rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
+        rc = walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at,
+                            err);
     if (rc == DFS_ENOENT)
         return fail (err, rc, "the directory that it is to reach is not there");
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
@@ -136,69 +141,69 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *ask, uint32_t owner, uint64
     if (rc == 0)
         rc = permissions_at (op->view, op->scratch, owner, at.inode, &right, err);
     *dir = at.inode;
-    return rc < 0 || right >= (int)ask->most
+    return rc < 0 || right >= (int)request->most
                ? rc
                : fail (err, DFS_EPERM,
                        "a key cannot do more there than its owner, who may only %s",
                        right > DFS__RIGHT__RIGHT_READ ? "add" : "read");
 }
 
-static int add (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
+static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__User user = DFS__USER__INIT;
     Dfs__UserKey key = DFS__USER_KEY__INIT, *keys = &key;
     const Dfs__User *owner = NULL;
     uint64_t dir = 0;
-    int rc = keys_check_user (ask->name, err);
+    int rc = keys_check_user (request->name, err);
 
     if (rc == 0)
-        rc = check_owner (op, ask, &owner, err);
-    if (rc == 0 && principal_find (catalog, ask->name))
+        rc = check_owner (op, request, &owner, err);
+    if (rc == 0 && principal_find (catalog, request->name))
         rc = fail (err, DFS_EEXIST, "there is a user or key of this name");
     if (rc == 0)
-        rc = check_room (catalog, owner->id, err);
+        rc = check_limits (catalog, owner->id, err);
     if (rc == 0)
-        rc = check_way (catalog, ask, err);
+        rc = check_credential (catalog, request, err);
     if (rc == 0)
-        rc = find_dir (op, ask, owner->id, &dir, err);
+        rc = find_dir (op, request, owner->id, &dir, err);
     if (rc < 0)
         return rc;
     user.id = catalog->users[catalog->n_users - 1]->id + 1;
-    user.name = ask->name;
+    user.name = request->name;
     set_field (&user, owner, owner->id);
     set_field (&user, dir, dir);
-    set_field (&user, most, ask->most);
-    user.access = ask->access;
-    user.has_mount = user.mount = ask->mount;
-    key.key = ask->key;
+    set_field (&user, most, request->most);
+    user.access = request->access;
+    user.has_mount = user.mount = request->mount;
+    key.key = request->key;
     key.kind = DFS__KEY_KIND__KEY_MACHINE;
     set_field (&key, made_ns, op->time);
     user.keys = &keys;
-    user.n_keys = ask->has_key;
+    user.n_keys = request->has_key;
     rc = catalog_write (op, T_USER, user.id, &user.base, err);
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
 
-int op_key_edit (op_t *op, const Dfs__OpKeyEdit *ask, dfs_error_t *err)
+int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
 
-    if (!ask->remove)
-        return add (op, ask, err);
-    const Dfs__User *old = principal_find (catalog, ask->name);
+    if (!request->remove)
+        return add_key (op, request, err);
+    const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || !old->owner ||
         (old->owner != op->user && !principal_is_admin (catalog, op->user)))
         return fail (err, DFS_ENOENT, "no such key");
     int rc = write_removed (op, old, err);
     if (rc == 0)
-        rc = forget_old (op, err);
+        rc = purge_removed (op, err);
     return rc < 0 ? rc : catalog_reload (op, err);
 }
 
 /* --- telling of them --- */
 
-static const Dfs__User *by_access (const catalog_t *catalog, const char *id)
+static const Dfs__User *find_access_key (const catalog_t *catalog, const char *id)
 {
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->access && strcmp (catalog->users[i]->access, id) == 0)
@@ -208,24 +213,25 @@ static const Dfs__User *by_access (const catalog_t *catalog, const char *id)
 
 /* ASKER may speak for whoever comes to it: a gateway, or an administrator, as whom
  * older clusters run theirs. */
-static bool is_door (const catalog_t *catalog, uint32_t asker)
+static bool may_impersonate (const catalog_t *catalog, uint32_t asker)
 {
     return principal_is_gateway (catalog, asker) || principal_is_admin (catalog, asker);
 }
 
 /* PROGRAM (may be NULL) has a key of access that is good, and ASKER may find its
  * secret: the owner, and gateways. */
-static bool may_find (const catalog_t *catalog, const Dfs__User *program, uint32_t asker)
+static bool may_read_secret (const catalog_t *catalog, const Dfs__User *program,
+                             uint32_t asker)
 {
     const Dfs__User *owner = program ? catalog_user (catalog, program->owner) : NULL;
 
     return owner && program->access && !program->disabled && !owner->disabled &&
-           (owner->id == asker || is_door (catalog, asker));
+           (owner->id == asker || may_impersonate (catalog, asker));
 }
 
 /* WHO may come in by themselves, and so through a gateway. That they did is what the
  * broker has seen that let the gateway speak for them. */
-static bool is_person (const catalog_t *catalog, uint32_t who)
+static bool is_active_user (const catalog_t *catalog, uint32_t who)
 {
     const Dfs__User *user = catalog_user (catalog, who);
 
@@ -239,8 +245,8 @@ int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err)
 
     if (!who)
         return 0;
-    if (!may_find (catalog, principal_program_key (catalog, who), op->asker) &&
-        !(is_door (catalog, op->asker) && is_person (catalog, who)))
+    if (!may_read_secret (catalog, principal_program_key (catalog, who), op->asker) &&
+        !(may_impersonate (catalog, op->asker) && is_active_user (catalog, who)))
         return fail (err, DFS_EPERM, "who is spoken for cannot come in any more");
     op->user = who;
     return 0;
@@ -251,13 +257,13 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
-    const Dfs__User *program = by_access (catalog, id);
+    const Dfs__User *program = find_access_key (catalog, id);
     ProtobufCBinaryData path;
     place_t at;
     int right = 0;
 
     dfs__users_reply__init (out);
-    if (!may_find (catalog, program, asker))
+    if (!may_read_secret (catalog, program, asker))
         return fail (err, DFS_ENOENT, "no such access key");
     uint64_t dir = program->dir;
     int rc = state_begin (self, err);
@@ -274,7 +280,8 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
         rc = fail (err, DFS_ENOENT, "the directory of this key no longer exists");
     self->view.ways = self->ways;
     if (rc == 0)
-        rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir, &right, err);
+        rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir,
+                                      &right, err);
     self->view.ways = NULL;
     if (rc < 0)
         return rc;
@@ -299,7 +306,7 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
     place_t at;
 
     dfs__users_reply__init (out);
-    if (!is_door (&self->catalog, asker))
+    if (!may_impersonate (&self->catalog, asker))
         return fail (err, DFS_EPERM, "only a gateway may read these settings");
     int rc = state_begin (self, err);
     arena_reset (self->scratch);

@@ -29,8 +29,8 @@ static int check (view_t *view, arena_t *arena, uint64_t id, bool above,
                    : dirstat_is_within (&now, arena, id, now.restore_root, err);
     else if (rc > 0)
         rc = above ? 0
-                   : hardlinks_within (&now, arena, id, rec, now.restore_root, HARDLINKS_ANY,
-                                   err);
+                   : hardlinks_within (&now, arena, id, rec, now.restore_root,
+                                       HARDLINKS_ANY, err);
     view->broken |= now.broken;
     return rc > 0 ? restore_gate_refuse (err) : rc;
 }
@@ -50,7 +50,7 @@ int restore_gate_history (const op_t *op, dfs_error_t *err)
     return op->ns->counters[C_RESTORE_JOB] ? restore_gate_refuse (err) : 0;
 }
 
-bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *ask)
+bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *request)
 {
-    return namespace_level (op->ns) >= 3 && ask->job & RESTORE_DECIDED;
+    return namespace_level (op->ns) >= 3 && request->job & RESTORE_DECIDED;
 }

@@ -25,7 +25,8 @@ int restore_gate_above (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t 
 /* Refuses to delete history while any restore is running. */
 int restore_gate_history (const op_t *op, dfs_error_t *err);
 
-/* Returns true if ASK continues a restore whose permissions need no further check. */
-bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *ask);
+/* Returns true if REQUEST continues a restore whose permissions need no further check.
+ */
+bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *request);
 
 #endif

@@ -19,7 +19,8 @@ enum {
     PAGE_BYTES = 900 * 1024, /* of one answer */
     USAGE_BYTES = 80,        /* packed, at most, with what the others cost besides */
 };
-#define INVITATION_KEPT (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
+#define INVITATION_RETENTION_NS                                                        \
+    (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
 
 static bool same_key (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {
@@ -36,7 +37,7 @@ static Dfs__UserKey *key_of (const Dfs__User *user, const ProtobufCBinaryData *k
 
 /* A key lets in as one user. */
 int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
-                      dfs_error_t *err)
+                     dfs_error_t *err)
 {
     if (key->len != 32)
         return fail (err, DFS_EINVAL, "a public key has 32 bytes, not %zu", key->len);
@@ -55,24 +56,24 @@ static int check_label (const char *label, dfs_error_t *err)
                : fail (err, DFS_EINVAL, "label of a key: at most %d bytes", LABEL_MAX);
 }
 
-static bool is_over (const Dfs__UserKey *key, uint64_t now)
+static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
 {
     uint64_t end = key->used_ns ? key->used_ns : key->ends_ns;
 
-    return key->kind == DFS__KEY_KIND__KEY_INVITATION && end + INVITATION_KEPT < now;
+    return key->kind == DFS__KEY_KIND__KEY_INVITATION &&
+           end + INVITATION_RETENTION_NS < now;
 }
 
 /* USER gets KEY as well; invitations that nobody asks about any more go. */
 static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
 {
-    Dfs__UserKey **keys =
-        arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
+    Dfs__UserKey **keys = arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
     size_t n = 0;
 
     if (!keys)
         return fail (err, DFS_ENOMEM, "no room for keys");
     for (size_t i = 0; i < user->n_keys; i++)
-        if (!is_over (user->keys[i], op->time))
+        if (!is_obsolete (user->keys[i], op->time))
             keys[n++] = user->keys[i];
     if (n >= USER_KEYS_MAX)
         return fail (err, DFS_ETOOBIG,
@@ -96,7 +97,7 @@ int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
 
 /* --- what administrators do --- */
 
-static bool comes_in (const Dfs__User *user)
+static bool can_authenticate (const Dfs__User *user)
 {
     for (size_t i = 0; i < user->n_keys; i++)
         if (user->keys[i]->kind == DFS__KEY_KIND__KEY_MACHINE)
@@ -105,67 +106,68 @@ static bool comes_in (const Dfs__User *user)
 }
 
 /* Somebody else than USER can let people in. */
-static int check_last (const catalog_t *catalog, const Dfs__User *user,
-                       dfs_error_t *err)
+static int check_last_admin (const catalog_t *catalog, const Dfs__User *user,
+                             dfs_error_t *err)
 {
     for (size_t i = 0; i < catalog->n_users; i++) {
         const Dfs__User *other = catalog->users[i];
-        if (other != user && comes_in (other) && principal_is_admin (catalog, other->id))
+        if (other != user && can_authenticate (other) &&
+            principal_is_admin (catalog, other->id))
             return 0;
     }
-    return !user->admin ? 0
-                        : fail (err, DFS_EINUSE, "%s is the last administrator",
-                                user->name);
+    return !user->admin
+               ? 0
+               : fail (err, DFS_EINUSE, "%s is the last administrator", user->name);
 }
 
-/* The key that came with ASK; *KEY stays NULL without one. */
-static int asked_key (op_t *op, const Dfs__OpUserEdit *ask, Dfs__UserKey **key,
-                      dfs_error_t *err)
+/* The key that came with REQUEST; *KEY stays NULL without one. */
+static int key_from_request (op_t *op, const Dfs__OpUserEdit *request,
+                             Dfs__UserKey **key, dfs_error_t *err)
 {
-    int rc = check_label (ask->label, err);
+    int rc = check_label (request->label, err);
 
-    if (rc < 0 || !ask->has_key)
+    if (rc < 0 || !request->has_key)
         return rc;
-    rc = users_check_key (&op->ns->catalog, &ask->key, err);
+    rc = users_check_key (&op->ns->catalog, &request->key, err);
     if (rc < 0)
         return rc;
-    Dfs__UserKey *made = arena_alloc (op->scratch, sizeof *made);
-    if (!made)
+    Dfs__UserKey *new_key = arena_alloc (op->scratch, sizeof *new_key);
+    if (!new_key)
         return fail (err, DFS_ENOMEM, "no room for a key");
-    dfs__user_key__init (made);
-    made->key = ask->key;
-    made->kind = ask->for_ns ? DFS__KEY_KIND__KEY_INVITATION
-                             : DFS__KEY_KIND__KEY_MACHINE;
-    made->label = ask->label;
-    set_field (made, made_ns, op->time);
-    if (ask->for_ns)
-        set_field (made, ends_ns, op->time + ask->for_ns);
-    *key = made;
+    dfs__user_key__init (new_key);
+    new_key->key = request->key;
+    new_key->kind =
+        request->for_ns ? DFS__KEY_KIND__KEY_INVITATION : DFS__KEY_KIND__KEY_MACHINE;
+    new_key->label = request->label;
+    set_field (new_key, made_ns, op->time);
+    if (request->for_ns)
+        set_field (new_key, ends_ns, op->time + request->for_ns);
+    *key = new_key;
     return 0;
 }
 
-static int add_user (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__User user = DFS__USER__INIT;
     Dfs__UserKey *key = NULL;
-    int rc = keys_check_user (ask->name, err);
+    int rc = keys_check_user (request->name, err);
 
-    if (rc == 0 && principal_find (catalog, ask->name))
+    if (rc == 0 && principal_find (catalog, request->name))
         rc = fail (err, DFS_EEXIST, "there is a user of this name");
     if (rc == 0 && catalog->n_users >= USERS_MAX)
         rc = fail (err, DFS_ETOOBIG, "too many users");
-    if (rc == 0 && ask->admin && ask->gateway)
+    if (rc == 0 && request->admin && request->gateway)
         rc = fail (err, DFS_EINVAL, "a gateway is no administrator");
     if (rc == 0)
-        rc = asked_key (op, ask, &key, err);
+        rc = key_from_request (op, request, &key, err);
     if (rc < 0)
         return rc;
     user.id = catalog->n_users ? catalog->users[catalog->n_users - 1]->id + 1 : 1;
-    user.name = ask->name;
-    if (ask->admin)
+    user.name = request->name;
+    if (request->admin)
         set_field (&user, admin, true);
-    if (ask->gateway)
+    if (request->gateway)
         set_field (&user, gateway, true);
     user.keys = &key;
     user.n_keys = key != NULL;
@@ -182,8 +184,9 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     if (!keys)
         return fail (err, DFS_ENOMEM, "no room for keys");
     for (size_t i = 0; i < old->n_keys; i++) {
-        const char *its = old->keys[i]->label ? old->keys[i]->label : "";
-        if (old->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE || strcmp (its, label) != 0)
+        const char *key_label = old->keys[i]->label ? old->keys[i]->label : "";
+        if (old->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE ||
+            strcmp (key_label, label) != 0)
             keys[n++] = old->keys[i];
     }
     user->keys = keys;
@@ -193,39 +196,39 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     if (n == old->n_keys && user->has_key == old->has_key)
         return fail (err, DFS_ENOENT, "%s has no key of machine '%.63s'", old->name,
                      label);
-    return comes_in (user) ? 0 : check_last (&op->ns->catalog, old, err);
+    return can_authenticate (user) ? 0 : check_last_admin (&op->ns->catalog, old, err);
 }
 
-int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     Dfs__UserKey *key = NULL;
     int rc = 0;
 
-    if (ask->step == DFS__USER_STEP__USER_ADD)
-        return add_user (op, ask, err);
-    if (ask->step == DFS__USER_STEP__USER_GUEST)
-        return users_set_remote (op, ask, err);
-    const Dfs__User *old = principal_find (catalog, ask->name);
+    if (request->step == DFS__USER_STEP__USER_ADD)
+        return add_user (op, request, err);
+    if (request->step == DFS__USER_STEP__USER_GUEST)
+        return users_set_remote (op, request, err);
+    const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || old->group)
         return fail (err, DFS_ENOENT, "no such user");
     Dfs__User user = *old;
-    switch (ask->step) {
+    switch (request->step) {
     case DFS__USER_STEP__USER_INVITE:
-        rc = ask->has_key ? asked_key (op, ask, &key, err)
-                          : fail (err, DFS_EINVAL, "an invitation has a key");
+        rc = request->has_key ? key_from_request (op, request, &key, err)
+                              : fail (err, DFS_EINVAL, "an invitation has a key");
         if (rc == 0)
             rc = add_key (op, &user, key, err);
         break;
     case DFS__USER_STEP__USER_DISABLE:
-        rc = check_last (catalog, old, err);
+        rc = check_last_admin (catalog, old, err);
         set_field (&user, disabled, true);
         break;
     case DFS__USER_STEP__USER_ENABLE:
         user.has_disabled = user.disabled = 0;
         break;
     case DFS__USER_STEP__USER_REMOVE:
-        rc = check_last (catalog, old, err);
+        rc = check_last_admin (catalog, old, err);
         set_field (&user, removed, true);
         user.has_key = 0;
         user.n_keys = 0;
@@ -234,7 +237,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
             rc = program_keys_remove_all (op, user.id, err);
         break;
     case DFS__USER_STEP__USER_FORGET:
-        rc = forget_machine (op, old, &user, ask->label ? ask->label : "", err);
+        rc = forget_machine (op, old, &user, request->label ? request->label : "", err);
         break;
     default:
         rc = fail (err, DFS_EINVAL, "what becomes of the user is not said");
@@ -242,7 +245,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
     if (rc == 0)
         rc = users_write (op, &user, err);
     /* Their programs went, too. */
-    return rc < 0 || ask->step != DFS__USER_STEP__USER_REMOVE
+    return rc < 0 || request->step != DFS__USER_STEP__USER_REMOVE
                ? rc
                : catalog_reload (op, err);
 }
@@ -260,51 +263,52 @@ static void set_member (Dfs__User *group, uint32_t member, bool remove)
     group->n_members = n;
 }
 
-int op_group_edit (op_t *op, const Dfs__OpGroupEdit *ask, dfs_error_t *err)
+int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = principal_find (catalog, ask->name);
+    const Dfs__User *old = principal_find (catalog, request->name);
     Dfs__User group = DFS__USER__INIT;
-    int rc = keys_check_user (ask->name, err);
+    int rc = keys_check_user (request->name, err);
 
     if (old && !old->group)
-        return fail (err, DFS_EEXIST, "%s is a user", ask->name);
-    if (rc < 0 || (!old && ask->remove))
+        return fail (err, DFS_EEXIST, "%s is a user", request->name);
+    if (rc < 0 || (!old && request->remove))
         return rc < 0 ? rc : fail (err, DFS_ENOENT, "no such group");
     if (!old && catalog->n_users >= USERS_MAX)
         return fail (err, DFS_ETOOBIG, "too many users");
-    if (!old && ask->n_members == 0)
+    if (!old && request->n_members == 0)
         return fail (err, DFS_EINVAL, "a group has members");
     if (old)
         group = *old;
     else {
         group.id = catalog->users[catalog->n_users - 1]->id + 1;
-        group.name = ask->name;
+        group.name = request->name;
         set_field (&group, group, true);
     }
-    group.members = arena_alloc (op->scratch, (group.n_members + ask->n_members + 1) *
-                                                  sizeof *group.members);
+    group.members =
+        arena_alloc (op->scratch, (group.n_members + request->n_members + 1) *
+                                      sizeof *group.members);
     if (!group.members)
         return fail (err, DFS_ENOMEM, "no room for members");
     for (size_t i = 0; i < group.n_members; i++)
         group.members[i] = old->members[i];
-    for (size_t i = 0; i < ask->n_members; i++) {
-        const Dfs__User *user = principal_find (catalog, ask->members[i]);
+    for (size_t i = 0; i < request->n_members; i++) {
+        const Dfs__User *user = principal_find (catalog, request->members[i]);
         if (!user || user->group || user->owner || user->gateway)
-            return fail (err, DFS_ENOENT, "no user '%.63s'", ask->members[i]);
-        set_member (&group, user->id, ask->remove);
+            return fail (err, DFS_ENOENT, "no user '%.63s'", request->members[i]);
+        set_member (&group, user->id, request->remove);
     }
-    if (group.n_members == 0 || (ask->remove && ask->n_members == 0)) {
+    if (group.n_members == 0 || (request->remove && request->n_members == 0)) {
         group.n_members = 0;
         set_field (&group, removed, true);
     }
-    rc = ask->remove ? permissions_note_revoked (op, err) : 0;
+    rc = request->remove ? permissions_note_revoked (op, err) : 0;
     return rc < 0 ? rc : users_write (op, &group, err);
 }
 
 /* --- what they do who were invited --- */
 
-static const char *date (uint64_t time_ns, char text[64])
+static const char *format_date (uint64_t time_ns, char text[64])
 {
     time_t time = (time_t)(time_ns / SEC);
     struct tm tm;
@@ -314,37 +318,37 @@ static const char *date (uint64_t time_ns, char text[64])
     return text;
 }
 
-int op_join (op_t *op, const Dfs__OpJoin *ask, dfs_error_t *err)
+int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__User *old = catalog_user (catalog, op->user);
-    const Dfs__UserKey *invitation = old ? key_of (old, &ask->invitation) : NULL;
+    const Dfs__UserKey *invitation = old ? key_of (old, &request->invitation) : NULL;
     char when[64];
 
     if (!invitation || invitation->kind != DFS__KEY_KIND__KEY_INVITATION ||
         old->disabled)
         return fail (err, DFS_EPERM, "this invitation was taken back");
-    if (key_of (old, &ask->key)) /* asked for twice */
+    if (key_of (old, &request->key)) /* asked for twice */
         return 0;
     if (invitation->used_ns)
         return fail (err, DFS_EEXIST, "this invitation was used on %s by %s",
-                     date (invitation->used_ns, when),
+                     format_date (invitation->used_ns, when),
                      invitation->label ? invitation->label : "another machine");
     if (invitation->ends_ns < op->time)
         return fail (err, DFS_EPERM,
                      "this invitation was good until %s: an administrator makes "
                      "another with 'dfs-client admin user invite %s'",
-                     date (invitation->ends_ns, when), old->name);
-    int rc = check_label (ask->label, err);
+                     format_date (invitation->ends_ns, when), old->name);
+    int rc = check_label (request->label, err);
     if (rc == 0)
-        rc = users_check_key (catalog, &ask->key, err);
+        rc = users_check_key (catalog, &request->key, err);
     if (rc < 0)
         return rc;
     Dfs__User user = *old;
     Dfs__UserKey key = DFS__USER_KEY__INIT, used = *invitation;
-    key.key = ask->key;
+    key.key = request->key;
     key.kind = DFS__KEY_KIND__KEY_MACHINE;
-    key.label = used.label = ask->label;
+    key.label = used.label = request->label;
     set_field (&key, made_ns, op->time);
     set_field (&used, used_ns, op->time);
     rc = add_key (op, &user, &key, err);
@@ -357,8 +361,8 @@ int op_join (op_t *op, const Dfs__OpJoin *ask, dfs_error_t *err)
 /* --- who there is --- */
 
 /* What belongs to USER, if anything does or may. */
-static int tell_usage (namespace_t *self, uint32_t user, arena_t *arena,
-                       Dfs__UsersReply *out, dfs_error_t *err)
+static int add_usage (namespace_t *self, uint32_t user, arena_t *arena,
+                      Dfs__UsersReply *out, dfs_error_t *err)
 {
     usage_t usage;
     int rc = usage_read (&self->view, user, &usage, err);
@@ -374,22 +378,23 @@ static int tell_usage (namespace_t *self, uint32_t user, arena_t *arena,
     return usage_describe (&usage, arena, &row->below, err);
 }
 
-/* Of USER, a copy, only what another cluster needs to let them in: no machines, no times. */
-static int bare_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
+/* Of USER, a copy, only what another cluster needs to let them in: no machines, no
+ * times. */
+static int strip_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
 {
     Dfs__UserKey **keys = arena_alloc (arena, (user->n_keys + 1) * sizeof *keys);
-    Dfs__UserKey *bare = arena_alloc (arena, (user->n_keys + 1) * sizeof *bare);
+    Dfs__UserKey *stripped = arena_alloc (arena, (user->n_keys + 1) * sizeof *stripped);
     size_t n = 0;
 
-    if (!keys || !bare)
+    if (!keys || !stripped)
         return fail (err, DFS_ENOMEM, "out of memory for the reply");
     for (size_t i = 0; i < user->n_keys; i++) {
         if (user->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE)
             continue;
-        dfs__user_key__init (&bare[n]);
-        bare[n].key = user->keys[i]->key;
-        bare[n].kind = user->keys[i]->kind;
-        keys[n] = &bare[n];
+        dfs__user_key__init (&stripped[n]);
+        stripped[n].key = user->keys[i]->key;
+        stripped[n].kind = user->keys[i]->kind;
+        keys[n] = &stripped[n];
         n++;
     }
     user->keys = keys;
@@ -397,12 +402,12 @@ static int bare_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
     return 0;
 }
 
-int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
+int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t asker,
                       arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
     bool admin = principal_is_admin (catalog, asker);
-    size_t room = PAGE_BYTES;
+    size_t space = PAGE_BYTES;
     int rc = state_begin (self, err);
 
     dfs__users_reply__init (out);
@@ -413,11 +418,11 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
         return rc < 0 ? rc : fail (err, DFS_ENOMEM, "out of memory for the reply");
     for (size_t i = 0; i < catalog->n_users; i++) {
         Dfs__User user = *catalog->users[i];
-        if (user.id <= ask->from || (!admin && user.removed))
+        if (user.id <= request->from || (!admin && user.removed))
             continue;
         user.n_logouts = 0;
-        if (!admin && ask->keys && !user.owner && !user.gateway)
-            rc = bare_keys (&user, arena, err);
+        if (!admin && request->keys && !user.owner && !user.gateway)
+            rc = strip_keys (&user, arena, err);
         else if (!admin) {
             user.has_key = 0;
             user.n_keys = 0;
@@ -437,17 +442,18 @@ int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker,
         if (!packed)
             return fail (err, DFS_ENOMEM, "out of memory for the reply");
         dfs__user__pack (&user, packed);
-        if (len + path.len + USAGE_BYTES > room) {
+        if (len + path.len + USAGE_BYTES > space) {
             set_field (out, more, true);
             return 0;
         }
-        room -= len + path.len + USAGE_BYTES;
+        space -= len + path.len + USAGE_BYTES;
         if ((admin || user.id == asker) &&
-            (rc = tell_usage (self, user.id, arena, out, err)) < 0)
+            (rc = add_usage (self, user.id, arena, out, err)) < 0)
             return rc;
         if (user.has_dir)
             out->paths[out->n_paths++] = path;
-        out->users[out->n_users] = dfs__user__unpack (arena_allocator (arena), len, packed);
+        out->users[out->n_users] =
+            dfs__user__unpack (arena_allocator (arena), len, packed);
         if (!out->users[out->n_users++])
             return fail (err, DFS_ENOMEM, "out of memory for the reply");
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* People of other clusters who come in here, called "anna@b". Their own cluster says who there
- * is, and by which keys; what they may do here is said here. */
+/* People of other clusters who come in here, called "anna@b". Their own cluster says
+ * who there is, and by which keys; what they may do here is said here. */
 #include <string.h>
 
 #include "broker/namespace/access/users.h"
@@ -10,11 +10,12 @@
 
 static bool is_key (const Dfs__UserKey *key, const ProtobufCBinaryData *bytes)
 {
-    return key->key.len == bytes->len && memcmp (key->key.data, bytes->data, bytes->len) == 0;
+    return key->key.len == bytes->len &&
+           memcmp (key->key.data, bytes->data, bytes->len) == 0;
 }
 
-static Dfs__UserKey *find (Dfs__UserKey *const *keys, size_t n,
-                           const ProtobufCBinaryData *bytes)
+static Dfs__UserKey *find_key (Dfs__UserKey *const *keys, size_t n,
+                               const ProtobufCBinaryData *bytes)
 {
     for (size_t i = 0; i < n; i++)
         if (is_key (keys[i], bytes))
@@ -42,50 +43,52 @@ static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *byte
 }
 
 /* USER gets the keys that are asked for, and loses all others. */
-static int set_keys (op_t *op, const Dfs__OpUserEdit *ask, const Dfs__User *old,
+static int set_keys (op_t *op, const Dfs__OpUserEdit *request, const Dfs__User *old,
                      Dfs__User *user, dfs_error_t *err)
 {
     int rc = 0;
 
-    user->keys = arena_alloc (op->scratch, (ask->n_keys + 1) * sizeof *user->keys);
+    user->keys = arena_alloc (op->scratch, (request->n_keys + 1) * sizeof *user->keys);
     user->n_keys = 0;
     if (!user->keys)
         return fail (err, DFS_ENOMEM, "no room for keys");
-    for (size_t i = 0; rc == 0 && i < ask->n_keys; i++) {
-        Dfs__UserKey *key = old ? find (old->keys, old->n_keys, &ask->keys[i]) : NULL;
-        if (find (user->keys, user->n_keys, &ask->keys[i]))
+    for (size_t i = 0; rc == 0 && i < request->n_keys; i++) {
+        Dfs__UserKey *key =
+            old ? find_key (old->keys, old->n_keys, &request->keys[i]) : NULL;
+        if (find_key (user->keys, user->n_keys, &request->keys[i]))
             continue;
         if (!key)
-            rc = make_key (op, user->name, &ask->keys[i], &key, err);
+            rc = make_key (op, user->name, &request->keys[i], &key, err);
         if (rc == 0)
             user->keys[user->n_keys++] = key;
     }
     return rc;
 }
 
-int users_set_remote (op_t *op, const Dfs__OpUserEdit *ask, dfs_error_t *err)
+int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__User *old = principal_find (catalog, ask->name);
+    const Dfs__User *old = principal_find (catalog, request->name);
     Dfs__User user = DFS__USER__INIT;
-    int rc = keys_check_guest (ask->name, err);
+    int rc = keys_check_guest (request->name, err);
 
-    if (rc == 0 && old && old->origin != ask->origin)
-        rc = fail (err, DFS_EEXIST, "somebody else is called so, until they are removed");
+    if (rc == 0 && old && old->origin != request->origin)
+        rc = fail (err, DFS_EEXIST,
+                   "somebody else is called so, until they are removed");
     if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
         rc = fail (err, DFS_ETOOBIG, "too many users");
-    if (rc == 0 && ask->n_keys > USER_KEYS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "%zu keys: nobody has more than %d", ask->n_keys,
-                   USER_KEYS_MAX);
+    if (rc == 0 && request->n_keys > USER_KEYS_MAX)
+        rc = fail (err, DFS_ETOOBIG, "%zu keys: nobody has more than %d",
+                   request->n_keys, USER_KEYS_MAX);
     if (rc < 0)
         return rc;
     if (old)
         user = *old;
     else {
         user.id = catalog->n_users ? catalog->users[catalog->n_users - 1]->id + 1 : 1;
-        user.name = ask->name;
-        set_field (&user, origin, ask->origin);
+        user.name = request->name;
+        set_field (&user, origin, request->origin);
     }
-    rc = set_keys (op, ask, old, &user, err);
+    rc = set_keys (op, request, old, &user, err);
     return rc < 0 ? rc : users_write (op, &user, err);
 }

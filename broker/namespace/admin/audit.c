@@ -13,93 +13,95 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-enum { TEXT = 1024, PAGE_ROWS = 1000, OLD_AT_ONCE = 4 };
-#define KEPT (366ULL * 24 * 3600 * SEC)
+enum { TEXT_MAX = 1024, PAGE_ROWS = 1000, EXPIRE_BATCH = 4 };
+#define RETENTION_NS (366ULL * 24 * 3600 * SEC)
 
-static const char *const rights[] = {"", "read", "add", "write", "manage"};
+static const char *const permission_names[] = {"", "read", "add", "write", "manage"};
 
-static void say (char *out, const char *fmt, ...) __attribute__ ((format (printf, 2, 3)));
-static void say (char *out, const char *fmt, ...)
+static void append (char *out, const char *fmt, ...)
+    __attribute__ ((format (printf, 2, 3)));
+static void append (char *out, const char *fmt, ...)
 {
     size_t at = strlen (out);
     va_list ap;
 
     va_start (ap, fmt);
-    vsnprintf (out + at, TEXT - at, fmt, ap);
+    vsnprintf (out + at, TEXT_MAX - at, fmt, ap);
     va_end (ap);
 }
 
-static void say_path (char *out, const ProtobufCBinaryData *path, uint64_t base)
+static void append_path (char *out, const ProtobufCBinaryData *path, uint64_t base)
 {
-    char shown[TEXT];
+    char shown[TEXT_MAX];
 
     if (base)
-        say (out, " inode %llu", (unsigned long long)base);
+        append (out, " inode %llu", (unsigned long long)base);
     if (path->len || !base)
-        say (out, " %s", path_escape (path->data, path->len, shown, sizeof shown));
+        append (out, " %s", path_escape (path->data, path->len, shown, sizeof shown));
 }
 
-static void say_user (char *out, const Dfs__OpUserEdit *edit)
+static void append_user_edit (char *out, const Dfs__OpUserEdit *edit)
 {
-    static const char *const steps[] = {"?", "add", "invite", "disable", "enable",
-                                        "remove", "forget"};
+    static const char *const steps[] = {"?",      "add",    "invite", "disable",
+                                        "enable", "remove", "forget"};
     size_t step = (size_t)edit->step;
 
     if (edit->step == DFS__USER_STEP__USER_GUEST) {
-        say (out, "%s comes in by %zu key%s", edit->name, edit->n_keys,
-             edit->n_keys == 1 ? "" : "s");
+        append (out, "%s comes in by %zu key%s", edit->name, edit->n_keys,
+                edit->n_keys == 1 ? "" : "s");
         return;
     }
-    say (out, "admin user %s %s%s%s", steps[step < 7 ? step : 0], edit->name,
-         edit->admin ? " --admin" : "", edit->gateway ? " --gateway" : "");
+    append (out, "admin user %s %s%s%s", steps[step < 7 ? step : 0], edit->name,
+            edit->admin ? " --admin" : "", edit->gateway ? " --gateway" : "");
     if (edit->step == DFS__USER_STEP__USER_FORGET)
-        say (out, " %s", edit->label ? edit->label : "''");
+        append (out, " %s", edit->label ? edit->label : "''");
 }
 
-static void say_key (char *out, const Dfs__OpKeyEdit *key)
+static void append_key_edit (char *out, const Dfs__OpKeyEdit *key)
 {
-    say (out, "key %s %s%s", key->remove ? "remove" : "add", key->name,
-         key->access ? " --s3" : "");
+    append (out, "key %s %s%s", key->remove ? "remove" : "add", key->name,
+            key->access ? " --s3" : "");
     if (key->remove)
         return;
-    say (out, " --dir");
-    say_path (out, &key->path, key->path_base);
+    append (out, " --dir");
+    append_path (out, &key->path, key->path_base);
     if (key->most < DFS__RIGHT__RIGHT_WRITE)
-        say (out, " --%s", rights[key->most]);
+        append (out, " --%s", permission_names[key->most]);
     if (key->owner)
-        say (out, " --owner %s", key->owner);
+        append (out, " --owner %s", key->owner);
     if (key->mount)
-        say (out, " --mount");
+        append (out, " --mount");
 }
 
-static void say_share (char *out, const Dfs__OpShare *share)
+static void append_share (char *out, const Dfs__OpShare *share)
 {
     size_t right = share->has_right ? (size_t)share->right : 0;
-    bool takes = share->has_closed ? !share->closed : !right;
+    bool revokes = share->has_closed ? !share->closed : !right;
 
-    say (out, takes ? "unshare" : "share");
-    say_path (out, &share->path, share->path_base);
+    append (out, revokes ? "unshare" : "share");
+    append_path (out, &share->path, share->path_base);
     if (share->who)
-        say (out, " %s", share->who);
+        append (out, " %s", share->who);
     if (right > 1 && right < 5)
-        say (out, " --%s", rights[right]);
+        append (out, " --%s", permission_names[right]);
     if (share->has_closed)
-        say (out, " --private");
+        append (out, " --private");
     if (share->home)
-        say (out, *share->home ? " comes from %s" : " is changed here%s", share->home);
+        append (out, *share->home ? " comes from %s" : " is changed here%s",
+                share->home);
 }
 
-static void say_quota (char *out, const Dfs__OpQuotaSet *quota)
+static void append_quota (char *out, const Dfs__OpQuotaSet *quota)
 {
-    say (out, "quota");
+    append (out, "quota");
     if (quota->who)
-        say (out, " --owner %s", quota->who);
+        append (out, " --owner %s", quota->who);
     else
-        say_path (out, &quota->path, quota->path_base);
+        append_path (out, &quota->path, quota->path_base);
     if (quota->has_bytes)
-        say (out, " %llu", (unsigned long long)quota->bytes);
+        append (out, " %llu", (unsigned long long)quota->bytes);
     if (quota->has_files)
-        say (out, " --files %llu", (unsigned long long)quota->files);
+        append (out, " --files %llu", (unsigned long long)quota->files);
 }
 
 /* OUT stays empty for what is no change of these. The text is stored and hashed, so it
@@ -110,63 +112,67 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
 
     switch (what->op_case) {
     case DFS__OP__OP_USER_EDIT:
-        say_user (out, what->user_edit);
+        append_user_edit (out, what->user_edit);
         break;
     case DFS__OP__OP_JOIN:
-        say (out, "join from %s", what->join->label ? what->join->label : "?");
+        append (out, "join from %s", what->join->label ? what->join->label : "?");
         break;
     case DFS__OP__OP_KEY_EDIT:
-        say_key (out, what->key_edit);
+        append_key_edit (out, what->key_edit);
         break;
     case DFS__OP__OP_USER_SET:
-        say (out, "key of %s entered", what->user_set->user->name);
+        append (out, "key of %s entered", what->user_set->user->name);
         break;
     case DFS__OP__OP_GROUP_EDIT:
-        say (out, "admin group %s %s", what->group_edit->remove ? "remove" : "add",
-             what->group_edit->name);
+        append (out, "admin group %s %s", what->group_edit->remove ? "remove" : "add",
+                what->group_edit->name);
         for (size_t i = 0; i < what->group_edit->n_members; i++)
-            say (out, " %s", what->group_edit->members[i]);
+            append (out, " %s", what->group_edit->members[i]);
         break;
     case DFS__OP__OP_SHARE:
-        say_share (out, what->share);
+        append_share (out, what->share);
         break;
     case DFS__OP__OP_QUOTA_SET:
-        say_quota (out, what->quota_set);
+        append_quota (out, what->quota_set);
         break;
     case DFS__OP__OP_MEMBER_SET:
         m = what->member_set->member;
-        say (out, "%s %s%s", m->role == DFS__MEMBER_ROLE__MEMBER_WORKER ? "worker" : "broker",
-             m->name, m->removed ? " removed" : m->draining ? " draining" : "");
+        append (out, "%s %s%s",
+                m->role == DFS__MEMBER_ROLE__MEMBER_WORKER ? "worker" : "broker",
+                m->name,
+                m->removed    ? " removed"
+                : m->draining ? " draining"
+                              : "");
         break;
     case DFS__OP__OP_POLICY_SET:
-        say (out, "policy %s: %u copies",
-             what->policy_set->policy->name ? what->policy_set->policy->name : "?",
-             what->policy_set->policy->replicas);
+        append (out, "policy %s: %u copies",
+                what->policy_set->policy->name ? what->policy_set->policy->name : "?",
+                what->policy_set->policy->replicas);
         break;
     case DFS__OP__OP_POLICY_REMOVE:
-        say (out, "policy %u: step %d of its removal", what->policy_remove->id,
-             (int)what->policy_remove->step);
+        append (out, "policy %u: step %d of its removal", what->policy_remove->id,
+                (int)what->policy_remove->step);
         break;
     case DFS__OP__OP_POLICY_PAST:
-        say (out, "policy %u: how long its past stays", what->policy_past->id);
+        append (out, "policy %u: how long its past stays", what->policy_past->id);
         break;
     case DFS__OP__OP_SNAPSHOT:
         if (op->user && !what->snapshot->reader)
-            say (out, "snapshot create %s", what->snapshot->name);
+            append (out, "snapshot create %s", what->snapshot->name);
         break;
     case DFS__OP__OP_SNAPSHOT_REMOVE:
         if (op->user)
-            say (out, "snapshot remove %s", what->snapshot_remove->name);
+            append (out, "snapshot remove %s", what->snapshot_remove->name);
         break;
     case DFS__OP__OP_ERASE:
-        say (out, "admin history prune");
-        say_path (out, &what->erase->path, what->erase->path_base);
+        append (out, "admin history prune");
+        append_path (out, &what->erase->path, what->erase->path_base);
         break;
     case DFS__OP__OP_RECLAIM_HOLD:
-        say (out, "reclaim %s", what->reclaim_hold->held ? "held" : "resumed");
+        append (out, "reclaim %s", what->reclaim_hold->held ? "held" : "resumed");
         break;
     case DFS__OP__OP_LEVEL:
-        say (out, "admin upgrade to level %u", what->level->level);
+        append (out, "admin upgrade to level %u", what->level->level);
         break;
     default:
         break;
@@ -174,9 +180,9 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
 }
 
 /* Rows that are older than a year go, a few at a time. */
-static int forget_old (op_t *op, dfs_error_t *err)
+static int expire_old (op_t *op, dfs_error_t *err)
 {
-    for (int i = 0; i < OLD_AT_ONCE; i++) {
+    for (int i = 0; i < EXPIRE_BATCH; i++) {
         uint8_t key[8];
         MDB_val k, v;
         int rc = table_seek (op->view, T_AUDIT, "", 0, &k, &v, err);
@@ -187,7 +193,7 @@ static int forget_old (op_t *op, dfs_error_t *err)
         if (!rec || k.mv_size != sizeof key)
             return broken (op->view, err, DFS_EDAMAGED, "an audit record is malformed",
                            0);
-        if (rec->time_ns + KEPT >= op->time)
+        if (rec->time_ns + RETENTION_NS >= op->time)
             return 0;
         memcpy (key, k.mv_data, sizeof key);
         rc = table_del (op, T_AUDIT, key, sizeof key, err);
@@ -199,7 +205,7 @@ static int forget_old (op_t *op, dfs_error_t *err)
 
 int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
-    char text[TEXT] = "";
+    char text[TEXT_MAX] = "";
 
     describe (op, what, text);
     return text[0] ? audit_write (op, op->user, text, err) : 0;
@@ -214,17 +220,17 @@ int audit_write (op_t *op, uint32_t user, const char *text, dfs_error_t *err)
     rec.has_user = user != 0;
     rec.user = user;
     rec.what = (char *)(uintptr_t)text;
-    int rc = forget_old (op, err);
+    int rc = expire_old (op, err);
     return rc < 0 ? rc
                   : table_write (op, T_AUDIT, key, key_id (key, op->index), &rec.base,
                                  PUT_LAST, err);
 }
 
-int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
+int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t asker,
                      arena_t *arena, Dfs__AuditReply *out, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
-    size_t len = key_id (key, ask->from + 1);
+    size_t len = key_id (key, request->from + 1);
     MDB_val k, v;
     int rc = state_begin (self, err);
 
@@ -242,7 +248,7 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
         if (!rec || !row)
             return fail (err, DFS_EDAMAGED, "cannot decode an audit record");
         len = key_id (key, index + 1);
-        if (rec->time_ns < ask->since_ns)
+        if (rec->time_ns < request->since_ns)
             continue;
         if (out->n_rows == PAGE_ROWS) {
             set_field (out, more, true);

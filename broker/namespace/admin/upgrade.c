@@ -16,18 +16,18 @@ static int begin_level_2 (op_t *op, dfs_error_t *err)
     return rc < 0 ? rc : dirstat_backfill_start (op, err);
 }
 
-int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err)
+int op_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;
     uint32_t before = namespace_level (ns);
 
-    if (ask->level <= before)
+    if (request->level <= before)
         return DFS_OK; /* asked for twice */
-    int known = format_level_enter (op, ask->level, ask->needs, err);
+    int known = format_level_enter (op, request->level, request->needs, err);
     if (known < 0)
         return known;
     Dfs__RecSeed seed = *ns->seed;
-    seed.feature_level = ask->level;
+    seed.feature_level = request->level;
     set_field (&seed, raised_ns, op->time);
     int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     if (rc == 0 && before < 2)

@@ -7,6 +7,6 @@
 #include "broker/namespace/db/state.h"
 
 /* Applies OpLevel. A request for a level that is already in force changes nothing. */
-int op_level (op_t *op, const Dfs__OpLevel *ask, dfs_error_t *err);
+int op_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err);
 
 #endif

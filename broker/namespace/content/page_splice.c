@@ -15,7 +15,7 @@ enum {
 /* A piece of the new tree: a page below, or extents that are in none yet. */
 typedef struct piece {
     branch_t page; /* page 0: extents */
-    bool made;     /* here, with its reference */
+    bool created;  /* here, with its reference */
     size_t whole;  /* of a leaf that was read: all extents of the page */
     Dfs__RecExtent **extents;
     size_t n;
@@ -35,7 +35,7 @@ typedef struct splice {
     dfs_error_t *err;
 } splice_t;
 
-static int no_room (const splice_t *s)
+static int out_of_memory (const splice_t *s)
 {
     return broken (s->op->view, s->err, DFS_ENOMEM,
                    "out of memory for the extents of a file", s->op->index);
@@ -47,7 +47,7 @@ static int push (const splice_t *s, pieces_t *to, const piece_t *piece)
         size_t cap = to->cap ? 2 * to->cap : 64;
         piece_t *at = arena_alloc (s->op->scratch, cap * sizeof *at);
         if (!at)
-            return no_room (s);
+            return out_of_memory (s);
         if (to->n)
             memcpy (at, to->at, to->n * sizeof *at);
         to->at = at;
@@ -74,7 +74,7 @@ static const edit_t *first_edit (const splice_t *s, uint64_t start)
     return s->edits + low;
 }
 
-static bool concerns (const splice_t *s, const edit_t *e, uint64_t end)
+static bool affects (const splice_t *s, const edit_t *e, uint64_t end)
 {
     return e < s->edits + s->n && (e->from < end || (e->from == end && end == s->size));
 }
@@ -99,17 +99,17 @@ static int keep (const splice_t *s, cursor_t *c, const branch_t *part, uint64_t 
     piece.page.length = to - from;
     while (c->offset + c->leaf->extents[c->i]->length <= from)
         c->offset += c->leaf->extents[c->i++]->length;
-    size_t room = c->leaf->n - c->i;
-    piece.extents = arena_alloc (s->op->scratch, room * sizeof *piece.extents);
+    size_t capacity = c->leaf->n - c->i;
+    piece.extents = arena_alloc (s->op->scratch, capacity * sizeof *piece.extents);
     if (!piece.extents)
-        return no_room (s);
+        return out_of_memory (s);
     for (uint64_t at = c->offset; at < to; piece.n++) {
         Dfs__RecExtent *e = c->leaf->extents[c->i + piece.n];
         uint64_t end = at + e->length;
         uint64_t low = at < from ? from - at : 0, high = end > to ? to - at : e->length;
         if (high - low < e->length &&
             !(e = extent_cut (s->op->scratch, e, low, high - low)))
-            return no_room (s);
+            return out_of_memory (s);
         piece.extents[piece.n] = e;
         at = end;
     }
@@ -126,7 +126,7 @@ static int edit_leaf (const splice_t *s, const branch_t *part, uint64_t start,
     cursor_t c = {.leaf = &leaf, .offset = start};
     uint64_t at = start, end = start + part->length;
     const edit_t *e = first_edit (s, start);
-    for (; rc == 0 && concerns (s, e, end); e++) {
+    for (; rc == 0 && affects (s, e, end); e++) {
         if (e->from >= start) {
             piece_t fresh = {.extents = e->extents, .n = e->n};
             rc = keep (s, &c, part, start, at, e->from, out);
@@ -152,16 +152,16 @@ static int load (const splice_t *s, piece_t *piece)
 
 /* Leaves that were cut, and of which more than half is hidden by now, are written again
  * without that: else its chunks would be kept for little. */
-static int give_back (const splice_t *s, const pieces_t *list)
+static int rewrite_sparse_leaves (const splice_t *s, const pieces_t *list)
 {
     int rc = 0;
     for (size_t i = 0; i < list->n; i++) {
-        uint64_t page = list->at[i].page.page, seen = 0;
+        uint64_t page = list->at[i].page.page, visible = 0;
         if (!page || !list->at[i].whole)
             continue;
         for (size_t k = 0; k < list->n; k++)
-            seen += list->at[k].page.page == page ? list->at[k].page.count : 0;
-        if (2 * seen >= list->at[i].whole)
+            visible += list->at[k].page.page == page ? list->at[k].page.count : 0;
+        if (2 * visible >= list->at[i].whole)
             continue;
         for (size_t k = 0; rc == 0 && k < list->n; k++) {
             piece_t *part = &list->at[k];
@@ -174,7 +174,7 @@ static int give_back (const splice_t *s, const pieces_t *list)
 
 /* Whether a leaf is so small beside N extents that it is written again with them. Sizes
  * fall like the digits of a binary counter, as those of appends do. */
-static bool joins (const piece_t *piece, size_t n)
+static bool should_join (const piece_t *piece, size_t n)
 {
     size_t count = piece->page.page ? piece->page.count : piece->n;
     return count + n <= PAGE_EXTENTS &&
@@ -187,7 +187,7 @@ static int join (const splice_t *s, piece_t *a, const piece_t *b)
     Dfs__RecExtent **all =
         arena_alloc (s->op->scratch, (a->n + b->n) * sizeof *all + 1);
     if (!all)
-        return no_room (s);
+        return out_of_memory (s);
     memcpy (all, a->extents, a->n * sizeof *all);
     size_t n = a->n, skip = 0;
     if (n && b->n && extent_kind (all[n - 1]) == DFS__EXTENT_KIND__EXTENT_HOLE &&
@@ -195,7 +195,7 @@ static int join (const splice_t *s, piece_t *a, const piece_t *b)
         all[n - 1] = extent_cut (s->op->scratch, all[n - 1], 0,
                                  all[n - 1]->length + b->extents[0]->length);
         if (!all[n - 1])
-            return no_room (s);
+            return out_of_memory (s);
         skip = 1;
     }
     memcpy (all + n, b->extents + skip, (b->n - skip) * sizeof *all);
@@ -213,8 +213,9 @@ static int join_all (const splice_t *s, const pieces_t *list, pieces_t *out)
         while (rc == 0 && out->n) {
             piece_t *last = &out->at[out->n - 1];
             bool both = last->page.page && next.page.page;
-            if (both || !joins (last, next.page.page ? next.page.count : next.n) ||
-                !joins (&next, last->page.page ? last->page.count : last->n))
+            if (both ||
+                !should_join (last, next.page.page ? next.page.count : next.n) ||
+                !should_join (&next, last->page.page ? last->page.count : last->n))
                 break;
             rc = load (s, last);
             if (rc == 0)
@@ -242,7 +243,7 @@ static int write_leaves (const splice_t *s, const pieces_t *list, pieces_t *out)
         }
         for (size_t k = 0; rc == 0 && k < run->n; k += PAGE_EXTENTS) {
             size_t n = run->n - k < PAGE_EXTENTS ? run->n - k : PAGE_EXTENTS;
-            piece_t leaf = {.made = true};
+            piece_t leaf = {.created = true};
             rc = page_leaf (s->op, s->policy, run->extents + k, n, &leaf.page, s->err);
             if (rc == 0)
                 rc = push (s, out, &leaf);
@@ -251,10 +252,10 @@ static int write_leaves (const splice_t *s, const pieces_t *list, pieces_t *out)
     return rc;
 }
 
-static int settle_leaves (const splice_t *s, pieces_t *list)
+static int finish_leaves (const splice_t *s, pieces_t *list)
 {
     pieces_t joined = {0}, written = {0};
-    int rc = give_back (s, list);
+    int rc = rewrite_sparse_leaves (s, list);
     if (rc == 0)
         rc = join_all (s, list, &joined);
     if (rc == 0)
@@ -271,11 +272,11 @@ static int add_index (const splice_t *s, uint32_t level, const piece_t *below, s
                       pieces_t *out)
 {
     branch_t children[SPLICE_CHILDREN];
-    piece_t index = {.made = true};
+    piece_t index = {.created = true};
     for (size_t i = 0; i < n; i++) {
         uint64_t times = 0;
         children[i] = below[i].page;
-        for (size_t k = 0; k < n && !below[i].made; k++) {
+        for (size_t k = 0; k < n && !below[i].created; k++) {
             bool same = below[k].page.page == below[i].page.page;
             if (same && k < i) /* counted with the first */
                 break;
@@ -311,10 +312,10 @@ static int edit_index (const splice_t *s, const Dfs__RecPage *page, uint64_t sta
         piece_t child = {.page = page_branch (page, i)};
         uint64_t end = start + child.page.length;
         const edit_t *e = first_edit (s, start);
-        if (!concerns (s, e, end))
+        if (!affects (s, e, end))
             rc = push (s, out, &child);
         else if (e->from + (e->n > 0) <= start && e->to >= end &&
-                 !concerns (s, e + 1, end))
+                 !affects (s, e + 1, end))
             ; /* all of it goes, and nothing comes */
         else if (page->level == 1)
             rc = edit_leaf (s, &child.page, start, out);
@@ -330,14 +331,14 @@ static int edit_index (const splice_t *s, const Dfs__RecPage *page, uint64_t sta
         }
         start = end;
     }
-    return rc < 0 || page->level > 1 ? rc : settle_leaves (s, out);
+    return rc < 0 || page->level > 1 ? rc : finish_leaves (s, out);
 }
 
 /* A lone leaf is the root itself, unless a part of it is hidden. */
 static int is_root (const splice_t *s, const pieces_t *top, uint32_t level)
 {
     Dfs__RecPage *page;
-    if (top->n != 1 || top->at[0].made || level > 1)
+    if (top->n != 1 || top->at[0].created || level > 1)
         return top->n == 1;
     int rc =
         page_read (s->op->view, s->op->scratch, top->at[0].page.page, &page, s->err);
@@ -369,7 +370,7 @@ int page_splice (op_t *op, uint32_t policy, uint64_t root, uint64_t size,
             rc = push (&s, &top,
                        &(piece_t){.extents = edits[i].extents, .n = edits[i].n});
         if (rc == 0)
-            rc = settle_leaves (&s, &top);
+            rc = finish_leaves (&s, &top);
     }
     while (rc == 0 && top.n > 0) {
         rc = is_root (&s, &top, level);
@@ -382,5 +383,5 @@ int page_splice (op_t *op, uint32_t policy, uint64_t root, uint64_t size,
     if (rc < 0 || top.n == 0)
         return rc;
     *out = top.at[0].page;
-    return top.at[0].made ? 0 : page_share (op, out->page, 1, err);
+    return top.at[0].created ? 0 : page_share (op, out->page, 1, err);
 }

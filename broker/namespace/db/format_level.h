@@ -7,7 +7,8 @@
 
 #include "broker/namespace/db/state.h"
 
-/* The rows (format_level_rows.c): levels of tables and counters, 0 for those of release 1. */
+/* The rows (format_level_rows.c): levels of tables and counters, 0 for those of
+ * release 1. */
 extern const uint32_t format_level_tables[T_COUNT];
 extern const uint32_t format_level_counters[C_COUNT];
 

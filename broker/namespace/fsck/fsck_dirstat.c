@@ -25,7 +25,7 @@ typedef struct count {
     size_t n, cap;
 } count_t;
 
-static void go_down (count_t *c, uint64_t dir)
+static void descend (count_t *c, uint64_t dir)
 {
     if (c->n == c->cap) {
         c->cap = c->cap ? 2 * c->cap : 64;
@@ -59,7 +59,7 @@ static void compare (fsck_t *f, uint64_t dir, const sums_t *found)
 }
 
 /* File ID has a name in DIR: what it adds there. */
-static sums_t of_file (fsck_t *f, uint64_t id, uint64_t dir)
+static sums_t file_sums (fsck_t *f, uint64_t id, uint64_t dir)
 {
     static const sums_t nothing;
     Dfs__RecInode *rec;
@@ -111,10 +111,10 @@ static int step (count_t *c)
     Dfs__RecDentry *dentry =
         dfs__rec_dentry__unpack (arena_allocator (f->arena), v.mv_size, v.mv_data);
     if (dentry && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        go_down (c, dentry->inode);
+        descend (c, dentry->inode);
     else if (dentry) {
-        const sums_t its = of_file (f, dentry->inode, dir);
-        sums_add (&level->sums, &its);
+        const sums_t sums = file_sums (f, dentry->inode, dir);
+        sums_add (&level->sums, &sums);
     }
     return 0;
 }
@@ -182,7 +182,7 @@ int fsck_dirstat (fsck_t *f)
         f->counted[C_QUOTAS] = f->counters[C_QUOTAS];
         return 0;
     }
-    go_down (&c, ROOT_INODE);
+    descend (&c, ROOT_INODE);
     while (rc == 0 && c.n)
         rc = step (&c);
     free (c.levels);

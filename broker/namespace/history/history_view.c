@@ -14,7 +14,7 @@
 #include "common/units.h"
 
 int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
-               dfs_error_t *err)
+                  dfs_error_t *err)
 {
     if (at > applied)
         return fail (err, DFS_EINVAL,
@@ -27,7 +27,7 @@ int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
 }
 
 /* A row for policy 0 is of all: the raise to level 2 made it. */
-static uint64_t whole_of (view_t *view, uint32_t policy)
+static uint64_t read_complete_from (view_t *view, uint32_t policy)
 {
     uint8_t key[4];
     const void *value;
@@ -37,17 +37,19 @@ static uint64_t whole_of (view_t *view, uint32_t policy)
     return rc > 0 && len == 8 ? get64 (value) : 0;
 }
 
-static uint64_t whole_from (view_t *view, uint32_t policy)
+static uint64_t complete_from (view_t *view, uint32_t policy)
 {
-    uint64_t all = whole_of (view, 0),
-             own = whole_of (view, catalog_base (view->catalog, policy));
+    uint64_t all = read_complete_from (view, 0),
+             own = read_complete_from (view, catalog_base (view->catalog, policy));
     return own > all ? own : all;
 }
 
-int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index, dfs_error_t *err)
+int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index,
+                               dfs_error_t *err)
 {
     uint8_t key[4], value[8];
-    if (whole_of (op->view, policy) >= index || PLANTED_HISTORY (HISTORY_BUG_SILENT_PRUNE))
+    if (read_complete_from (op->view, policy) >= index ||
+        PLANTED_HISTORY (HISTORY_BUG_SILENT_PRUNE))
         return 0;
     past_alter (op);
     put32 (key, policy);
@@ -56,7 +58,7 @@ int history_set_complete_from (op_t *op, uint32_t policy, uint64_t index, dfs_er
                         err);
 }
 
-static void print_time (uint64_t time_ns, char out[32])
+static void format_time (uint64_t time_ns, char out[32])
 {
     time_t second = (time_t)(time_ns / SEC);
     struct tm tm;
@@ -68,24 +70,24 @@ static void print_time (uint64_t time_ns, char out[32])
 int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err)
 {
     char text[32], name[256];
-    uint64_t whole = whole_from (view, policy);
-    uint64_t time = time_index_time (view, whole);
+    uint64_t complete = complete_from (view, policy);
+    uint64_t time = time_index_time (view, complete);
     snapshot_nearest (view, view->at, policy, name);
-    const char *near = name[0] ? "; the nearest snapshot is " : "";
-    if (whole <= view->at)
+    const char *hint = name[0] ? "; the nearest snapshot is " : "";
+    if (complete <= view->at)
         return fail (err, DFS_EPRUNED, "version %" PRIu64 " is not kept any more%s%s",
-                     view->at, near, name);
-    print_time (time, text);
+                     view->at, hint, name);
+    format_time (time, text);
     return fail (err, DFS_EPRUNED,
                  "version %" PRIu64 " is not kept any more; the first that is whole "
                  "there is %" PRIu64 "%s%s%s%s%s",
-                 view->at, whole, time ? " (" : "", time ? text : "", time ? ")" : "",
-                 near, name);
+                 view->at, complete, time ? " (" : "", time ? text : "",
+                 time ? ")" : "", hint, name);
 }
 
 bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)
 {
-    return view->at >= whole_from (view, policy) ||
+    return view->at >= complete_from (view, policy) ||
            snapshot_covers (view, arena, view->at, policy);
 }
 
@@ -100,7 +102,7 @@ static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *in
             err, DFS_EVERSION,
             "selecting history by time needs format level 2: give a version number "
             "instead, or ask an administrator to run 'dfs-client admin upgrade'");
-    print_time (time, text);
+    format_time (time, text);
     if (time > now)
         return fail (err, DFS_EINVAL, "%s is in the future", text);
     int rc = time_index_find (&ns->view, time, ns->applied, index, err);
@@ -108,7 +110,7 @@ static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *in
         return rc;
     uint64_t version, first = time_index_first (&ns->view, &version);
     char known[32];
-    print_time (first, known);
+    format_time (first, known);
     return fail (err, DFS_EPRUNED,
                  "there is no history for %s: the earliest known point in time is %s, "
                  "version %" PRIu64,

@@ -6,10 +6,11 @@
 
 enum planted_history {
     HISTORY_BUG_NONE,
-    HISTORY_BUG_RETAINS_TOO_FEW,  /* a snapshot does not keep a record that only it sees */
+    HISTORY_BUG_RETAINS_TOO_FEW,  /* a snapshot does not keep a record that only it sees
+                                   */
     HISTORY_BUG_RETAINS_TOO_MANY, /* what a removed snapshot kept stays */
-    HISTORY_BUG_SILENT_PRUNE,   /* nobody is told that something was pruned */
-    HISTORY_BUG_SHORT_INDEX,    /* the moment of a snapshot is kept in 32 bits */
+    HISTORY_BUG_SILENT_PRUNE,     /* nobody is told that something was pruned */
+    HISTORY_BUG_SHORT_INDEX,      /* the moment of a snapshot is kept in 32 bits */
     HISTORY_BUGS,
 };
 

@@ -7,7 +7,7 @@
 enum {
     MINUTE = 60, /* in seconds, as the keys are */
     WEEK = 7 * 24 * 3600,
-    THINNED = 4, /* rows looked at by an entry that makes one */
+    THIN_BATCH = 4, /* rows looked at by an entry that makes one */
 };
 
 /* 1 with the first row from SECOND on, 0, negative. */
@@ -46,7 +46,7 @@ static int row_before (view_t *view, uint64_t second, uint64_t *found, uint64_t 
 static int thin (op_t *op, uint64_t second, dfs_error_t *err)
 {
     uint64_t *at = &op->ns->counters[C_THINNED];
-    for (int i = 0; i < THINNED; i++) {
+    for (int i = 0; i < THIN_BATCH; i++) {
         uint64_t found, index, before;
         uint8_t key[KEY_MAX];
         int rc = row_from (op->view, *at, &found, &index, err);
@@ -75,7 +75,7 @@ int time_index_add (op_t *op, uint64_t before, dfs_error_t *err)
 }
 
 int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *index,
-                 dfs_error_t *err)
+                     dfs_error_t *err)
 {
     uint64_t second = time_ns / SEC, at, last, next, any;
     int rc = row_before (view, second + 1, &at, index, err);

@@ -11,7 +11,7 @@ int time_index_add (op_t *op, uint64_t before, dfs_error_t *err);
 /* The last index of log time TIME_NS or before, up to APPLIED. 1 with *INDEX, 0 when
  * nobody knows, negative. */
 int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *index,
-                 dfs_error_t *err);
+                     dfs_error_t *err);
 /* Log time of INDEX to the second, or to the minute; 0: not known. */
 uint64_t time_index_time (view_t *view, uint64_t index);
 /* Log time of the first entry of which it is known, and its INDEX; 0: of none. */

@@ -81,8 +81,9 @@ static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
                 (!set->has_gid || (rec->has_gid && rec->gid == set->gid));
     return same || principal_may_chown (&op->ns->catalog, op->user)
                ? 0
-               : fail (err, DFS_EPERM,
-                       "only a key made with --mount gives files to users of a machine");
+               : fail (
+                     err, DFS_EPERM,
+                     "only a key made with --mount gives files to users of a machine");
 }
 
 int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)

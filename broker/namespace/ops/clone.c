@@ -13,8 +13,8 @@
 #include "msgs/transport/envelope.h"
 
 /* Finds what is copied, through VIEW. */
-static int find (op_t *op, view_t *view, const Dfs__OpClone *clone, place_t *from,
-                 Dfs__RecInode **rec, dfs_error_t *err)
+static int find_source (op_t *op, view_t *view, const Dfs__OpClone *clone,
+                        place_t *from, Dfs__RecInode **rec, dfs_error_t *err)
 {
     int rc =
         walk_existing (view, op->scratch, WHERE_FROM (clone), WALK_FOLLOW, from, err);
@@ -28,7 +28,7 @@ static int find (op_t *op, view_t *view, const Dfs__OpClone *clone, place_t *fro
 }
 
 /* TO has the content of FROM, of which a reference on the pages was taken. */
-static void take_content (Dfs__RecInode *to, const Dfs__RecInode *from)
+static void copy_content (Dfs__RecInode *to, const Dfs__RecInode *from)
 {
     set_field (to, size, from->size);
     set_field (to, extents, from->extents);
@@ -56,7 +56,7 @@ int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
         rc = rec->policy == then->policy
                  ? page_share (op, root, 1, err)
                  : remake_pages (op, then, rec->policy, &root, err);
-    take_content (rec, then);
+    copy_content (rec, then);
     rec->root = root;
     rec->version = op->index;
     set_field (rec, generation, op->index);
@@ -90,9 +90,10 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     place_t from, to;
     view_t view = *op->view;
     Dfs__RecInode *rec;
-    int rc = clone->at ? history_view (op->view, clone->at, op->index - 1, &view, err) : 0;
+    int rc =
+        clone->at ? history_view (op->view, clone->at, op->index - 1, &view, err) : 0;
     if (rc == 0)
-        rc = find (op, clone->at ? &view : op->view, clone, &from, &rec, err);
+        rc = find_source (op, clone->at ? &view : op->view, clone, &from, &rec, err);
     if (rc == 0)
         rc = clone->object
                  ? object_walk (op, WHERE_TO (clone), &to, err)
@@ -107,14 +108,14 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return clone->at
                    ? file_go_back (op, to.inode, rec, err)
                    : fail (err, DFS_EINVAL, "source and target are the same file");
-    const sums_t its = sums_of (rec);
+    const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR &&
         namespace_level (op->ns) >= 3)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
     if (rc == 0)
-        rc = old ? quota_check_new_for (op, &to, &its, usage_owner (old), err)
-                 : quota_check_new (op, &to, &its, err);
+        rc = old ? quota_check_new_for (op, &to, &growth, usage_owner (old), err)
+                 : quota_check_new (op, &to, &growth, err);
     if (rc == 0)
         rc = make_parents (op, &to, err);
     if (rc == 0 && rec->root)
@@ -124,7 +125,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     Dfs__RecInode copy;
     uint64_t id;
     inode_init (op, &copy, rec->type, rec->mode, rec->policy, &id);
-    take_content (&copy, rec);
+    copy_content (&copy, rec);
     hardlinks_set_parent (op, &copy, to.parent);
     answer (op, id, &copy);
     if (old)

@@ -25,7 +25,7 @@ static int check_kind (const Dfs__OpMake *make, dfs_error_t *err)
 }
 
 /* A symlink into another cluster: "NAME:/PATH". */
-static int check_elsewhere (const Dfs__OpMake *make, dfs_error_t *err)
+static int check_remote_link (const Dfs__OpMake *make, dfs_error_t *err)
 {
     const uint8_t *target = make->target.data;
     const uint8_t *colon = make->has_target && make->target.len
@@ -41,7 +41,8 @@ static int check_elsewhere (const Dfs__OpMake *make, dfs_error_t *err)
 }
 
 /* What is at AT will do, or not. */
-static int find (op_t *op, const Dfs__OpMake *make, const place_t *at, dfs_error_t *err)
+static int open_existing (op_t *op, const Dfs__OpMake *make, const place_t *at,
+                          dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     if (make->exclusive || at->type != make->type)
@@ -64,18 +65,18 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     uint64_t id;
     int rc = check_kind (make, err);
     if (rc == 0)
-        rc = check_elsewhere (make, err);
+        rc = check_remote_link (make, err);
     if (rc == 0)
         rc = walk (op->view, op->scratch, WHERE (make), 0, &at, err);
     if (rc == 0 && at.inode)
-        return find (op, make, &at, err);
+        return open_existing (op, make, &at, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)
         rc = check_attributes (op, make->set, NULL, err);
-    const sums_t its = sums_of (&(Dfs__RecInode){.type = make->type});
+    const sums_t growth = sums_of (&(Dfs__RecInode){.type = make->type});
     if (rc == 0)
-        rc = quota_check_new (op, &at, &its, err);
+        rc = quota_check_new (op, &at, &growth, err);
     if (rc < 0)
         return rc;
     inode_init (op, &rec, make->type, modes[make->type], policy, &id);

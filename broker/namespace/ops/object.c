@@ -15,7 +15,7 @@
 
 /* Parts WHERE at its "//": *KEY is the rest, from the directory on, which must be
  * there. */
-static int part (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
+static int split_path (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
 {
     const char *path = where->path, *at = memmem (path, where->len, "//", 2);
     place_t dir;
@@ -32,7 +32,7 @@ static int part (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
 }
 
 /* What is, or would be, below the directory as KEY says. */
-static int find (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
+static int walk_key (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
 {
     int rc = walk (op->view, op->scratch, key, WALK_PARENTS | WALK_LIFT, out, err);
 
@@ -41,36 +41,38 @@ static int find (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
 }
 
 /* The same for the file with the bytes of KEY. */
-static int find_bytes (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
+static int find_data_file (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
 {
-    int rc = find (op, key, out, err);
+    int rc = walk_key (op, key, out, err);
 
     return rc == 0 && out->type == DFS__FILE_TYPE__FILE_DIRECTORY
-               ? find (op, &(where_t){out->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
-                       out, err)
+               ? walk_key (op,
+                           &(where_t){out->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
+                           out, err)
                : rc;
 }
 
 int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
 {
     where_t key;
-    int rc = part (op, where, &key, err);
+    int rc = split_path (op, where, &key, err);
 
-    return rc < 0 ? rc : find_bytes (op, &key, out, err);
+    return rc < 0 ? rc : find_data_file (op, &key, out, err);
 }
 
 /* Parts WHERE, the object `a/`: KEY is that of what has its bytes. */
-static int part_folder (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
+static int split_folder_path (op_t *op, const where_t *where, where_t *key,
+                              dfs_error_t *err)
 {
-    int rc = part (op, where, key, err);
-    size_t room = key->len + strlen ("/" OBJECT_SLASH);
-    char *path = rc < 0 ? NULL : arena_alloc (op->scratch, room);
+    int rc = split_path (op, where, key, err);
+    size_t size = key->len + strlen ("/" OBJECT_SLASH);
+    char *path = rc < 0 ? NULL : arena_alloc (op->scratch, size);
 
     if (!path)
         return rc < 0 ? rc : refuse (err, DFS_ENOMEM);
     memcpy (path, key->path, key->len);
-    memcpy (path + key->len, "/" OBJECT_SLASH, room - key->len);
-    *key = (where_t){key->base, path, room};
+    memcpy (path + key->len, "/" OBJECT_SLASH, size - key->len);
+    *key = (where_t){key->base, path, size};
     return 0;
 }
 
@@ -129,7 +131,7 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
 }
 
 /* Undoes object_lift: the file INSIDE takes the place of its directory AT. */
-static int lower (op_t *op, const place_t *inside, const place_t *at, dfs_error_t *err)
+static int unlift (op_t *op, const place_t *inside, const place_t *at, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
 
@@ -151,8 +153,8 @@ static int lower (op_t *op, const place_t *inside, const place_t *at, dfs_error_
 
 /* Replaces the directory AT, whose record is REC, by the file OBJECT_PLAIN if it holds
  * nothing else and has no settings. Returns 1 if it did, else 0 or a negative code. */
-static int lower_if_alone (op_t *op, place_t *at, const Dfs__RecInode *rec,
-                           dfs_error_t *err)
+static int unlift_if_alone (op_t *op, place_t *at, const Dfs__RecInode *rec,
+                            dfs_error_t *err)
 {
     place_t inside;
     int rc = namespace_level (op->ns) >= 3
@@ -162,11 +164,11 @@ static int lower_if_alone (op_t *op, place_t *at, const Dfs__RecInode *rec,
     if (rc <= 0 || (rc = has_settings (op, at, rec, err)) < 0)
         return rc;
     if (rc > 0 ||
-        (rc = find (op, &(where_t){at->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
-                    &inside, err)) < 0 ||
+        (rc = walk_key (op, &(where_t){at->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)},
+                        &inside, err)) < 0 ||
         inside.type != DFS__FILE_TYPE__FILE_REGULAR)
         return rc < 0 ? rc : 0;
-    return (rc = lower (op, &inside, at, err)) < 0 ? rc : 1;
+    return (rc = unlift (op, &inside, at, err)) < 0 ? rc : 1;
 }
 
 /* Removes AT if it is an implicit directory that no object needs. Returns 1 if its name
@@ -180,7 +182,7 @@ static int prune_one (op_t *op, place_t *at, dfs_error_t *err)
         (rc = dentry_none (op->view, at->inode, err)) < 0)
         return rc;
     if (rc == 0)
-        return (rc = lower_if_alone (op, at, rec, err)) < 0 ? rc : 0;
+        return (rc = unlift_if_alone (op, at, rec, err)) < 0 ? rc : 0;
     if (namespace_level (op->ns) >= 3 && (rc = has_settings (op, at, rec, err)) != 0)
         return rc < 0 ? rc : 0;
     return (rc = take_away (op, at, err)) < 0 ? rc : 1;
@@ -193,7 +195,7 @@ static int prune (op_t *op, where_t key, dfs_error_t *err)
 
     for (const char *path = key.path; rc >= 0 && key.len > 0;) {
         place_t at;
-        rc = find (op, &key, &at, err);
+        rc = walk_key (op, &key, &at, err);
         if (rc == 0 && at.inode && (rc = prune_one (op, &at, err)) == 0)
             break;
         const char *slash = memrchr (path, '/', key.len);
@@ -205,13 +207,14 @@ static int prune (op_t *op, where_t key, dfs_error_t *err)
 int object_prune (op_t *op, const where_t *where, dfs_error_t *err)
 {
     where_t key;
-    int rc = part (op, where, &key, err);
+    int rc = split_path (op, where, &key, err);
 
     return rc < 0 ? rc : prune (op, key, err);
 }
 
 /* Notes in directory ID whether it is only PASSING; MADE: by this entry. */
-static int mark (op_t *op, uint64_t id, bool passing, bool made, dfs_error_t *err)
+static int set_implicit (op_t *op, uint64_t id, bool passing, bool made,
+                         dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     int rc = inode_must (op->view, op->scratch, id, &rec, err);
@@ -231,46 +234,47 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
 {
     where_t key;
     place_t at;
-    int rc = part_folder (op, WHERE (mkdir), &key, err);
+    int rc = split_folder_path (op, WHERE (mkdir), &key, err);
 
     if (rc == 0)
-        rc = find (op, &key, &at, err);
+        rc = walk_key (op, &key, &at, err);
     const bool missing = rc == 0 && at.rest_len > 0;
     if (missing)
         rc = quota_check_new (op, &at, &(sums_t){{0}}, err);
     if (rc == 0)
         rc = make_parents (op, &at, err);
-    return rc < 0 ? rc : mark (op, at.parent, false, missing, err);
+    return rc < 0 ? rc : set_implicit (op, at.parent, false, missing, err);
 }
 
 int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
 {
     where_t key;
-    place_t at, bytes;
+    place_t at, data_file;
     Dfs__RecInode *rec;
-    int rc = part_folder (op, WHERE (rmdir), &key, err);
+    int rc = split_folder_path (op, WHERE (rmdir), &key, err);
 
     if (rc == 0)
-        rc = find (op, &key, &at, err);
+        rc = walk_key (op, &key, &at, err);
     if (rc == 0 && (at.rest_len > 0 || at.in_way))
         rc = refuse (err, DFS_ENOENT);
     const uint64_t dir = at.parent;
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, dir, &rec, err);
     if (rc == 0)
-        rc = find_bytes (op, &key, &bytes, err);
+        rc = find_data_file (op, &key, &data_file, err);
     if (rc < 0)
         return rc;
-    const bool has_bytes = bytes.inode && bytes.type != DFS__FILE_TYPE__FILE_DIRECTORY;
+    const bool has_data =
+        data_file.inode && data_file.type != DFS__FILE_TYPE__FILE_DIRECTORY;
     const bool level3 = namespace_level (op->ns) >= 3;
     const int empty = level3 ? dentry_none (op->view, dir, err) : 0;
     const bool passing = inode_is_implicit (rec) && !empty; /* an empty one is a key */
     if (empty < 0)
         return empty;
-    if (!has_bytes && passing)
+    if (!has_data && passing)
         return refuse (err, DFS_ENOENT);
-    if (has_bytes)
-        rc = take_away (op, &bytes, err);
+    if (has_data)
+        rc = take_away (op, &data_file, err);
     if (rc == 0 && !empty)
         rc = prune (op, key, err);
     if (rc == 0 && !passing)
@@ -280,12 +284,12 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     const bool stays = rc == 0; /* for the other objects */
     key.len -= strlen ("/" OBJECT_SLASH);
     if (stays && !level3)
-        return mark (op, dir, true, false, err);
-    if ((rc = find (op, &key, &at, err)) < 0)
+        return set_implicit (op, dir, true, false, err);
+    if ((rc = walk_key (op, &key, &at, err)) < 0)
         return rc;
     if (stays) {
-        rc = at.inode == dir ? lower_if_alone (op, &at, rec, err) : 0;
-        return rc < 0 ? rc : rc > 0 ? 0 : mark (op, dir, true, false, err);
+        rc = at.inode == dir ? unlift_if_alone (op, &at, rec, err) : 0;
+        return rc < 0 ? rc : rc > 0 ? 0 : set_implicit (op, dir, true, false, err);
     }
     rc = take_away (op, &at, err);
     return rc < 0 ? rc : prune (op, key, err);

@@ -99,8 +99,9 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rc == 0 && subdirs)
         rc = permissions_note_move (op, from.parent, to.parent, err);
     if (rc == 0)
-        rc = subdirs ? dirstat_move (op, from.inode, from.parent, to.parent, err)
-                     : hardlinks_move (op, from.inode, rec, from.parent, to.parent, err);
+        rc = subdirs
+                 ? dirstat_move (op, from.inode, from.parent, to.parent, err)
+                 : hardlinks_move (op, from.inode, rec, from.parent, to.parent, err);
     if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
         if (subdirs)
             set_field (rec, parent, to.parent);

@@ -169,7 +169,8 @@ int op_session_expire (op_t *op, const Dfs__OpSessionExpire *expire, dfs_error_t
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < expire->n_sessions; i++)
-        rc = expire->locks ? open_files_drop_session (op, expire->sessions[i], true, err)
-                           : expire_one (op, expire->sessions[i], err);
+        rc = expire->locks
+                 ? open_files_drop_session (op, expire->sessions[i], true, err)
+                 : expire_one (op, expire->sessions[i], err);
     return rc < 0 ? rc : 0;
 }

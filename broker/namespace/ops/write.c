@@ -50,14 +50,15 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
                          Dfs__RecExtent ***packed, dfs_error_t *err)
 {
     size_t n = 0;
-    uint64_t behind = 0, end = 0;
+    uint64_t previous_end = 0, end = 0;
     if (w->n_ranges > WRITE_RANGES)
         return fail (err, DFS_ETOOBIG, "too many ranges in one entry");
     for (size_t i = 0; i < w->n_ranges; i++) {
         const Dfs__WriteRange *r = w->ranges[i];
-        if (r->length == 0 || r->offset < behind || r->length > INT64_MAX - r->offset)
+        if (r->length == 0 || r->offset < previous_end ||
+            r->length > INT64_MAX - r->offset)
             return fail (err, DFS_EINVAL, "ranges do not rise");
-        behind = r->offset + r->length;
+        previous_end = r->offset + r->length;
         n += r->n_extents;
     }
     Dfs__Extent *all = arena_alloc (op->scratch, n * sizeof *all + 1);

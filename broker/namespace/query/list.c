@@ -50,14 +50,14 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         return 0;
     }
     rc = attributes_new (l->view, arena, inode, rec, l->asked->basic, out, l->err);
-    if (rc == 0 && l->bounded)
+    if (rc == 0 && l->restricted)
         rc = quota_redact (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && !l->asked->basic)
         rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc < 0 || !l->asked->xattrs)
         return rc;
-    return xattrs_describe (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
-                        l->err);
+    return xattrs_describe (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL,
+                            *out, l->err);
 }
 
 /* Each adds the path at hand; 0 added, 1 no room for it, negative. */
@@ -71,9 +71,9 @@ static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
     size_t size = row_size (l->len, attr);
     if (l->bytes + size > LIST_BYTES)
         return 1;
-    if (rows->len + size > l->rows_room) {
-        l->rows_room = 2 * (rows->len + size) + LIST_ENTRY;
-        uint8_t *more = arena_alloc (l->arena, l->rows_room);
+    if (rows->len + size > l->rows_capacity) {
+        l->rows_capacity = 2 * (rows->len + size) + LIST_ENTRY;
+        uint8_t *more = arena_alloc (l->arena, l->rows_capacity);
         if (!more)
             return refuse (l->err, DFS_ENOMEM);
         rows->data = rows->len ? memcpy (more, rows->data, rows->len) : more;
@@ -111,7 +111,8 @@ bool list_may_read (lister_t *l, uint64_t dir)
 {
     int right = DFS__RIGHT__RIGHT_READ;
 
-    if (l->bounded && permissions_at (l->view, l->scratch, l->asker, dir, &right, l->err) < 0)
+    if (l->restricted &&
+        permissions_at (l->view, l->scratch, l->asker, dir, &right, l->err) < 0)
         l->view->broken = true;
     return right >= DFS__RIGHT__RIGHT_READ;
 }
@@ -119,7 +120,9 @@ bool list_may_read (lister_t *l, uint64_t dir)
 /* There is something for who asks in directory DIR, or below it. */
 static bool opens (lister_t *l, uint64_t dir)
 {
-    return !l->bounded || permissions_dirs_contain (l->ways, l->n_ways, dir) || list_may_read (l, dir);
+    return !l->restricted ||
+           permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir) ||
+           list_may_read (l, dir);
 }
 
 /* Looks at the record of a name. 0 go on, 1 the page ends before it, 2 go down into it:
@@ -137,7 +140,7 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     if (!dentry)
         return broken (l->view, l->err, DFS_EDAMAGED, "cannot decode a directory entry",
                        level->dir);
-    if (l->visited >= LIST_VISITED || l->told >= l->limit)
+    if (l->visited >= LIST_VISITED || l->n_listed >= l->limit)
         return 1;
     const char *name = (const char *)k->mv_data + 8;
     memcpy (l->path + level->prefix, name, n);
@@ -166,7 +169,7 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
                                  : add_entry (l, inode, type, lost);
         if (rc != 0)
             return rc;
-        l->told++;
+        l->n_listed++;
     }
     memcpy (l->last, l->path, l->len);
     l->last_len = l->len;
@@ -253,19 +256,22 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
     int right = 0, rc;
 
     l->asker = reader_asker (reader);
-    l->bounded = !permissions_everywhere (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
-    rc = l->bounded && asked->removed
+    l->restricted =
+        !permissions_everywhere (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
+    rc = l->restricted && asked->removed
              ? permissions_at (view, arena, l->asker, dir, &right, err)
              : 0;
-    if (rc == 0 && l->bounded && asked->removed &&
+    if (rc == 0 && l->restricted && asked->removed &&
         (asked->recursive || right < DFS__RIGHT__RIGHT_READ))
         rc = fail (err, DFS_EPERM,
                    "listing deleted files requires read permission on the directory, "
                    "or on the entire namespace if the listing is recursive");
     if (rc < 0)
         return rc;
-    return l->bounded ? permissions_visible_dirs (view, arena, l->asker, &l->ways, &l->n_ways, err)
-                      : 0;
+    return l->restricted
+               ? permissions_visible_dirs (view, arena, l->asker, &l->visible_dirs,
+                                           &l->n_visible_dirs, err)
+               : 0;
 }
 
 int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,
@@ -291,10 +297,12 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
     if (!l || !listing)
         rc = refuse (err, DFS_ENOMEM);
     else if (asked->at)
-        rc = history_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view, err);
+        rc = history_view (&snapshot.view, asked->at, snapshot.index, &snapshot.view,
+                           err);
     if (rc >= 0)
-        rc = permissions_check (&snapshot.view, reader_scratch (self), reader_asker (self),
-                           WHERE (asked), WALK_FOLLOW, USE_READ, err);
+        rc = permissions_check (&snapshot.view, reader_scratch (self),
+                                reader_asker (self), WHERE (asked), WALK_FOLLOW,
+                                USE_READ, err);
     if (rc == 0)
         rc = walk_existing (&snapshot.view, reader_scratch (self), WHERE (asked),
                             WALK_FOLLOW, &at, err);

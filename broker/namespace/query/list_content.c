@@ -10,7 +10,7 @@
 #include "broker/namespace/records/inode.h"
 
 /* No page has more: extents that are looked at, and those of the last piece. */
-#define CONTENTS_MOST (LIST_VISITED + LIST_EXTENTS)
+#define CONTENTS_MAX (LIST_VISITED + LIST_EXTENTS)
 
 static int add_content (lister_t *l, const Dfs__RecExtent *e)
 {
@@ -19,9 +19,9 @@ static int add_content (lister_t *l, const Dfs__RecExtent *e)
     if (extent_kind (e) == DFS__EXTENT_KIND__EXTENT_HOLE || e->digest.len != 32)
         return 0;
     if (!out->contents) {
-        out->contents = arena_alloc (l->arena, CONTENTS_MOST * sizeof *out->contents);
+        out->contents = arena_alloc (l->arena, CONTENTS_MAX * sizeof *out->contents);
         out->content_lengths =
-            arena_alloc (l->arena, CONTENTS_MOST * sizeof *out->content_lengths);
+            arena_alloc (l->arena, CONTENTS_MAX * sizeof *out->content_lengths);
         if (!out->contents || !out->content_lengths)
             return refuse (l->err, DFS_ENOMEM);
     }

@@ -17,17 +17,17 @@
 #include "msgs/path.h"
 
 enum {
-    ENTRIES = 1000,
-    BYTES = 800 * 1024,
-    LOOKED = 50000, /* names, in one page */
+    REPLY_ENTRIES = 1000,
+    REPLY_BYTES = 800 * 1024,
+    SCAN_MAX = 50000, /* names, in one page */
     SCRATCH = 1024 * 1024,
     DEPTH = PATH_MAX_LEN / 2 + 2,
 };
 
-typedef struct place_in {
+typedef struct dir_cursor {
     history_names_t names;
     size_t prefix; /* length of the path to it, with the slash behind */
-} place_in_t;
+} dir_cursor_t;
 
 typedef struct removed {
     view_t *view;
@@ -35,26 +35,27 @@ typedef struct removed {
     arena_t *arena;   /* of the answer */
     const Dfs__List *asked;
     Dfs__Listing *out;
-    place_in_t *levels;
-    size_t depth, bytes, looked;
+    dir_cursor_t *levels;
+    size_t depth, bytes, scanned;
     char path[PATH_MAX_LEN + NAME_MAX_LEN + 2];
     dfs_error_t *err;
-} removed_t;
+} deleted_lister_t;
 
-static place_in_t *here (removed_t *r)
+static dir_cursor_t *current_level (deleted_lister_t *r)
 {
     return &r->levels[r->depth - 1];
 }
 
-static void go_down (removed_t *r, uint64_t dir, size_t prefix)
+static void descend (deleted_lister_t *r, uint64_t dir, size_t prefix)
 {
-    place_in_t *level = &r->levels[r->depth++];
+    dir_cursor_t *level = &r->levels[r->depth++];
     level->prefix = prefix;
     history_names_init (&level->names, dir, "", 0);
 }
 
 /* An entry for the path at hand, LEN long, which DENTRY led to until entry END. */
-static int add (removed_t *r, size_t len, const Dfs__RecDentry *dentry, uint64_t end)
+static int add_entry (deleted_lister_t *r, size_t len, const Dfs__RecDentry *dentry,
+                      uint64_t end)
 {
     view_t then = *r->view;
     Dfs__RecInode *rec;
@@ -85,9 +86,9 @@ static int add (removed_t *r, size_t len, const Dfs__RecDentry *dentry, uint64_t
 }
 
 /* The name that NAMES are at, which is not there now. */
-static int look_at_past (removed_t *r, size_t len)
+static int visit_deleted (deleted_lister_t *r, size_t len)
 {
-    const history_names_t *names = &here (r)->names;
+    const history_names_t *names = &current_level (r)->names;
     const void *value;
     size_t value_len;
     uint64_t end;
@@ -100,13 +101,13 @@ static int look_at_past (removed_t *r, size_t len)
     if (!dentry)
         return broken (r->view, r->err, DFS_EDAMAGED,
                        "a directory entry in the history is damaged", end);
-    return dentry->has_to_name ? 0 : add (r, len, dentry, end);
+    return dentry->has_to_name ? 0 : add_entry (r, len, dentry, end);
 }
 
 /* The next name. 1: the page ends, 0: there are more. */
-static int next (removed_t *r)
+static int step (deleted_lister_t *r)
 {
-    place_in_t *level = here (r);
+    dir_cursor_t *level = current_level (r);
     Dfs__RecDentry *dentry;
     arena_reset (r->scratch);
     int rc = history_names_step (r->view, &level->names, r->err);
@@ -115,7 +116,7 @@ static int next (removed_t *r)
         return rc;
     }
     size_t n = level->names.len - 8, len = level->prefix + n;
-    r->looked++;
+    r->scanned++;
     if (len > PATH_MAX_LEN)
         return 0;
     memcpy (r->path + level->prefix, level->names.key + 8, n);
@@ -124,33 +125,33 @@ static int next (removed_t *r)
     if (rc < 0)
         return rc;
     if (rc == 0)
-        rc = look_at_past (r, len);
+        rc = visit_deleted (r, len);
     else if (r->asked->recursive && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
              r->depth < DEPTH && len < PATH_MAX_LEN) {
         r->path[len] = '/';
-        go_down (r, dentry->inode, len + 1);
+        descend (r, dentry->inode, len + 1);
         rc = 0;
     } else
         rc = 0;
-    if (rc < 0 ||
-        (r->out->n_entries < ENTRIES && r->bytes < BYTES && r->looked < LOOKED))
+    if (rc < 0 || (r->out->n_entries < REPLY_ENTRIES && r->bytes < REPLY_BYTES &&
+                   r->scanned < SCAN_MAX))
         return rc;
     r->out->has_cursor = 1;
-    r->out->cursor.len = here (r)->prefix == len + 1 ? len + 1 : len;
+    r->out->cursor.len = current_level (r)->prefix == len + 1 ? len + 1 : len;
     r->out->cursor.data = arena_dup (r->arena, r->path, r->out->cursor.len);
     return r->out->cursor.data ? 1 : refuse (r->err, DFS_ENOMEM);
 }
 
 /* Goes to the name that the last page ended with: "a/b" is done, "a/b/" begun. */
-static int go_on (removed_t *r, uint64_t dir)
+static int seek_cursor (deleted_lister_t *r, uint64_t dir)
 {
     const char *p = (const char *)r->asked->cursor.data;
     const char *end = p + (r->asked->has_cursor ? r->asked->cursor.len : 0);
-    go_down (r, dir, 0);
+    descend (r, dir, 0);
     while (p < end) {
         const char *slash = memchr (p, '/', (size_t)(end - p));
         size_t n = slash ? (size_t)(slash - p) : (size_t)(end - p);
-        place_in_t *level = here (r);
+        dir_cursor_t *level = current_level (r);
         Dfs__RecDentry *dentry;
         if (n == 0 || n > NAME_MAX_LEN || level->prefix + n >= PATH_MAX_LEN ||
             r->depth == DEPTH)
@@ -164,7 +165,7 @@ static int go_on (removed_t *r, uint64_t dir)
             return rc < 0 ? rc : 0;
         r->path[level->prefix + n] = '/';
         dir = dentry->inode;
-        go_down (r, dir, level->prefix + n + 1);
+        descend (r, dir, level->prefix + n + 1);
         p = slash + 1;
     }
     return 0;
@@ -173,11 +174,11 @@ static int go_on (removed_t *r, uint64_t dir)
 int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *arena,
                   Dfs__Listing *out, dfs_error_t *err)
 {
-    removed_t *r = arena_zalloc (arena, sizeof *r);
-    out->entries = arena_alloc (arena, (ENTRIES + 1) * sizeof *out->entries);
+    deleted_lister_t *r = arena_zalloc (arena, sizeof *r);
+    out->entries = arena_alloc (arena, (REPLY_ENTRIES + 1) * sizeof *out->entries);
     if (!r || !out->entries)
         return refuse (err, DFS_ENOMEM);
-    place_in_t *levels = malloc ((DEPTH + 1) * sizeof *levels);
+    dir_cursor_t *levels = malloc ((DEPTH + 1) * sizeof *levels);
     assert (levels);
     r->view = view;
     r->scratch = arena_new (SCRATCH);
@@ -186,9 +187,9 @@ int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *a
     r->out = out;
     r->levels = levels;
     r->err = err;
-    int rc = go_on (r, dir);
+    int rc = seek_cursor (r, dir);
     while (rc == 0 && r->depth > 0)
-        rc = next (r);
+        rc = step (r);
     arena_destroy (&r->scratch);
     free (levels);
     return rc < 0 ? rc : 0;

@@ -7,7 +7,7 @@
 #include "broker/namespace/records/history_names.h"
 
 /* Names that were not there then: the page ends behind so many. By keys it cannot. */
-static int full (lister_t *l)
+static int end_page (lister_t *l)
 {
     size_t prefix = l->levels[l->depth - 1].prefix, n = l->then.len - 8;
     memcpy (l->last, l->path, prefix);
@@ -16,11 +16,11 @@ static int full (lister_t *l)
     return LIST_FULL;
 }
 
-static int found (lister_t *l, int rc, const void *value, size_t len, MDB_val *k,
-                  MDB_val *v)
+static int return_name (lister_t *l, int rc, const void *value, size_t len, MDB_val *k,
+                        MDB_val *v)
 {
     if (rc != 1)
-        return rc == HISTORY_NAMES_LIMIT ? full (l) : rc;
+        return rc == HISTORY_NAMES_LIMIT ? end_page (l) : rc;
     memcpy (&v->mv_data, &value, sizeof value);
     v->mv_size = len;
     *k = (MDB_val){.mv_size = l->then.len, .mv_data = l->then.key};
@@ -32,18 +32,18 @@ int list_history_next (lister_t *l, MDB_val *k, MDB_val *v)
     const void *value = NULL;
     Dfs__RecDentry *dentry;
     size_t len = 0, before = l->visited < LIST_VISITED ? LIST_VISITED - l->visited : 0;
-    bool endless =
+    bool unbounded =
         l->asked->keys || l->levels[l->depth - 1].prefix + NAME_MAX_LEN > PATH_MAX_LEN;
-    size_t max = endless ? SIZE_MAX : before;
+    size_t max = unbounded ? SIZE_MAX : before;
     arena_reset (l->scratch);
     int rc = history_names_next (l->view, l->scratch, &l->then, &max, &value, &len,
-                              &dentry, l->err);
-    l->visited += endless ? 0 : before - max;
-    return found (l, rc, value, len, k, v);
+                                 &dentry, l->err);
+    l->visited += unbounded ? 0 : before - max;
+    return return_name (l, rc, value, len, k, v);
 }
 
-int list_history_seek (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
-                    MDB_val *v)
+int list_history_seek (lister_t *l, const void *key, size_t len, bool inclusive,
+                       MDB_val *k, MDB_val *v)
 {
     const void *value = NULL;
     Dfs__RecDentry *dentry;
@@ -51,8 +51,8 @@ int list_history_seek (lister_t *l, const void *key, size_t len, bool with, MDB_
     memcpy (l->then.key, key, len);
     l->then.len = len;
     arena_reset (l->scratch);
-    int rc = with && len > 8 ? dentry_find (l->view, l->scratch, key, len, &value,
-                                            &size, &dentry, l->err)
-                             : 0;
-    return rc ? found (l, rc, value, size, k, v) : list_history_next (l, k, v);
+    int rc = inclusive && len > 8 ? dentry_find (l->view, l->scratch, key, len, &value,
+                                                 &size, &dentry, l->err)
+                                  : 0;
+    return rc ? return_name (l, rc, value, size, k, v) : list_history_next (l, k, v);
 }

@@ -10,7 +10,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/history_names.h"
 
-static const level_t *here (const lister_t *l)
+static const level_t *current_level (const lister_t *l)
 {
     return &l->levels[l->depth - 1];
 }
@@ -29,12 +29,12 @@ static const char *prefix_of (const lister_t *l)
 static int is_wanted (lister_t *l, const MDB_val *k)
 {
     uint8_t key[KEY_MAX];
-    size_t n = key_dentry (key, here (l)->dir, prefix_of (l), prefix_len (l));
+    size_t n = key_dentry (key, current_level (l)->dir, prefix_of (l), prefix_len (l));
     return k->mv_size >= n && memcmp (k->mv_data, key, n) == 0;
 }
 
 /* The record that the cursor went to with RC: 1 when it is a name of this directory. */
-static int arrived (lister_t *l, int rc, const MDB_val *k)
+static int check_cursor (lister_t *l, int rc, const MDB_val *k)
 {
     if (rc == 0 || rc == MDB_NOTFOUND)
         return rc == 0 && is_wanted (l, k);
@@ -46,26 +46,26 @@ static int arrived (lister_t *l, int rc, const MDB_val *k)
 static int next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     if (!l->view->at)
-        return arrived (l, mdb_cursor_get (l->cursor, k, v, MDB_NEXT), k);
+        return check_cursor (l, mdb_cursor_get (l->cursor, k, v, MDB_NEXT), k);
     int rc = list_history_next (l, k, v);
     return rc == 1 ? is_wanted (l, k) : rc;
 }
 
-/* The first name behind AFTER as a byte string; WITH: or that itself. */
-static int seek (lister_t *l, const char *after, size_t len, bool with, MDB_val *k,
+/* The first name behind AFTER as a byte string; INCLUSIVE: or that itself. */
+static int seek (lister_t *l, const char *after, size_t len, bool inclusive, MDB_val *k,
                  MDB_val *v)
 {
     uint8_t key[KEY_MAX];
-    size_t n = key_dentry (key, here (l)->dir, after, len);
+    size_t n = key_dentry (key, current_level (l)->dir, after, len);
     if (l->view->at) {
-        int found = list_history_seek (l, key, n, with, k, v);
+        int found = list_history_seek (l, key, n, inclusive, k, v);
         return found == 1 ? is_wanted (l, k) : found;
     }
     *k = (MDB_val){.mv_size = n, .mv_data = key};
     int rc = mdb_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
-    if (rc == 0 && !with && k->mv_size == n && memcmp (k->mv_data, key, n) == 0)
+    if (rc == 0 && !inclusive && k->mv_size == n && memcmp (k->mv_data, key, n) == 0)
         rc = mdb_cursor_get (l->cursor, k, v, MDB_NEXT);
-    return arrived (l, rc, k);
+    return check_cursor (l, rc, k);
 }
 
 /* 1 when the name is there, and a directory. */
@@ -73,8 +73,8 @@ static int is_directory (lister_t *l, const void *name, size_t len)
 {
     Dfs__RecDentry *dentry;
     arena_reset (l->scratch);
-    int rc =
-        dentry_read (l->view, l->scratch, here (l)->dir, name, len, &dentry, l->err);
+    int rc = dentry_read (l->view, l->scratch, current_level (l)->dir, name, len,
+                          &dentry, l->err);
     return rc <= 0 ? rc : dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY;
 }
 
@@ -84,11 +84,12 @@ typedef struct key {
     size_t len;
 } key_name_t;
 
-static int take_key (lister_t *l, const void *name, size_t len, key_name_t *out)
+static int make_sort_key (lister_t *l, const void *name, size_t len, key_name_t *out)
 {
     if (len > NAME_MAX_LEN)
         return broken (l->view, l->err, DFS_EDAMAGED,
-                       "the name in a directory entry is too long", here (l)->dir);
+                       "the name in a directory entry is too long",
+                       current_level (l)->dir);
     memcpy (out->text, name, len);
     out->len = len;
     int rc = is_directory (l, out->text, len);
@@ -99,10 +100,10 @@ static int take_key (lister_t *l, const void *name, size_t len, key_name_t *out)
 
 /* The lowest key among NAMES that begin with the one at K, which is behind all that was
  * listed: "a-b" before the directory "a". */
-static int lowest (lister_t *l, MDB_val *k, MDB_val *v, key_name_t *out)
+static int lowest_key (lister_t *l, MDB_val *k, MDB_val *v, key_name_t *out)
 {
     for (;;) {
-        int rc = take_key (l, (const char *)k->mv_data + 8, k->mv_size - 8, out);
+        int rc = make_sort_key (l, (const char *)k->mv_data + 8, k->mv_size - 8, out);
         if (rc <= 0)
             return rc;
         size_t len = out->len - 1;
@@ -116,13 +117,14 @@ static int lowest (lister_t *l, MDB_val *k, MDB_val *v, key_name_t *out)
 
 /* The longest directory whose name AFTER begins with, and whose key is behind it: it
  * was passed by when names of its beginning came first. 1, 0, negative. */
-static int passed_by (lister_t *l, const char *after, size_t len, key_name_t *out)
+static int find_skipped_dir (lister_t *l, const char *after, size_t len,
+                             key_name_t *out)
 {
-    size_t least = prefix_len (l) ? prefix_len (l) : 1;
-    for (size_t i = len; i >= least && i > 0; i--) {
+    size_t min_len = prefix_len (l) ? prefix_len (l) : 1;
+    for (size_t i = len; i >= min_len && i > 0; i--) {
         if (i < len ? (uint8_t)after[i] >= '/' : after[i - 1] == '/')
             continue;
-        int rc = take_key (l, after, i, out);
+        int rc = make_sort_key (l, after, i, out);
         if (rc != 0)
             return rc;
     }
@@ -137,38 +139,39 @@ static bool is_before (const key_name_t *a, const key_name_t *b)
 }
 
 /* As seek, by keys. */
-static int seek_key (lister_t *l, const char *after, size_t len, bool with, MDB_val *k,
-                     MDB_val *v)
+static int seek_key (lister_t *l, const char *after, size_t len, bool inclusive,
+                     MDB_val *k, MDB_val *v)
 {
     key_name_t next, other;
-    int found = seek (l, after, len, with, k, v);
-    int rc = found > 0 ? lowest (l, k, v, &next) : found;
-    int passed = rc < 0 || with ? 0 : passed_by (l, after, len, &other);
-    if (rc < 0 || passed < 0)
-        return rc < 0 ? rc : passed;
-    if (!found && !passed)
+    int found = seek (l, after, len, inclusive, k, v);
+    int rc = found > 0 ? lowest_key (l, k, v, &next) : found;
+    int skipped = rc < 0 || inclusive ? 0 : find_skipped_dir (l, after, len, &other);
+    if (rc < 0 || skipped < 0)
+        return rc < 0 ? rc : skipped;
+    if (!found && !skipped)
         return 0;
-    if (!found || (passed && is_before (&other, &next)))
+    if (!found || (skipped && is_before (&other, &next)))
         next = other;
     size_t n = next.len - (next.text[next.len - 1] == '/');
     return seek (l, next.text, n, true, k, v);
 }
 
-static int behind (lister_t *l, const char *after, size_t len, MDB_val *k, MDB_val *v)
+static int seek_after (lister_t *l, const char *after, size_t len, MDB_val *k,
+                       MDB_val *v)
 {
     size_t prefix = prefix_len (l);
     size_t both = prefix < len ? prefix : len;
     int order = prefix ? memcmp (after, prefix_of (l), both) : 1;
-    bool with = len == 0 || order < 0 || (order == 0 && len < prefix);
-    if (with) { /* nothing before the first that is wanted */
+    bool inclusive = len == 0 || order < 0 || (order == 0 && len < prefix);
+    if (inclusive) { /* nothing before the first that is wanted */
         after = prefix_of (l);
         len = prefix;
     }
-    return l->asked->keys ? seek_key (l, after, len, with, k, v)
-                          : seek (l, after, len, with, k, v);
+    return l->asked->keys ? seek_key (l, after, len, inclusive, k, v)
+                          : seek (l, after, len, inclusive, k, v);
 }
 
-static void go_down (lister_t *l, uint64_t dir)
+static void push_level (lister_t *l, uint64_t dir)
 {
     if (!l->asked->keys)
         l->path[l->len++] = '/';
@@ -178,15 +181,15 @@ static void go_down (lister_t *l, uint64_t dir)
 
 int list_descend (lister_t *l, uint64_t dir, MDB_val *k, MDB_val *v)
 {
-    go_down (l, dir);
+    push_level (l, dir);
     int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
-    return rc < 0 ? rc : behind (l, "", 0, k, v);
+    return rc < 0 ? rc : seek_after (l, "", 0, k, v);
 }
 
 int list_next (lister_t *l, MDB_val *k, MDB_val *v)
 {
-    size_t prefix = here (l)->prefix;
-    return l->asked->keys ? behind (l, l->path + prefix, l->len - prefix, k, v)
+    size_t prefix = current_level (l)->prefix;
+    return l->asked->keys ? seek_after (l, l->path + prefix, l->len - prefix, k, v)
                           : next (l, k, v);
 }
 
@@ -194,10 +197,10 @@ int list_ascend (lister_t *l, MDB_val *k, MDB_val *v)
 {
     size_t slash = l->asked->keys ? 0 : 1; /* by keys it belongs to the name */
     while (l->depth > 1) {
-        size_t end = here (l)->prefix - slash;
+        size_t end = current_level (l)->prefix - slash;
         l->depth--;
-        size_t prefix = here (l)->prefix;
-        int rc = behind (l, l->path + prefix, end - prefix, k, v);
+        size_t prefix = current_level (l)->prefix;
+        int rc = seek_after (l, l->path + prefix, end - prefix, k, v);
         if (rc != 0)
             return rc;
     }
@@ -211,32 +214,33 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
     bool keys = l->asked->keys;
     const char *p = (const char *)l->asked->cursor.data;
     const char *end = p + (l->asked->has_cursor ? l->asked->cursor.len : 0);
-    int there = history_names_check_complete (l->view, l->scratch, here (l)->dir, l->err);
-    if (there < 0)
-        return there;
+    int complete = history_names_check_complete (l->view, l->scratch,
+                                                 current_level (l)->dir, l->err);
+    if (complete < 0)
+        return complete;
     while (p < end) {
         const char *slash = memchr (p, '/', (size_t)(end - p));
         size_t n = slash ? (size_t)(slash - p) : (size_t)(end - p);
         if (n == 0 || n > NAME_MAX_LEN || l->len + n > PATH_MAX_LEN)
             return fail (l->err, DFS_EINVAL, "invalid listing cursor");
-        size_t whole = n + (keys && slash);
+        size_t key_len = n + (keys && slash);
         if (!l->asked->recursive && p + n + (slash != NULL) < end)
             return fail (l->err, DFS_EINVAL, "invalid listing cursor");
         Dfs__RecDentry *dentry = NULL;
         bool down = l->asked->recursive && (!keys || slash) && l->depth < LIST_DEPTH &&
                     l->len + n + 1 <= PATH_MAX_LEN && n >= prefix_len (l) &&
                     memcmp (p, prefix_of (l), prefix_len (l)) == 0;
-        int rc = down ? dentry_read (l->view, l->scratch, here (l)->dir, p, n, &dentry,
-                                     l->err)
+        int rc = down ? dentry_read (l->view, l->scratch, current_level (l)->dir, p, n,
+                                     &dentry, l->err)
                       : 0;
         if (rc < 0)
             return rc;
         if (rc == 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
-            return behind (l, p, whole, k, v);
-        memcpy (l->path + l->len, p, whole);
-        l->len += whole;
-        go_down (l, dentry->inode);
+            return seek_after (l, p, key_len, k, v);
+        memcpy (l->path + l->len, p, key_len);
+        l->len += key_len;
+        push_level (l, dentry->inode);
         p += n + (slash != NULL);
     }
-    return behind (l, "", 0, k, v);
+    return seek_after (l, "", 0, k, v);
 }

@@ -27,9 +27,9 @@ typedef struct level {
 } level_t;
 
 typedef struct lister {
-    bool bounded;   /* who asks may not see everything: */
-    uint64_t *ways; /* directories that lead to something that they may read */
-    size_t n_ways;
+    bool restricted;        /* who asks may not see everything: */
+    uint64_t *visible_dirs; /* directories that lead to something that they may read */
+    size_t n_visible_dirs;
     const namespace_reader_t *reader;
     uint32_t asker;
     view_t *view;
@@ -46,8 +46,8 @@ typedef struct lister {
     char last[PATH_MAX_LEN + 1]; /* looked at last: the cursor */
     size_t last_len;
     Dfs__Listing *out;
-    size_t rows_room; /* bytes that its rows may take before they must move */
-    size_t told, limit; /* entries or rows */
+    size_t rows_capacity;   /* bytes that its rows may take before they must move */
+    size_t n_listed, limit; /* entries or rows */
     size_t bytes;
     size_t visited;
     uint64_t part; /* of the file looked at next: extents that need no look any more */
@@ -74,9 +74,9 @@ int list_ascend (lister_t *l, MDB_val *k, MDB_val *v);
  * with.
  * --- */
 
-/* From KEY of dentry on; !WITH: behind it. */
-int list_history_seek (lister_t *l, const void *key, size_t len, bool with, MDB_val *k,
-                    MDB_val *v);
+/* From KEY of dentry on; !INCLUSIVE: behind it. */
+int list_history_seek (lister_t *l, const void *key, size_t len, bool inclusive,
+                       MDB_val *k, MDB_val *v);
 /* Behind the one found last. */
 int list_history_next (lister_t *l, MDB_val *k, MDB_val *v);
 

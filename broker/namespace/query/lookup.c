@@ -43,8 +43,8 @@ static int check (namespace_t *self, view_t *view, const where_t *where, unsigne
     /* What entries do may not depend on what one broker keeps: only questions may. */
     view->ways = view->at ? NULL : self->ways;
     int rc = permissions_check (view, self->scratch, self->asker, where,
-                           how & STAT_FOLLOW ? WALK_FOLLOW : 0,
-                           how & STAT_OPEN ? USE_READ : USE_STAT, err);
+                                how & STAT_FOLLOW ? WALK_FOLLOW : 0,
+                                how & STAT_OPEN ? USE_READ : USE_STAT, err);
     view->ways = NULL;
     return rc;
 }
@@ -63,8 +63,9 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
         rc = permissions_describe (&self->view, self->scratch, self->asker, *attr, err);
     return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
                ? rc
-               : quota_list_user (&self->view, principal_owner (&self->catalog, self->asker),
-                            arena, *attr, err);
+               : quota_list_user (&self->view,
+                                  principal_owner (&self->catalog, self->asker), arena,
+                                  *attr, err);
 }
 
 /* Many questions in a row are about one moment: its time is looked for once. */
@@ -97,8 +98,9 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
         rc = check (self, &past, where, how, err);
     if (rc == 0)
         rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
-    return rc < 0 ? rc
-                  : permissions_describe (&past, self->scratch, self->asker, *attr, err);
+    return rc < 0
+               ? rc
+               : permissions_describe (&past, self->scratch, self->asker, *attr, err);
 }
 
 int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,

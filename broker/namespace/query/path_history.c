@@ -21,9 +21,9 @@ enum {
 };
 
 /* The versions of inode ID that began from LOW on and before HIGH are in the answer. */
-typedef struct told {
+typedef struct reported {
     uint64_t id, low, high;
-} told_t;
+} reported_t;
 
 typedef struct gather {
     view_t *view;
@@ -31,17 +31,17 @@ typedef struct gather {
     arena_t *arena;   /* of the answer */
     Dfs__HistoryReply *out;
     size_t cap;
-    told_t *told; /* a restored file leads to what its name leads to as well */
-    size_t n_told, cap_told;
+    reported_t *reported; /* a restored file leads to what its name leads to as well */
+    size_t n_reported, cap_reported;
     dfs_error_t *err;
-    bool bounded; /* ASKER may not read everything */
+    bool restricted; /* ASKER may not read everything */
     uint32_t asker;
 } history_gather_t;
 
 /* --- rows --- */
 
-static Dfs__HistoryRow *add (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index,
-                             uint32_t user)
+static Dfs__HistoryRow *add_row (history_gather_t *g, Dfs__HistoryWhat what,
+                                 uint64_t index, uint32_t user)
 {
     if (g->out->n_rows == g->cap)
         return NULL;
@@ -66,16 +66,16 @@ static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index
     ProtobufCBinaryData path = {0};
     int right = DFS__RIGHT__RIGHT_READ, rc = 0;
     arena_reset (g->scratch);
-    if (g->bounded)
+    if (g->restricted)
         rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
     if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* nor what is called so there */
         if (what == DFS__HISTORY_WHAT__HISTORY_MOVED_TO)
-            add (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
+            add_row (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
         return 0;
     }
     if (rc == 0)
         rc = dir_path_join (g->view, g->scratch, g->arena, dir, name, &path, g->err);
-    Dfs__HistoryRow *row = rc < 0 ? NULL : add (g, what, index, user);
+    Dfs__HistoryRow *row = rc < 0 ? NULL : add_row (g, what, index, user);
     if (row)
         set_field (row, path, path);
     return rc;
@@ -106,15 +106,15 @@ static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
                             : rec->version == index
                                 ? DFS__HISTORY_WHAT__HISTORY_WRITTEN
                                 : DFS__HISTORY_WHAT__HISTORY_CHANGED;
-    Dfs__HistoryRow *row = add (g, what, index, rec->by);
+    Dfs__HistoryRow *row = add_row (g, what, index, rec->by);
     if (row && rec->type == DFS__FILE_TYPE__FILE_REGULAR)
         set_field (row, size, rec->size);
 }
 
 /* The record of inode ID that ended last by *UNTIL, which goes before it. 1, 0,
  * negative. */
-static int older (history_gather_t *g, uint64_t id, uint64_t *until,
-                  Dfs__RecInode **out)
+static int read_older (history_gather_t *g, uint64_t id, uint64_t *until,
+                       Dfs__RecInode **out)
 {
     uint8_t key[KEY_MAX];
     const void *value;
@@ -132,35 +132,38 @@ static int older (history_gather_t *g, uint64_t id, uint64_t *until,
                           "an inode in the history is damaged", id);
 }
 
-static const told_t *find_told (const history_gather_t *g, uint64_t id, uint64_t since)
+static const reported_t *find_reported (const history_gather_t *g, uint64_t id,
+                                        uint64_t since)
 {
-    for (size_t i = 0; i < g->n_told; i++)
-        if (g->told[i].id == id && since >= g->told[i].low && since < g->told[i].high)
-            return &g->told[i];
+    for (size_t i = 0; i < g->n_reported; i++)
+        if (g->reported[i].id == id && since >= g->reported[i].low &&
+            since < g->reported[i].high)
+            return &g->reported[i];
     return NULL;
 }
 
-static int note_told (history_gather_t *g, const told_t *told)
+static int add_reported (history_gather_t *g, const reported_t *reported)
 {
-    if (g->n_told == g->cap_told) {
-        size_t cap = g->cap_told ? 2 * g->cap_told : 16;
-        told_t *more = reallocarray (g->told, cap, sizeof *more);
+    if (g->n_reported == g->cap_reported) {
+        size_t cap = g->cap_reported ? 2 * g->cap_reported : 16;
+        reported_t *more = reallocarray (g->reported, cap, sizeof *more);
         if (!more)
             return refuse (g->err, DFS_ENOMEM);
-        g->told = more;
-        g->cap_told = cap;
+        g->reported = more;
+        g->cap_reported = cap;
     }
-    g->told[g->n_told++] = *told;
+    g->reported[g->n_reported++] = *reported;
     return 0;
 }
 
 /* Versions of inode *ID that began from FROM on and before *TO (0: until now). When its
  * first one was restored, *ID is what it was then, and *TO the moment behind; else 0.
  */
-static int add_own (history_gather_t *g, uint64_t *id, uint64_t from, uint64_t *to)
+static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
+                               uint64_t *to)
 {
     size_t before = g->out->n_rows;
-    told_t own = {*id, UINT64_MAX, *to ? *to : UINT64_MAX};
+    reported_t own = {*id, UINT64_MAX, *to ? *to : UINT64_MAX};
     view_t now = *g->view;
     Dfs__RecInode *rec;
     uint64_t until = UINT64_MAX, origin = 0, at = 0;
@@ -168,21 +171,21 @@ static int add_own (history_gather_t *g, uint64_t *id, uint64_t from, uint64_t *
     arena_reset (g->scratch);
     int rc = inode_read (&now, g->scratch, *id, &rec, g->err);
     if (rc == 0)
-        rc = older (g, *id, &until, &rec);
+        rc = read_older (g, *id, &until, &rec);
     while (rc > 0 && rec->since >= from && g->out->n_rows < g->cap) {
-        const told_t *told = find_told (g, *id, rec->since);
-        if (!told && rec->since < own.high && is_event (g, *id, rec))
+        const reported_t *reported = find_reported (g, *id, rec->since);
+        if (!reported && rec->since < own.high && is_event (g, *id, rec))
             add_version (g, rec);
-        own.low = told ? told->low : rec->since;
-        origin = told ? 0 : rec->origin; /* that one was followed, too */
+        own.low = reported ? reported->low : rec->since;
+        origin = reported ? 0 : rec->origin; /* that one was followed, too */
         at = rec->origin_at;
-        until = told ? told->low : until;
+        until = reported ? reported->low : until;
         if (rec->since == from && rec->restored == from)
             from = 0; /* a restore brought the deleted inode back under this name */
-        rc = older (g, *id, &until, &rec);
+        rc = read_older (g, *id, &until, &rec);
     }
     if (rc >= 0 && own.low < own.high)
-        rc = note_told (g, &own) < 0 ? g->err->code : rc;
+        rc = add_reported (g, &own) < 0 ? g->err->code : rc;
     if (rc < 0)
         return rc;
     if (rc > 0) /* there are older ones, of another time */
@@ -199,7 +202,7 @@ static int add_versions (history_gather_t *g, uint64_t id, uint64_t from, uint64
 {
     int rc = 0;
     while (rc == 0 && id && g->out->n_rows < g->cap) {
-        rc = add_own (g, &id, from, &to);
+        rc = add_inode_versions (g, &id, from, &to);
         from = 0;
     }
     return rc;
@@ -218,15 +221,16 @@ static int add_end (history_gather_t *g, const last_name_t *last)
     if (d->has_to_name)
         return add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_TO, last->end,
                           d->until_by, d->to_dir, &d->to_name);
-    add (g,
-         d->replaced ? DFS__HISTORY_WHAT__HISTORY_REPLACED
-                     : DFS__HISTORY_WHAT__HISTORY_REMOVED,
-         last->end, d->until_by);
+    add_row (g,
+             d->replaced ? DFS__HISTORY_WHAT__HISTORY_REPLACED
+                         : DFS__HISTORY_WHAT__HISTORY_REMOVED,
+             last->end, d->until_by);
     return 0;
 }
 
 /* From the holder *LAST of a name back to where it was made, whatever it was called. */
-static int follow (history_gather_t *g, arena_t *names, last_name_t last, bool by_name)
+static int follow_renames (history_gather_t *g, arena_t *names, last_name_t last,
+                           bool by_name)
 {
     for (;;) {
         const Dfs__RecDentry *d = last.dentry;
@@ -239,7 +243,7 @@ static int follow (history_gather_t *g, arena_t *names, last_name_t last, bool b
             return rc;
         uint64_t since = d->since;
         rc = last_name_in_dir (g->view, names, since, d->from_dir, d->from_name.data,
-                           d->from_name.len, &last, g->err);
+                               d->from_name.len, &last, g->err);
         if (rc <= 0 || last.end != since)
             return rc < 0 ? rc : 0;
     }
@@ -256,15 +260,15 @@ static int compare (const void *a, const void *b)
 static int gather (history_gather_t *g, arena_t *names, const Dfs__History *asked)
 {
     last_name_t last;
-    int rc =
-        last_name_of_path (g->view, names, WHERE (asked), 0, !g->bounded, &last, g->err);
+    int rc = last_name_of_path (g->view, names, WHERE (asked), 0, !g->restricted, &last,
+                                g->err);
     if (rc < 0)
         return rc;
     for (;;) {
         uint64_t since = last.dentry->since;
         rc = add_end (g, &last);
         if (rc == 0)
-            rc = follow (g, names, last, asked->name);
+            rc = follow_renames (g, names, last, asked->name);
         if (rc < 0 || g->out->n_rows == g->cap)
             return rc;
         /* who had the name before */
@@ -274,10 +278,10 @@ static int gather (history_gather_t *g, arena_t *names, const Dfs__History *aske
         rc = past_last (g->view, T_PAST_DENTRY, key,
                         key_dentry (key, last.dir, last.name, last.name_len), since,
                         &value, &len, &last.end, g->err);
-        if (rc == 0 && !g->bounded &&
+        if (rc == 0 && !g->restricted &&
             since > 1) { /* in another directory of that name */
-            rc = last_name_of_path (g->view, names, WHERE (asked), since - 1, true, &last,
-                               g->err);
+            rc = last_name_of_path (g->view, names, WHERE (asked), since - 1, true,
+                                    &last, g->err);
             if (rc == 0)
                 continue;
         }
@@ -308,12 +312,13 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
     g.out = *out = arena_alloc (arena, sizeof **out);
     Dfs__History own = *asked;
     /* Other names of the file may be where who asks sees nothing. */
-    if (!permissions_everywhere (&snapshot.view, reader_scratch (self), reader_asker (self),
-                       DFS__RIGHT__RIGHT_READ)) {
-        own.has_name = own.name = g.bounded = true;
+    if (!permissions_everywhere (&snapshot.view, reader_scratch (self),
+                                 reader_asker (self), DFS__RIGHT__RIGHT_READ)) {
+        own.has_name = own.name = g.restricted = true;
         g.asker = reader_asker (self);
-        rc = permissions_check (&snapshot.view, reader_scratch (self), reader_asker (self),
-                           WHERE (asked), 0, USE_HISTORY, err);
+        rc =
+            permissions_check (&snapshot.view, reader_scratch (self),
+                               reader_asker (self), WHERE (asked), 0, USE_HISTORY, err);
     }
     if (g.out)
         dfs__history_reply__init (g.out);
@@ -326,7 +331,7 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
         g.out->has_more = g.out->more = g.out->n_rows == g.cap;
     }
     arena_destroy (&g.scratch);
-    free (g.told);
+    free (g.reported);
     reader_give (self, &snapshot, false);
     return rc < 0 ? rc : 0;
 }

@@ -14,7 +14,7 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-enum { QUOTAS_TOLD = 64, QUOTAS_LOOKED = 4096 };
+enum { QUOTAS_LISTED = 64, QUOTAS_SCANNED = 4096 };
 
 /* Files, directories and others. */
 static uint64_t entries (const uint64_t n[])
@@ -22,26 +22,26 @@ static uint64_t entries (const uint64_t n[])
     return n[D_FILES] + n[D_DIRECTORIES] + n[D_OTHERS];
 }
 
-bool quota_exceeds (uint64_t limit, uint64_t has, uint64_t by)
+bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by)
 {
-    return limit && (int64_t)by > 0 && (has > limit || by > limit - has);
+    return limit && (int64_t)by > 0 && (used > limit || by > limit - used);
 }
 
-uint64_t quota_left (uint64_t limit, uint64_t has)
+uint64_t quota_left (uint64_t limit, uint64_t used)
 {
-    return limit > has ? limit - has : 0;
+    return limit > used ? limit - used : 0;
 }
 
 static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *err)
 {
     char quota[32], free[32], more[32];
-    uint64_t limit = row->n[D_QUOTA_BYTES], has = row->n[D_BYTES];
+    uint64_t limit = row->n[D_QUOTA_BYTES], used = row->n[D_BYTES];
 
-    if (quota_exceeds (limit, has, by->n[D_BYTES]))
+    if (quota_exceeds (limit, used, by->n[D_BYTES]))
         return fail (err, DFS_EQUOTA,
                      "the quota of %s above it has %s left, and this needs %s",
                      units_format_size (quota, sizeof quota, limit),
-                     units_format_size (free, sizeof free, quota_left (limit, has)),
+                     units_format_size (free, sizeof free, quota_left (limit, used)),
                      units_format_size (more, sizeof more, by->n[D_BYTES]));
     limit = row->n[D_QUOTA_FILES];
     return fail (err, DFS_EQUOTA,
@@ -132,10 +132,10 @@ int quota_subtract_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_
     return rc < 0 ? rc : 0;
 }
 
-int quota_check_new_for (op_t *op, const place_t *at, const sums_t *its, uint32_t owner,
-                     dfs_error_t *err)
+int quota_check_new_for (op_t *op, const place_t *at, const sums_t *growth,
+                         uint32_t owner, dfs_error_t *err)
 {
-    sums_t by = *its;
+    sums_t by = *growth;
 
     if (!op->ns->counters[C_QUOTAS])
         return 0;
@@ -144,13 +144,14 @@ int quota_check_new_for (op_t *op, const place_t *at, const sums_t *its, uint32_
     int rc = quota_subtract_replaced (op, at, &by, err);
     if (rc == 0)
         rc = quota_check (op, at->parent, 0, &by, err);
-    return rc < 0 ? rc : quota_check_user (op, owner, its, err);
+    return rc < 0 ? rc : quota_check_user (op, owner, growth, err);
 }
 
-int quota_check_new (op_t *op, const place_t *at, const sums_t *its, dfs_error_t *err)
+int quota_check_new (op_t *op, const place_t *at, const sums_t *growth,
+                     dfs_error_t *err)
 {
-    return quota_check_new_for (op, at, its, principal_owner (&op->ns->catalog, op->user),
-                            err);
+    return quota_check_new_for (op, at, growth,
+                                principal_owner (&op->ns->catalog, op->user), err);
 }
 
 int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
@@ -162,17 +163,18 @@ int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
     return rc < 0 ? rc : quota_check_user (op, usage_owner (rec), &by, err);
 }
 
-int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
+int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
 {
     place_t at;
     dirstat_t row;
     Dfs__RecInode *rec;
 
-    if (ask->bytes > INT64_MAX || ask->files > INT64_MAX)
+    if (request->bytes > INT64_MAX || request->files > INT64_MAX)
         return fail (err, DFS_EINVAL, "a quota is at most 8 EiB");
-    if (ask->who)
-        return usage_set_quota (op, ask, err);
-    int rc = walk_existing (op->view, op->scratch, WHERE (ask), WALK_FOLLOW, &at, err);
+    if (request->who)
+        return usage_set_quota (op, request, err);
+    int rc =
+        walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at, err);
     if (rc < 0)
         return rc;
     if (at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
@@ -185,10 +187,10 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
         rc = dirstat_read_with_parent (op->view, op->scratch, at.inode, &row, err);
     if (rc < 0)
         return rc;
-    if (ask->has_bytes)
-        row.n[D_QUOTA_BYTES] = ask->bytes;
-    if (ask->has_files)
-        row.n[D_QUOTA_FILES] = ask->files;
+    if (request->has_bytes)
+        row.n[D_QUOTA_BYTES] = request->bytes;
+    if (request->has_files)
+        row.n[D_QUOTA_FILES] = request->files;
     set_field (op->result, version, op->index);
     set_field (op->result, inode, at.inode);
     inode_touch (op, at.inode);
@@ -197,7 +199,7 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
 
 /* --- telling of them --- */
 
-static void tell (const dirstat_t *row, Dfs__Below *out)
+static void describe_usage (const dirstat_t *row, Dfs__Below *out)
 {
     dfs__below__init (out);
     set_field (out, bytes, row->n[D_BYTES]);
@@ -212,7 +214,7 @@ static void tell (const dirstat_t *row, Dfs__Below *out)
 }
 
 int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
-                 dfs_error_t *err)
+                     dfs_error_t *err)
 {
     dirstat_t row;
     int rc = dirstat_read (view, dir, &row, err);
@@ -222,17 +224,17 @@ int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **ou
     *out = arena_alloc (arena, sizeof **out);
     if (!*out)
         return refuse (err, DFS_ENOMEM);
-    tell (&row, *out);
+    describe_usage (&row, *out);
     return 0;
 }
 
 int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
                 Dfs__Attr *out, dfs_error_t *err)
 {
-    out->quotas = arena_alloc (arena, QUOTAS_TOLD * sizeof *out->quotas);
+    out->quotas = arena_alloc (arena, QUOTAS_LISTED * sizeof *out->quotas);
     if (!out->quotas)
         return refuse (err, DFS_ENOMEM);
-    while (dir && out->n_quotas < QUOTAS_TOLD) {
+    while (dir && out->n_quotas < QUOTAS_LISTED) {
         dirstat_t row;
         int rc = dirstat_read_with_parent (view, scratch, dir, &row, err);
         if (rc < 0)
@@ -243,7 +245,7 @@ int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
             if (!quota || !below)
                 return refuse (err, DFS_ENOMEM);
             dfs__quota__init (quota);
-            tell (&row, below);
+            describe_usage (&row, below);
             quota->inode = dir;
             quota->below = below;
             out->quotas[out->n_quotas++] = quota;
@@ -254,12 +256,12 @@ int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
 }
 
 int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
-               dfs_error_t *err)
+                     dfs_error_t *err)
 {
     usage_t usage;
     int rc = usage_read (view, user, &usage, err);
 
-    if (rc < 0 || out->n_quotas == QUOTAS_TOLD ||
+    if (rc < 0 || out->n_quotas == QUOTAS_LISTED ||
         (!usage.quota_bytes && !usage.quota_files))
         return rc;
     Dfs__Quota *quota = arena_alloc (arena, sizeof *quota);
@@ -272,33 +274,34 @@ int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out
 
 /* --- those that are nearly used up --- */
 
-/* Percent of LIMIT that HAS is, from 90 on; else 0. */
-static unsigned nearly (uint64_t limit, uint64_t has)
+/* Percent of LIMIT that USED is, from 90 on; else 0. */
+static unsigned percent_if_nearly_full (uint64_t limit, uint64_t used)
 {
-    double part = limit ? (double)has / (double)limit : 0;
+    double part = limit ? (double)used / (double)limit : 0;
 
     return part < 0.9 ? 0 : part > 99 ? 9900 : (unsigned)(part * 100);
 }
 
 /* "/photos has used 93 % of its quota of 2.00 TiB"; false: it has not. */
-static bool describe (const char *name, uint64_t bytes, uint64_t quota_bytes,
-                      uint64_t files, uint64_t quota_files,
-                      char out[NAMESPACE_QUOTA_TEXT])
+static bool format_warning (const char *name, uint64_t bytes, uint64_t quota_bytes,
+                            uint64_t files, uint64_t quota_files,
+                            char out[NAMESPACE_QUOTA_TEXT])
 {
-    unsigned percent = nearly (quota_bytes, bytes), of_files = nearly (quota_files, files);
+    unsigned percent = percent_if_nearly_full (quota_bytes, bytes),
+             files_percent = percent_if_nearly_full (quota_files, files);
     char size[32];
 
     if (percent)
         snprintf (out, NAMESPACE_QUOTA_TEXT, "%.200s has used %u %% of its quota of %s",
                   name, percent, units_format_size (size, sizeof size, quota_bytes));
-    else if (of_files)
+    else if (files_percent)
         snprintf (out, NAMESPACE_QUOTA_TEXT,
-                  "%.200s has used %u %% of its quota of %llu files", name, of_files,
-                  (unsigned long long)quota_files);
-    return percent || of_files;
+                  "%.200s has used %u %% of its quota of %llu files", name,
+                  files_percent, (unsigned long long)quota_files);
+    return percent || files_percent;
 }
 
-static bool describe_directory (namespace_t *self, uint32_t asker, uint64_t dir,
+static bool format_dir_warning (namespace_t *self, uint32_t asker, uint64_t dir,
                                 char out[NAMESPACE_QUOTA_TEXT])
 {
     char shown[1100];
@@ -307,17 +310,17 @@ static bool describe_directory (namespace_t *self, uint32_t asker, uint64_t dir,
     int right;
 
     if (dirstat_read (&self->view, dir, &row, NULL) <= 0 ||
-        !(nearly (row.n[D_QUOTA_BYTES], row.n[D_BYTES]) ||
-          nearly (row.n[D_QUOTA_FILES], entries (row.n))))
+        !(percent_if_nearly_full (row.n[D_QUOTA_BYTES], row.n[D_BYTES]) ||
+          percent_if_nearly_full (row.n[D_QUOTA_FILES], entries (row.n))))
         return false;
     arena_reset (self->scratch);
     if (permissions_at (&self->view, self->scratch, asker, dir, &right, NULL) < 0 ||
         right < DFS__RIGHT__RIGHT_READ ||
         dir_path_get (self, self->leaf, dir, &path, NULL) < 0)
         return false;
-    return describe (path_escape (path.data, path.len, shown, sizeof shown),
-                     row.n[D_BYTES], row.n[D_QUOTA_BYTES], entries (row.n),
-                     row.n[D_QUOTA_FILES], out);
+    return format_warning (path_escape (path.data, path.len, shown, sizeof shown),
+                           row.n[D_BYTES], row.n[D_QUOTA_BYTES], entries (row.n),
+                           row.n[D_QUOTA_FILES], out);
 }
 
 size_t namespace_quotas_used (namespace_t *self, uint32_t asker,
@@ -330,21 +333,21 @@ size_t namespace_quotas_used (namespace_t *self, uint32_t asker,
 
     if (!self->counters[C_QUOTAS] || state_begin (self, NULL) < 0)
         return 0;
-    for (int i = 0; i < QUOTAS_LOOKED && n < max; i++) {
+    for (int i = 0; i < QUOTAS_SCANNED && n < max; i++) {
         if (table_seek (&self->view, T_QUOTA, key, len, &k, &v, NULL) <= 0)
             break;
         uint64_t dir = get64 (k.mv_data);
         len = key_id (key, dir + 1);
         arena_reset (self->leaf);
-        n += describe_directory (self, asker, dir, out[n]);
+        n += format_dir_warning (self, asker, dir, out[n]);
     }
     for (size_t i = 0; i < catalog->n_users && n < max; i++) {
         const Dfs__User *user = catalog->users[i];
         usage_t usage;
-        if ((user->id == asker || principal_is_admin (catalog, asker)) && !user->removed &&
-            usage_read (&self->view, user->id, &usage, NULL) == 0)
-            n += describe (user->name, usage.bytes, usage.quota_bytes, usage.files,
-                           usage.quota_files, out[n]);
+        if ((user->id == asker || principal_is_admin (catalog, asker)) &&
+            !user->removed && usage_read (&self->view, user->id, &usage, NULL) == 0)
+            n += format_warning (user->name, usage.bytes, usage.quota_bytes,
+                                 usage.files, usage.quota_files, out[n]);
     }
     return n;
 }

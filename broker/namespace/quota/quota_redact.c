@@ -6,11 +6,12 @@
 enum { READ = DFS__RIGHT__RIGHT_READ };
 
 int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
-                 dfs_error_t *err)
+                  dfs_error_t *err)
 {
     int right = 0, rc = 0;
 
-    if ((!attr->below && !attr->n_quotas) || permissions_everywhere (view, arena, user, READ))
+    if ((!attr->below && !attr->n_quotas) ||
+        permissions_everywhere (view, arena, user, READ))
         return 0;
     if (attr->below)
         rc = permissions_at (view, arena, user, attr->inode, &right, err);

@@ -58,27 +58,28 @@ int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
     }
 }
 
-int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err)
+int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
+                                dfs_error_t *err)
 {
     lineage_t old, new;
     int rc = read_lineage (op->view, dir, &old, err);
 
     if (rc == 0)
-        rc = read_lineage (op->view, heir, &new, err);
+        rc = read_lineage (op->view, successor, &new, err);
     if (rc < 0)
         return rc;
-    old.successor = heir;
+    old.successor = successor;
     new.predecessors++;
     rc = write_lineage (op, dir, old, err);
     if (rc == 0)
-        rc = write_lineage (op, heir, new, err);
+        rc = write_lineage (op, successor, new, err);
     if (rc == 0)
         rc = acl_delete (op, dir, err);
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
 /* Returns 1 if there is a current or a past record of inode ID. */
-static int is_known (view_t *view, uint64_t id, dfs_error_t *err)
+static int has_records (view_t *view, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_id (key, id), n;
@@ -103,7 +104,7 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
             return rc;
         if (!row.successor && (rc = acl_read (op, id, &acl, err)) <= 0)
             return rc;
-        if ((rc = is_known (op->view, id, err)) != 0)
+        if ((rc = has_records (op->view, id, err)) != 0)
             return rc < 0 ? rc : 0;
         if (!row.successor)
             return acl_delete (op, id, err);
@@ -121,7 +122,8 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
 
 /* --- permissions --- */
 
-int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,
+                             dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;

@@ -14,10 +14,12 @@
 /* Replaces *DIR by its last successor, if it has one. */
 int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err);
 /* Returns 1 if DIR, or its successor, is private. Else 0 or a negative code. */
-int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
+int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,
+                             dfs_error_t *err);
 
 /* DIR, whose dirstat row is ROW, is being deleted. */
-int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err);
+int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row,
+                         dfs_error_t *err);
 /* The deleted directory DIR exists again. */
 int dir_settings_revive (op_t *op, uint64_t dir, dfs_error_t *err);
 /* The new directory TO gets the settings of FROM, except that it is no mirror. */
@@ -25,8 +27,9 @@ int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
 /* TO gets content of the private directory FROM, so it becomes private too. If TO has
  * no permissions of its own, it gets those of FROM. */
 int dir_settings_make_private (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err);
-/* Makes HEIR the successor of the deleted directory DIR. */
-int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t heir, dfs_error_t *err);
+/* Makes SUCCESSOR the successor of the deleted directory DIR. */
+int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
+                                dfs_error_t *err);
 /* A history record of inode ID was pruned. Drops its settings if that was the last one.
  */
 int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err);

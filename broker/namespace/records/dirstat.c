@@ -73,8 +73,8 @@ int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err)
     return 1;
 }
 
-int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
-                   dfs_error_t *err)
+int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir,
+                              dirstat_t *out, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     int rc = dirstat_read (view, dir, out, err);
@@ -101,13 +101,13 @@ int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
 }
 
 /* How many quotas ROW is. */
-static uint64_t quotas (const dirstat_t *row)
+static uint64_t has_quota (const dirstat_t *row)
 {
     return row->n[D_QUOTA_BYTES] || row->n[D_QUOTA_FILES];
 }
 
-/* ROW instead of OLD, which was there if HAD. */
-static int replace (op_t *op, uint64_t dir, bool had, const dirstat_t *old,
+/* ROW instead of OLD, which was there if EXISTED. */
+static int replace (op_t *op, uint64_t dir, bool existed, const dirstat_t *old,
                     const dirstat_t *row, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX], value[8 * (size_t)D_COUNT], *p = value;
@@ -118,20 +118,20 @@ static int replace (op_t *op, uint64_t dir, bool had, const dirstat_t *old,
     unsigned records = op->records;
     int rc = 0;
 
-    if (quotas (row) != quotas (old)) {
-        op->ns->counters[C_QUOTAS] += quotas (row) - quotas (old);
-        rc = quotas (row) ? table_store (op, T_QUOTA, key, len, "", 1, PUT_NEW, err)
-                          : table_del (op, T_QUOTA, key, len, err);
+    if (has_quota (row) != has_quota (old)) {
+        op->ns->counters[C_QUOTAS] += has_quota (row) - has_quota (old);
+        rc = has_quota (row) ? table_store (op, T_QUOTA, key, len, "", 1, PUT_NEW, err)
+                             : table_del (op, T_QUOTA, key, len, err);
         if (rc < 0)
             return rc;
     }
-    if (is_zero (&sums) && !quotas (row) && !top)
-        rc = had ? table_del (op, T_DIRSTAT, key, len, err) : 0;
+    if (is_zero (&sums) && !has_quota (row) && !top)
+        rc = existed ? table_del (op, T_DIRSTAT, key, len, err) : 0;
     else {
         for (int i = 0; i < D_COUNT; i++)
             p = put64 (p, row->n[i]);
         rc = table_store (op, T_DIRSTAT, key, len, value, sizeof value,
-                          had ? PUT_ANY : PUT_NEW, err);
+                          existed ? PUT_ANY : PUT_NEW, err);
     }
     op->records = records; /* bounds are of what an entry asks for, at any depth */
     return rc;
@@ -151,7 +151,7 @@ static int change_one (op_t *op, uint64_t *dir, const sums_t *by, dfs_error_t *e
     dirstat_t old, row;
     Dfs__RecInode *rec;
     int rc = dirstat_read (op->view, *dir, &old, err);
-    bool had = rc > 0;
+    bool existed = rc > 0;
 
     row = old;
     if (rc == 0 && *dir != ROOT_INODE) {
@@ -163,7 +163,7 @@ static int change_one (op_t *op, uint64_t *dir, const sums_t *by, dfs_error_t *e
         return rc;
     for (int i = 0; i < D_SUMS; i++)
         row.n[i] += by->n[i];
-    rc = replace (op, *dir, had, &old, &row, err);
+    rc = replace (op, *dir, existed, &old, &row, err);
     *dir = row.n[D_PARENT];
     return rc;
 }
@@ -181,7 +181,7 @@ int dirstat_change (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
 
 int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_t *err)
 {
-    sums_t by, less = {{0}};
+    sums_t by, negated = {{0}};
     dirstat_t row;
 
     op->ns->view.ways_epoch++;
@@ -192,10 +192,10 @@ int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_
         return rc;
     by = below (&row);
     by.n[D_DIRECTORIES]++;
-    sums_subtract (&less, &by);
-    less.n[D_DIRECTORIES] += op->uncounted && from;
+    sums_subtract (&negated, &by);
+    negated.n[D_DIRECTORIES] += op->uncounted && from;
     row.n[D_PARENT] = to;
-    rc = dirstat_change (op, from, &less, err);
+    rc = dirstat_change (op, from, &negated, err);
     if (rc == 0)
         rc = dirstat_write (op, dir, &row, err);
     return rc < 0 ? rc : dirstat_change (op, to, &by, err);
@@ -204,7 +204,7 @@ int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_
 int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
 {
     static const dirstat_t nothing = {.n[D_PARENT] = ROOT_INODE};
-    const sums_t less = {.n[D_DIRECTORIES] = op->uncounted ? 0 : -1ULL};
+    const sums_t negated = {.n[D_DIRECTORIES] = op->uncounted ? 0 : -1ULL};
 
     if (namespace_level (op->ns) < 2)
         return 0;
@@ -214,5 +214,5 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
         rc = replace (op, dir, rc > 0, &old, &nothing, err);
     if (rc == 0)
         rc = dir_settings_retire (op, dir, &old, err);
-    return rc < 0 || op->detached ? rc : dirstat_change (op, parent, &less, err);
+    return rc < 0 || op->detached ? rc : dirstat_change (op, parent, &negated, err);
 }

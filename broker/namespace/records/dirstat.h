@@ -36,8 +36,8 @@ void sums_subtract (sums_t *from, const sums_t *by);
 /* The row of DIR: 1, 0 (there is none: zeros), negative. */
 int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err);
 /* As dirstat_read, and never without the parent. 0 or negative. */
-int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir, dirstat_t *out,
-                   dfs_error_t *err);
+int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir,
+                              dirstat_t *out, dfs_error_t *err);
 /* Returns 1 if the existing directory DIR is TOP or lies below it, else 0 or negative.
  */
 int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
@@ -60,6 +60,6 @@ int dirstat_backfill_start (op_t *op, dfs_error_t *err);
 int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 /* Name KEY, made by entry SINCE, is not counted yet. 1, 0, negative. */
 int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t since,
-                   dfs_error_t *err);
+                              dfs_error_t *err);
 
 #endif

@@ -11,12 +11,12 @@
 #include "broker/namespace/records/job.h"
 
 enum {
-    NAMES = 4096,     /* looked at by one entry */
-    NAME_RECORDS = 3, /* that counting one writes, but for rows of dirstat */
+    STEP_NAMES = 4096, /* looked at by one entry */
+    NAME_RECORDS = 3,  /* that counting one writes, but for rows of dirstat */
 };
 
 /* Trees that are being removed hang nowhere; at level 1 their records do not say so. */
-static int part_removed (op_t *op, dfs_error_t *err)
+static int detach_deleted_trees (op_t *op, dfs_error_t *err)
 {
     static const dirstat_t top;
     uint8_t key[KEY_MAX];
@@ -42,7 +42,7 @@ static int part_removed (op_t *op, dfs_error_t *err)
 int dirstat_backfill_start (op_t *op, dfs_error_t *err)
 {
     Dfs__RecJob job = DFS__REC_JOB__INIT;
-    int rc = part_removed (op, err);
+    int rc = detach_deleted_trees (op, err);
 
     if (rc < 0)
         return rc;
@@ -54,7 +54,7 @@ int dirstat_backfill_start (op_t *op, dfs_error_t *err)
 }
 
 int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t since,
-                   dfs_error_t *err)
+                              dfs_error_t *err)
 {
     uint8_t id[KEY_MAX];
     Dfs__RecJob *job;
@@ -71,32 +71,32 @@ int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t si
                                 counting);
     size_t n = len < job->after.len ? len : job->after.len;
     int order = n ? memcmp (key, job->after.data, n) : 0;
-    bool behind = order > 0 || (order == 0 && len > job->after.len);
-    return since <= job->index && behind;
+    bool ahead_of_job = order > 0 || (order == 0 && len > job->after.len);
+    return since <= job->index && ahead_of_job;
 }
 
 /* What names of the directory at hand add: told to those above it at once. */
-typedef struct gathered {
+typedef struct dir_batch {
     uint64_t dir;
     sums_t sums;
-} gathered_t;
+} dir_batch_t;
 
-static int hand_over (op_t *op, gathered_t *g, uint64_t dir, dfs_error_t *err)
+static int flush_batch (op_t *op, dir_batch_t *batch, uint64_t dir, dfs_error_t *err)
 {
-    int rc = dirstat_change (op, g->dir, &g->sums, err);
+    int rc = dirstat_change (op, batch->dir, &batch->sums, err);
 
-    *g = (gathered_t){.dir = dir};
+    *batch = (dir_batch_t){.dir = dir};
     return rc;
 }
 
-static int count_name (op_t *op, gathered_t *g, uint64_t dir,
+static int count_name (op_t *op, dir_batch_t *batch, uint64_t dir,
                        const Dfs__RecDentry *dentry, dfs_error_t *err)
 {
     static const sums_t one = {.n[D_DIRECTORIES] = 1};
     Dfs__RecInode *rec;
 
     if (dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
-        sums_add (&g->sums, &one);
+        sums_add (&batch->sums, &one);
         return 0;
     }
     uint64_t id = dentry->inode;
@@ -108,7 +108,7 @@ static int count_name (op_t *op, gathered_t *g, uint64_t dir,
     else {
         const sums_t sums = sums_of (rec);
         hardlinks_set_parent (op, rec, dir);
-        sums_add (&g->sums, &sums);
+        sums_add (&batch->sums, &sums);
     }
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
@@ -117,13 +117,13 @@ int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX] = {0};
     size_t len = job->after.len < KEY_MAX - 1 ? job->after.len : 0;
-    gathered_t g = {0};
+    dir_batch_t batch = {0};
     int rc = 1;
 
     if (len)
         memcpy (key, job->after.data, len);
     op->untold = true;
-    for (int i = 0; i < NAMES && op->records + NAME_RECORDS <= op->limit; i++) {
+    for (int i = 0; i < STEP_NAMES && op->records + NAME_RECORDS <= op->limit; i++) {
         MDB_val k, v;
         key[len] = 0; /* behind the last one */
         rc = table_seek (op->view, T_DENTRY, key, len + 1, &k, &v, err);
@@ -137,9 +137,9 @@ int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         len = k.mv_size;
         memcpy (key, k.mv_data, len);
         uint64_t dir = get64 (key);
-        rc = dir == g.dir ? 0 : hand_over (op, &g, dir, err);
+        rc = dir == batch.dir ? 0 : flush_batch (op, &batch, dir, err);
         if (rc == 0 && dentry->since <= job->index)
-            rc = count_name (op, &g, dir, dentry, err);
+            rc = count_name (op, &batch, dir, dentry, err);
         if (rc < 0)
             return rc;
         rc = 1;
@@ -147,7 +147,7 @@ int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     if (rc < 0)
         return rc;
     bool ended = rc == 0;
-    rc = hand_over (op, &g, 0, err);
+    rc = flush_batch (op, &batch, 0, err);
     job->after.data = arena_dup (op->scratch, key, len);
     job->after.len = len;
     job->has_after = 1;

@@ -8,31 +8,31 @@
 
 void hardlinks_set_parent (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
 {
-    bool says =
+    bool has_parent =
         rec->type == DFS__FILE_TYPE__FILE_DIRECTORY || namespace_level (op->ns) >= 2;
 
-    rec->has_parent = says && dir != 0;
-    rec->parent = says ? dir : 0;
+    rec->has_parent = has_parent && dir != 0;
+    rec->parent = has_parent ? dir : 0;
 }
 
 /* The file counts in DIR from now on. */
-static int count_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *err)
+static int account_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *err)
 {
-    const sums_t more = sums_of (rec);
-    sums_t less = {{0}};
+    const sums_t sums = sums_of (rec);
+    sums_t negated = {{0}};
     uint64_t old = rec->parent;
 
     if (old == dir)
         return 0;
     hardlinks_set_parent (op, rec, dir);
-    sums_subtract (&less, &more);
-    int rc = dirstat_change (op, old, &less, err);
-    return rc < 0 ? rc : dirstat_change (op, dir, &more, err);
+    sums_subtract (&negated, &sums);
+    int rc = dirstat_change (op, old, &negated, err);
+    return rc < 0 ? rc : dirstat_change (op, dir, &sums, err);
 }
 
 /* BY more names of file ID in DIR; *LEFT of them then. */
-static int change (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *left,
-                   dfs_error_t *err)
+static int adjust_count (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *left,
+                         dfs_error_t *err)
 {
     uint8_t key[KEY_MAX], value[8];
     size_t n = key_pair (key, id, dir), len;
@@ -52,7 +52,7 @@ static int change (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *left,
 }
 
 /* A directory in which file ID has a name, 0 when none is known. */
-static int any (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
+static int find_any_dir (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     MDB_val k, v;
@@ -65,7 +65,7 @@ static int any (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
 }
 
 int hardlinks_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
-               dfs_error_t *err)
+                   dfs_error_t *err)
 {
     uint64_t left;
     int rc = 0;
@@ -73,14 +73,14 @@ int hardlinks_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     if (namespace_level (op->ns) < 2)
         return 0;
     if (rec->nlink == 1 && rec->parent)
-        rc = change (op, id, rec->parent, 1, &left, err);
+        rc = adjust_count (op, id, rec->parent, 1, &left, err);
     if (rc == 0 && rec->nlink > 0)
-        rc = change (op, id, dir, 1, &left, err);
-    return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
+        rc = adjust_count (op, id, dir, 1, &left, err);
+    return rc < 0 || rec->parent ? rc : account_in (op, rec, dir, err);
 }
 
 int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
-                  dfs_error_t *err)
+                      dfs_error_t *err)
 {
     uint64_t left = 0, other = rec->parent;
     int rc = 0;
@@ -88,18 +88,18 @@ int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     if (namespace_level (op->ns) < 2)
         return 0;
     if (rec->nlink <= 1)
-        return count_in (op, rec, 0, err);
+        return account_in (op, rec, 0, err);
     if (!op->uncounted)
-        rc = change (op, id, dir, -1, &left, err);
+        rc = adjust_count (op, id, dir, -1, &left, err);
     if (rc == 0 && (rec->nlink == 2 || (dir == rec->parent && left == 0)))
-        rc = any (op, id, &other, err);
+        rc = find_any_dir (op, id, &other, err);
     if (rc == 0 && rec->nlink == 2 && other) /* one name is left, and REC says where */
-        rc = change (op, id, other, -1, &left, err);
-    return rc < 0 ? rc : count_in (op, rec, other, err);
+        rc = adjust_count (op, id, other, -1, &left, err);
+    return rc < 0 ? rc : account_in (op, rec, other, err);
 }
 
-int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, uint64_t to,
-                dfs_error_t *err)
+int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from,
+                    uint64_t to, dfs_error_t *err)
 {
     uint64_t left = 1;
     int rc = 0;
@@ -107,25 +107,26 @@ int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from, ui
     if (namespace_level (op->ns) < 2 || (from == to && !op->uncounted))
         return 0;
     if (rec->nlink == 1)
-        return count_in (op, rec, to, err);
-    rc = change (op, id, to, 1, &left, err);
+        return account_in (op, rec, to, err);
+    rc = adjust_count (op, id, to, 1, &left, err);
     if (rc == 0 && !op->uncounted)
-        rc = change (op, id, from, -1, &left, err);
-    bool goes = !rec->parent || (rec->parent == from && left == 0);
-    return rc < 0 || !goes ? rc : count_in (op, rec, to, err);
+        rc = adjust_count (op, id, from, -1, &left, err);
+    bool moves = !rec->parent || (rec->parent == from && left == 0);
+    return rc < 0 || !moves ? rc : account_in (op, rec, to, err);
 }
 
 int hardlinks_backfill (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
-                dfs_error_t *err)
+                        dfs_error_t *err)
 {
     uint64_t left;
-    int rc = rec->nlink > 1 ? change (op, id, dir, 1, &left, err) : 0;
+    int rc = rec->nlink > 1 ? adjust_count (op, id, dir, 1, &left, err) : 0;
 
-    return rc < 0 || rec->parent ? rc : count_in (op, rec, dir, err);
+    return rc < 0 || rec->parent ? rc : account_in (op, rec, dir, err);
 }
 
-int hardlinks_within (view_t *view, arena_t *arena, uint64_t id, const Dfs__RecInode *rec,
-                  uint64_t top, enum hardlinks_which which, dfs_error_t *err)
+int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
+                      const Dfs__RecInode *rec, uint64_t top,
+                      enum hardlinks_which which, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     uint64_t dir = 0;

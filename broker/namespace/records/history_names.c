@@ -14,8 +14,8 @@ enum { PAST_TAIL = 9 }; /* behind the name in a key of past_dentry: 0, ~index */
 
 /* 1 with the first record of TABLE from the place of NAMES on, and the length of its
  * (directory, name); 0, negative. */
-static int look (view_t *view, enum table table, const history_names_t *names, MDB_val *k,
-                 size_t *len, dfs_error_t *err)
+static int seek_name (view_t *view, enum table table, const history_names_t *names,
+                      MDB_val *k, size_t *len, dfs_error_t *err)
 {
     MDB_val v;
     size_t tail = table == T_PAST_DENTRY ? PAST_TAIL : 0;
@@ -36,14 +36,15 @@ static bool is_before (const MDB_val *a, size_t a_len, const MDB_val *b, size_t 
 }
 
 /* Behind all that the past has of the name. */
-static void go_behind (history_names_t *names)
+static void skip_name (history_names_t *names)
 {
     memset (names->key + names->len, 0, 1);
     memset (names->key + names->len + 1, 0xff, PAST_TAIL);
     names->len += 1 + PAST_TAIL;
 }
 
-void history_names_init (history_names_t *names, uint64_t dir, const void *after, size_t len)
+void history_names_init (history_names_t *names, uint64_t dir, const void *after,
+                         size_t len)
 {
     names->len = key_dentry (names->key, dir, after, len);
 }
@@ -52,9 +53,9 @@ int history_names_step (view_t *view, history_names_t *names, dfs_error_t *err)
 {
     MDB_val now, past;
     size_t now_len = 0, past_len = 0;
-    go_behind (names);
-    int a = look (view, T_DENTRY, names, &now, &now_len, err);
-    int b = a < 0 ? a : look (view, T_PAST_DENTRY, names, &past, &past_len, err);
+    skip_name (names);
+    int a = seek_name (view, T_DENTRY, names, &now, &now_len, err);
+    int b = a < 0 ? a : seek_name (view, T_PAST_DENTRY, names, &past, &past_len, err);
     if (b < 0 || (a == 0 && b == 0))
         return b;
     bool first = a > 0 && (b == 0 || !is_before (&past, past_len, &now, now_len));
@@ -63,9 +64,9 @@ int history_names_step (view_t *view, history_names_t *names, dfs_error_t *err)
     return 1;
 }
 
-int history_names_next (view_t *view, arena_t *arena, history_names_t *names, size_t *max,
-                     const void **value, size_t *len, Dfs__RecDentry **out,
-                     dfs_error_t *err)
+int history_names_next (view_t *view, arena_t *arena, history_names_t *names,
+                        size_t *max, const void **value, size_t *len,
+                        Dfs__RecDentry **out, dfs_error_t *err)
 {
     for (;;) {
         arena_reset (arena);

@@ -7,10 +7,10 @@
 #include "broker/namespace/records/last_name.h"
 #include "msgs/path.h"
 
-enum { HOLDERS_LOOKED = 1000 }; /* of names on the way to a path that is not there */
+enum { OLD_DIRS_MAX = 1000 }; /* of names on the way to a path that is not there */
 
 int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
-                  const void *name, size_t len, last_name_t *out, dfs_error_t *err)
+                      const void *name, size_t len, last_name_t *out, dfs_error_t *err)
 {
     view_t then = *view;
     uint8_t key[KEY_MAX];
@@ -40,7 +40,7 @@ typedef struct search {
     const view_t *view;
     arena_t *arena;
     const char *end; /* of the path */
-    unsigned left;   /* so many holders of names may still be looked through */
+    unsigned budget; /* so many holders of names may still be looked through */
     dfs_error_t *err;
 } path_search_t;
 
@@ -69,15 +69,15 @@ static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *
             out->end = own.end;
             out->ended = own.dentry;
         }
-        if (rc != 0 || s->left == 0 || own.dentry->since <= 1)
+        if (rc != 0 || s->budget == 0 || own.dentry->since <= 1)
             return rc;
-        s->left--;
+        s->budget--;
         at = own.dentry->since - 1;
     }
 }
 
-int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
-                  bool deep, last_name_t *out, dfs_error_t *err)
+int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
+                       uint64_t at, bool deep, last_name_t *out, dfs_error_t *err)
 {
     char *path = arena_alloc (arena, PATH_MAX_LEN + 1);
     if (!path)
@@ -86,7 +86,7 @@ int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
                         : path_normalise (where->path, where->len, path, err);
     if (n < 0)
         return n;
-    path_search_t search = {view, arena, path + n, deep ? HOLDERS_LOOKED : 0, err};
+    path_search_t search = {view, arena, path + n, deep ? OLD_DIRS_MAX : 0, err};
     if (n <= 1)
         return fail (err, DFS_EINVAL, "the root has no history");
     int rc =

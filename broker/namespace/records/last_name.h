@@ -18,12 +18,12 @@ typedef struct last {
 /* The name as it was at AT (0: now), or when it was there last before: 1, 0, negative.
  */
 int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
-                  const void *name, size_t len, last_name_t *out, dfs_error_t *err);
+                      const void *name, size_t len, last_name_t *out, dfs_error_t *err);
 /* What WHERE names, or named last by log index AT (0: now). A directory that was
  * replaced, by a restore for one, may have had it: with DEEP those that had its name
  * before are looked through as well, the last one first. Only for who may read
  * everything. DFS_ENOENT: nothing is known of it. */
-int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where, uint64_t at,
-                  bool deep, last_name_t *out, dfs_error_t *err);
+int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
+                       uint64_t at, bool deep, last_name_t *out, dfs_error_t *err);
 
 #endif

@@ -23,7 +23,7 @@ static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error
 }
 
 /* SESSION holds something of inode ID. */
-static int note (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
+static int add_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     int rc = exists (op, T_HELD, session, id, err);
@@ -45,7 +45,7 @@ int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *e
     set_field (rec, orphan, true);
     set_field (rec, orphan_owner, op->session);
     set_field (op->result, kept, id);
-    rc = note (op, op->session, id, err);
+    rc = add_hold (op, op->session, id, err);
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
 
@@ -65,7 +65,8 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
 }
 
 /* SESSION holds nothing of ID any more; with LOCKS it may still be an orphan. */
-static int drop (op_t *op, uint64_t session, uint64_t id, bool locks, dfs_error_t *err)
+static int release_inode (op_t *op, uint64_t session, uint64_t id, bool locks,
+                          dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     Dfs__RecInode *rec;
@@ -96,7 +97,7 @@ int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err)
     if (release->n_inodes > RELEASE_MAX)
         return fail (err, DFS_ETOOBIG, "too many inodes at once");
     for (size_t i = 0; rc == 0 && i < release->n_inodes; i++)
-        rc = drop (op, op->session, release->inodes[i], false, err);
+        rc = release_inode (op, op->session, release->inodes[i], false, err);
     return rc;
 }
 
@@ -112,7 +113,7 @@ int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t
         uint64_t id = get64 ((const uint8_t *)k.mv_data + 8);
         if (op->records + DROP_RECORDS > op->limit)
             return 1;
-        if ((rc = drop (op, session, id, locks, err)) < 0)
+        if ((rc = release_inode (op, session, id, locks, err)) < 0)
             return rc;
         key_pair (key, session, id + 1);
     }
@@ -125,7 +126,7 @@ static uint64_t end_of (const Dfs__Lock *lock)
     return lock->length ? lock->offset + lock->length : UINT64_MAX;
 }
 
-static bool meet (const Dfs__Lock *a, const Dfs__Lock *b)
+static bool overlaps (const Dfs__Lock *a, const Dfs__Lock *b)
 {
     return a->flock == b->flock && a->offset < end_of (b) && b->offset < end_of (a);
 }
@@ -140,8 +141,8 @@ static int read_locks (op_t *op, uint64_t id, uint64_t session, Dfs__RecLocks **
 
 /* A lock of another owner that does not go together with WANTED; 1 with OUT, 0,
  * negative. */
-static int in_the_way (op_t *op, uint64_t id, const Dfs__Lock *wanted, Dfs__Lock **out,
-                       dfs_error_t *err)
+static int find_conflict (op_t *op, uint64_t id, const Dfs__Lock *wanted,
+                          Dfs__Lock **out, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_pair (key, id, 0);
@@ -157,7 +158,7 @@ static int in_the_way (op_t *op, uint64_t id, const Dfs__Lock *wanted, Dfs__Lock
         for (size_t i = 0; i < rec->n_locks; i++) {
             Dfs__Lock *lock = *out = rec->locks[i];
             bool own = session == op->session && lock->owner == wanted->owner;
-            if (!own && meet (lock, wanted) &&
+            if (!own && overlaps (lock, wanted) &&
                 (lock->type == DFS__LOCK_TYPE__LOCK_WRITE ||
                  wanted->type == DFS__LOCK_TYPE__LOCK_WRITE))
                 return 1;
@@ -168,8 +169,8 @@ static int in_the_way (op_t *op, uint64_t id, const Dfs__Lock *wanted, Dfs__Lock
     }
 }
 
-static int add_part (op_t *op, const Dfs__Lock *lock, uint64_t from, uint64_t to,
-                     Dfs__RecLocks *out, dfs_error_t *err)
+static int add_range (op_t *op, const Dfs__Lock *lock, uint64_t from, uint64_t to,
+                      Dfs__RecLocks *out, dfs_error_t *err)
 {
     if (from >= to)
         return 0;
@@ -198,56 +199,57 @@ static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
         if (own && lock->type == set->type && start <= to && end >= from) {
             from = start < from ? start : from; /* one lock with it */
             to = end > to ? end : to;
-        } else if (!own || !meet (lock, set))
-            rc = add_part (op, lock, start, end, out, err);
+        } else if (!own || !overlaps (lock, set))
+            rc = add_range (op, lock, start, end, out, err);
         else {
-            rc = add_part (op, lock, start, from, out, err);
+            rc = add_range (op, lock, start, from, out, err);
             if (rc == 0)
-                rc = add_part (op, lock, to, end, out, err);
+                rc = add_range (op, lock, to, end, out, err);
         }
     }
     if (rc == 0 && set->type != DFS__LOCK_TYPE__LOCK_NONE)
-        rc = add_part (op, set, from, to, out, err);
+        rc = add_range (op, set, from, to, out, err);
     if (rc == 0 && out->n_locks > LOCKS_MAX)
         return fail (err, DFS_ETOOBIG, "too many locks on one file");
     return rc;
 }
 
-static int write_locks (op_t *op, uint64_t id, bool had, const Dfs__RecLocks *locks,
+static int write_locks (op_t *op, uint64_t id, bool existed, const Dfs__RecLocks *locks,
                         dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
-    if (!had && !locks->n_locks)
+    if (!existed && !locks->n_locks)
         return 0;
     inode_touch (op, id);
     if (!locks->n_locks)
-        return drop (op, op->session, id, true, err);
+        return release_inode (op, op->session, id, true, err);
     int rc = table_write (op, T_LOCK, key, key_pair (key, id, op->session),
                           &locks->base, PUT_ANY, err);
-    return rc < 0 ? rc : note (op, op->session, id, err);
+    return rc < 0 ? rc : add_hold (op, op->session, id, err);
 }
 
-int op_lock (op_t *op, const Dfs__OpLock *ask, dfs_error_t *err)
+int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)
 {
     Dfs__RecLocks none = DFS__REC_LOCKS__INIT, *old, locks = DFS__REC_LOCKS__INIT;
     Dfs__RecInode *rec;
     if (!op->session)
         return fail (err, DFS_EINVAL, "a lock belongs to a session");
-    int rc = inode_read (op->view, op->scratch, ask->inode, &rec, err);
+    int rc = inode_read (op->view, op->scratch, request->inode, &rec, err);
     if (rc == 0)
         return refuse (err, DFS_ESTALE);
     if (rc > 0)
-        rc = ask->lock->type == DFS__LOCK_TYPE__LOCK_NONE
+        rc = request->lock->type == DFS__LOCK_TYPE__LOCK_NONE
                  ? 0
-                 : in_the_way (op, ask->inode, ask->lock, &op->result->lock, err);
+                 : find_conflict (op, request->inode, request->lock, &op->result->lock,
+                                  err);
     if (rc > 0)
         return fail (err, DFS_EINUSE, "somebody else has locked it");
     op->result->lock = NULL;
-    if (rc < 0 || ask->test)
+    if (rc < 0 || request->test)
         return rc;
-    rc = read_locks (op, ask->inode, op->session, &old, err);
-    bool had = rc > 0;
+    rc = read_locks (op, request->inode, op->session, &old, err);
+    bool existed = rc > 0;
     if (rc >= 0)
-        rc = set_lock (op, had ? old : &none, ask->lock, &locks, err);
-    return rc < 0 ? rc : write_locks (op, ask->inode, had, &locks, err);
+        rc = set_lock (op, existed ? old : &none, request->lock, &locks, err);
+    return rc < 0 ? rc : write_locks (op, request->inode, existed, &locks, err);
 }

@@ -15,6 +15,6 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
 int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err);
 
 int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err);
-int op_lock (op_t *op, const Dfs__OpLock *ask, dfs_error_t *err);
+int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err);
 
 #endif

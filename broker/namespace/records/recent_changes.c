@@ -9,9 +9,9 @@
 #include "common/memory.h"
 #include "msgs/transport/envelope.h"
 
-#define ROWS      16384
-#define NAMES_FEW 512 /* fewer are told in any case */
-#define ROW_BYTES 32  /* packed, without its name */
+#define ROWS          16384
+#define ALWAYS_LISTED 512 /* fewer are told in any case */
+#define ROW_BYTES     32  /* packed, without its name */
 
 typedef struct row {
     uint64_t index, dir, inode;
@@ -52,7 +52,7 @@ void recent_changes_destroy (recent_changes_t **self_p)
 }
 
 /* ROW makes room for the next one. */
-static void forget (recent_changes_t *self, row_t *row)
+static void evict (recent_changes_t *self, row_t *row)
 {
     if (!row->name)
         return;
@@ -62,7 +62,8 @@ static void forget (recent_changes_t *self, row_t *row)
     free (row->name);
 }
 
-void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode)
+void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
+                         uint64_t inode)
 {
     recent_changes_t *self = op->ns->changed;
 
@@ -70,7 +71,7 @@ void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, u
         return;
     const uint64_t number = ++self->count;
     row_t *row = &self->rows[number % ROWS], *before;
-    forget (self, row);
+    evict (self, row);
     before = map_get (self->last, dir);
     *row =
         (row_t){.index = op->ns->applied + 1, .dir = dir, .inode = inode, .len = len};
@@ -82,26 +83,26 @@ void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, u
 }
 
 /* The last row of DIR, or NULL; then the one before ROW. */
-static const row_t *first_of (const recent_changes_t *self, uint64_t dir)
+static const row_t *newest_row (const recent_changes_t *self, uint64_t dir)
 {
     return map_get (self->last, dir);
 }
 
 static const row_t *before (const recent_changes_t *self, const row_t *row)
 {
-    bool there = row->before && row->before + ROWS > self->count;
+    bool present = row->before && row->before + ROWS > self->count;
 
-    return there ? &self->rows[row->before % ROWS] : NULL;
+    return present ? &self->rows[row->before % ROWS] : NULL;
 }
 
 /* Ends when they do not fit into ROOM. */
-static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t after, size_t room,
-                           size_t *bytes)
+static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t after,
+                           size_t room, size_t *bytes)
 {
     size_t n = 0;
 
     *bytes = 0;
-    for (const row_t *row = first_of (self, dir);
+    for (const row_t *row = newest_row (self, dir);
          row && row->index > after && *bytes <= room; row = before (self, row)) {
         *bytes += row->len + ROW_BYTES;
         n++;
@@ -109,13 +110,13 @@ static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t 
     return n;
 }
 
-/* N names are so many of those in DIR that a listing of all takes no longer than to look at
- * each. */
-static bool is_most (view_t *view, uint64_t dir, size_t n)
+/* N names are so many of those in DIR that a listing of all takes no longer than to
+ * look at each. */
+static bool listing_is_cheaper (view_t *view, uint64_t dir, size_t n)
 {
     dirstat_t below;
 
-    if (n <= NAMES_FEW)
+    if (n <= ALWAYS_LISTED)
         return false;
     return !view->counted || dirstat_read (view, dir, &below, NULL) <= 0 ||
            below.n[D_FILES] + below.n[D_DIRECTORIES] + below.n[D_OTHERS] < 2 * n;
@@ -130,11 +131,11 @@ void recent_changes_list (namespace_t *self, uint64_t dir, uint64_t after, size_
     if (after < changed->from)
         return;
     size_t n = count_after (changed, dir, after, *room, &bytes);
-    if (bytes > *room || is_most (&self->view, dir, n))
+    if (bytes > *room || listing_is_cheaper (&self->view, dir, n))
         return;
     *room -= bytes;
     out->changed = arena_need (arena, (n + 1) * sizeof *out->changed);
-    for (const row_t *row = first_of (changed, dir); out->n_changed < n;
+    for (const row_t *row = newest_row (changed, dir); out->n_changed < n;
          row = before (changed, row)) {
         Dfs__ChangedName *name = message_new (arena, changed_name);
         name->name.data = arena_dup (arena, row->name, row->len);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which names entries have changed lately: who keeps a copy of a directory need not list
- * all of it. In memory alone, and no part of the state. Owned by who applies entries. */
+/* Which names entries have changed lately: who keeps a copy of a directory need not
+ * list all of it. In memory alone, and no part of the state. Owned by who applies
+ * entries. */
 #ifndef BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
 #define BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
 
@@ -12,9 +13,11 @@ typedef struct changed recent_changes_t;
 recent_changes_t *recent_changes_new (uint64_t index);
 void recent_changes_destroy (recent_changes_t **self_p);
 
-/* NAME in directory DIR leads to INODE from now on, or no longer, or to a file that OP changes.
+/* NAME in directory DIR leads to INODE from now on, or no longer, or to a file that OP
+ * changes.
  */
-void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len, uint64_t inode);
+void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
+                         uint64_t inode);
 
 /* Adds to OUT the names in DIR that changed after log index AFTER, and subtracts their
  * size from *ROOM. Adds nothing if some changes are no longer known, if the names

@@ -35,7 +35,7 @@ int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err)
     return 0;
 }
 
-static bool limits (const usage_t *usage)
+static bool has_quota (const usage_t *usage)
 {
     return usage->quota_bytes || usage->quota_files;
 }
@@ -48,14 +48,14 @@ static int write_row (op_t *op, uint32_t user, const usage_t *usage, dfs_error_t
     put32 (key, user);
     p = put64 (put64 (p, usage->bytes), usage->files);
     put64 (put64 (p, usage->quota_bytes), usage->quota_files);
-    int rc = table_store (op, T_USAGE, key, sizeof key, value, sizeof value, PUT_ANY,
-                          err);
+    int rc =
+        table_store (op, T_USAGE, key, sizeof key, value, sizeof value, PUT_ANY, err);
     op->records = records; /* nobody asked for it */
     return rc;
 }
 
-static int add (op_t *op, uint32_t user, uint64_t bytes, uint64_t files,
-                dfs_error_t *err)
+static int adjust (op_t *op, uint32_t user, uint64_t bytes, uint64_t files,
+                   dfs_error_t *err)
 {
     usage_t usage;
 
@@ -73,32 +73,32 @@ int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
     uint32_t from = old ? usage_owner (old) : 0, to = new ? usage_owner (new) : 0;
 
     if (from && from == to)
-        return add (op, to, new->size - old->size, 0, err);
-    int rc = from ? add (op, from, 0 - old->size, -1ULL, err) : 0;
-    return rc < 0 || !to ? rc : add (op, to, new->size, 1, err);
+        return adjust (op, to, new->size - old->size, 0, err);
+    int rc = from ? adjust (op, from, 0 - old->size, -1ULL, err) : 0;
+    return rc < 0 || !to ? rc : adjust (op, to, new->size, 1, err);
 }
 
-int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err)
+int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
 {
-    const Dfs__User *user = principal_find (&op->ns->catalog, ask->who);
+    const Dfs__User *user = principal_find (&op->ns->catalog, request->who);
     usage_t usage;
 
     if (!user || user->group || user->owner)
-        return fail (err, DFS_ENOENT, "no user '%.63s'", ask->who);
+        return fail (err, DFS_ENOENT, "no user '%.63s'", request->who);
     int rc = usage_read (op->view, user->id, &usage, err);
     if (rc < 0)
         return rc;
-    bool had = limits (&usage);
-    if (ask->has_bytes)
-        usage.quota_bytes = ask->bytes;
-    if (ask->has_files)
-        usage.quota_files = ask->files;
-    op->ns->counters[C_QUOTAS] += (uint64_t)limits (&usage) - (uint64_t)had;
+    bool had_quota = has_quota (&usage);
+    if (request->has_bytes)
+        usage.quota_bytes = request->bytes;
+    if (request->has_files)
+        usage.quota_files = request->files;
+    op->ns->counters[C_QUOTAS] += (uint64_t)has_quota (&usage) - (uint64_t)had_quota;
     return write_row (op, user->id, &usage, err);
 }
 
 int usage_describe (const usage_t *usage, arena_t *arena, Dfs__Below **out,
-                dfs_error_t *err)
+                    dfs_error_t *err)
 {
     Dfs__Below *below = *out = arena_alloc (arena, sizeof *below);
 

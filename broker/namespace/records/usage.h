@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How much belongs to each user, and how much may. Files count, symlinks and directories
- * do not, nor what was made before level 2. */
+/* How much belongs to each user, and how much may. Files count, symlinks and
+ * directories do not, nor what was made before level 2. */
 #ifndef BROKER_NAMESPACE_RECORDS_USAGE_H
 #define BROKER_NAMESPACE_RECORDS_USAGE_H
 
@@ -18,10 +18,10 @@ int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err);
 /* NEW stands in place of OLD; NULL: nothing does. */
 int usage_change (op_t *op, const Dfs__RecInode *old, const Dfs__RecInode *new,
                   dfs_error_t *err);
-/* The limits that ASK has for ask->who. */
-int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *ask, dfs_error_t *err);
+/* The limits that REQUEST has for request->who. */
+int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err);
 /* As clients are told; from ARENA. */
 int usage_describe (const usage_t *usage, arena_t *arena, Dfs__Below **out,
-                dfs_error_t *err);
+                    dfs_error_t *err);
 
 #endif

@@ -14,46 +14,47 @@ static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
     return order ? order : (a->len > b->len) - (a->len < b->len);
 }
 
-/* Where NAME is in REC, or would be; *THERE says which. */
+/* Where NAME is in REC, or would be; *EXISTS says which. */
 static size_t find (const Dfs__RecInode *rec, const ProtobufCBinaryData *name,
-                    bool *there)
+                    bool *exists)
 {
     size_t i = 0;
     int order = 1;
     while (i < rec->n_xattrs && (order = compare (&rec->xattrs[i]->name, name)) < 0)
         i++;
-    *there = i < rec->n_xattrs && order == 0;
+    *exists = i < rec->n_xattrs && order == 0;
     return i;
 }
 
-static int change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec, dfs_error_t *err)
+static int apply_change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec,
+                         dfs_error_t *err)
 {
-    bool there;
+    bool exists;
     if (to->name.len == 0 || to->name.len > NAME_MAX_LEN ||
         memchr (to->name.data, 0, to->name.len))
         return fail (err, DFS_EINVAL, "bad name of an attribute");
-    size_t at = find (rec, &to->name, &there), behind = rec->n_xattrs - at - there;
-    if (there && to->if_absent)
+    size_t at = find (rec, &to->name, &exists), n_after = rec->n_xattrs - at - exists;
+    if (exists && to->if_absent)
         return fail (err, DFS_EEXIST, "attribute is there");
-    if (!there && to->if_present)
+    if (!exists && to->if_present)
         return fail (err, DFS_ENOENT, "no such attribute");
     if (!to->has_value) {
-        memmove (rec->xattrs + at, rec->xattrs + at + there,
-                 behind * sizeof *rec->xattrs);
-        rec->n_xattrs -= there;
+        memmove (rec->xattrs + at, rec->xattrs + at + exists,
+                 n_after * sizeof *rec->xattrs);
+        rec->n_xattrs -= exists;
         return 0;
     }
-    Dfs__RecXattr *now = arena_alloc (op->scratch, sizeof *now);
-    if (!now)
+    Dfs__RecXattr *xattr = arena_alloc (op->scratch, sizeof *xattr);
+    if (!xattr)
         return refuse (err, DFS_ENOMEM);
-    dfs__rec_xattr__init (now);
-    now->name = to->name;
-    now->value = to->value;
-    if (!there) {
-        memmove (rec->xattrs + at + 1, rec->xattrs + at, behind * sizeof *rec->xattrs);
+    dfs__rec_xattr__init (xattr);
+    xattr->name = to->name;
+    xattr->value = to->value;
+    if (!exists) {
+        memmove (rec->xattrs + at + 1, rec->xattrs + at, n_after * sizeof *rec->xattrs);
         rec->n_xattrs++;
     }
-    rec->xattrs[at] = now;
+    rec->xattrs[at] = xattr;
     return 0;
 }
 
@@ -66,7 +67,7 @@ static size_t bytes_of (const Dfs__RecInode *rec)
 }
 
 /* A list of its own in REC, with room for N more. */
-static int own_list (op_t *op, Dfs__RecInode *rec, size_t n, dfs_error_t *err)
+static int copy_list (op_t *op, Dfs__RecInode *rec, size_t n, dfs_error_t *err)
 {
     size_t size = (rec->n_xattrs + n) * sizeof *rec->xattrs;
     Dfs__RecXattr **list = arena_alloc (op->scratch, size + 1);
@@ -83,9 +84,9 @@ int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode
 {
     if (n == 0)
         return 0;
-    int rc = own_list (op, rec, n, err);
+    int rc = copy_list (op, rec, n, err);
     for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = change (op, changes[i], rec, err);
+        rc = apply_change (op, changes[i], rec, err);
     if (rc == 0 && bytes_of (rec) > XATTRS_MAX)
         rc = fail (err, DFS_ETOOBIG, "attributes of more than %d bytes", XATTRS_MAX);
     return rc;
@@ -95,7 +96,7 @@ int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
 {
     if (rec->n_xattrs == 0)
         return 0;
-    int rc = own_list (op, rec, 0, err);
+    int rc = copy_list (op, rec, 0, err);
     size_t n = 0;
     for (size_t i = 0; rc == 0 && i < rec->n_xattrs; i++) {
         const ProtobufCBinaryData *name = &rec->xattrs[i]->name;
@@ -114,13 +115,13 @@ static bool is_setting (const Dfs__RecXattr *xattr)
 int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
                           Dfs__RecInode *then, dfs_error_t *err)
 {
-    const size_t most = current->n_xattrs + then->n_xattrs;
-    Dfs__RecXattr **list = most ? arena_alloc (arena, most * sizeof *list) : NULL;
+    const size_t max = current->n_xattrs + then->n_xattrs;
+    Dfs__RecXattr **list = max ? arena_alloc (arena, max * sizeof *list) : NULL;
     size_t n = 0;
 
-    if (most && !list)
+    if (max && !list)
         return refuse (err, DFS_ENOMEM);
-    for (size_t i = 0, k = 0; i + k < most;) { /* a merge of two sorted lists */
+    for (size_t i = 0, k = 0; i + k < max;) { /* a merge of two sorted lists */
         const bool old =
             k == current->n_xattrs ||
             (i < then->n_xattrs &&
@@ -146,7 +147,7 @@ uint64_t xattrs_hash (const Dfs__RecInode *rec)
 }
 
 int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
-                 const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err)
+                     const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err)
 {
     if (rec->n_xattrs == 0)
         return 0;

@@ -18,7 +18,7 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
 /* Those of REC for an answer, from ARENA; only the one called ONLY unless that is NULL.
  */
 int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
-                 const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err);
+                     const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err);
 
 /* Of all names and values of REC, which has some: the same in every cluster. */
 uint64_t xattrs_hash (const Dfs__RecInode *rec);

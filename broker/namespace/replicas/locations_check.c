@@ -81,13 +81,13 @@ static bool count_copies (check_t *self)
            copies.ms_entries == on_disk.ms_entries;
 }
 
-static bool same (const tally_t *a, const tally_t *b)
+static bool same_tally (const tally_t *a, const tally_t *b)
 {
     return a->copies == b->copies && a->bytes == b->bytes && a->sum == b->sum;
 }
 
 /* A compacting copy reads every page, and finds those that nobody uses. */
-static bool pages_are_right (check_t *self)
+static bool pages_are_valid (check_t *self)
 {
     int fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
     return fd >= 0 && mdb_env_copyfd2 (kv_env (self->kv), fd, MDB_CP_COMPACT) == 0;
@@ -111,12 +111,12 @@ bool disks_whole (const char *path)
         return false;
     for (size_t i = 0; i < self.found.n_disks; i++) {
         const disk_t *d = &self.found.disks[i];
-        if (!same (&d->now, &self.now[i]) ||
-            (d->pending && !same (&d->coming, &self.coming[i])))
+        if (!same_tally (&d->now, &self.now[i]) ||
+            (d->pending && !same_tally (&d->coming, &self.coming[i])))
             return false;
     }
-    bool whole = pages_are_right (&self);
+    bool intact = pages_are_valid (&self);
     kv_abort (&self.txn);
     kv_close (&self.kv);
-    return whole;
+    return intact;
 }

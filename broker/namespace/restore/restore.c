@@ -81,8 +81,8 @@ static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
         return broken (op->view, err, DFS_EDAMAGED, "a job record is malformed",
                        job->index);
     r->report = r->state->report;
-    r->reads_all =
-        permissions_everywhere (op->view, op->scratch, r->state->user, DFS__RIGHT__RIGHT_READ);
+    r->reads_all = permissions_everywhere (op->view, op->scratch, r->state->user,
+                                           DFS__RIGHT__RIGHT_READ);
     int rc = restore_reserve (r, err);
     return rc < 0 ? rc : set_point (r, job->at, err);
 }
@@ -93,21 +93,22 @@ static int start (restore_t *r, int pass, dfs_error_t *err)
     return restore_start (r, passes[pass], err);
 }
 
-static int walk_on (restore_t *r, dfs_error_t *err)
+static int continue_pass (restore_t *r, dfs_error_t *err)
 {
     return restore_walk (r, passes[r->state->pass], err);
 }
 
-static int find_target (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
+static int find_target (restore_t *r, const Dfs__OpRestore *request, place_t *to,
                         dfs_error_t *err)
 {
-    int rc = walk (r->op->view, r->op->scratch, WHERE_TO (ask), WALK_PARENTS, to, err);
+    int rc =
+        walk (r->op->view, r->op->scratch, WHERE_TO (request), WALK_PARENTS, to, err);
 
     if (rc == 0 && to->name_len == 0 &&
         (to->type != DFS__FILE_TYPE__FILE_DIRECTORY || to->inode != r->state->source))
         return fail (err, DFS_EINVAL,
                      "the root cannot be replaced by another file or directory");
-    return rc == 0 && to->inode && ask->no_replace ? refuse (err, DFS_EEXIST) : rc;
+    return rc == 0 && to->inode && request->no_replace ? refuse (err, DFS_EEXIST) : rc;
 }
 
 static void set_target (restore_t *r, const place_t *to)
@@ -121,18 +122,18 @@ static void set_target (restore_t *r, const place_t *to)
 
 /* Runs the passes that change nothing. Returns 1 with the target's place if the restore
  * can be done, 0 if the entry is full, or a negative code. */
-static int examine (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
+static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
                     dfs_error_t *err)
 {
     Dfs__RecRestore *state = r->state;
-    int rc = find_target (r, ask, to, err);
+    int rc = find_target (r, request, to, err);
 
     if (rc == 0 && (to->inode != state->target ||
                     (to->rest_len ? 0 : to->parent) != r->job->to_base))
         rc = fail (err, DFS_ECONFLICT,
                    "the path changed during the restore; nothing was restored");
     if (rc == 0 && (int)state->pass == FIND) {
-        if ((rc = walk_on (r, err)) <= 0)
+        if ((rc = continue_pass (r, err)) <= 0)
             return rc;
         const uint64_t at = restore_find_result (r);
         state->n_runs = 0;
@@ -140,11 +141,11 @@ static int examine (restore_t *r, const Dfs__OpRestore *ask, place_t *to,
         if (rc == 0)
             rc = start (r, CHECK, err);
     }
-    if (rc < 0 || (rc = walk_on (r, err)) <= 0)
+    if (rc < 0 || (rc = continue_pass (r, err)) <= 0)
         return rc;
-    if (!ask->at && !state->deleted && !r->report->back && !r->report->failed)
+    if (!request->at && !state->deleted && !r->report->back && !r->report->failed)
         return refuse_present (err);
-    if (state->first_code && !ask->partial)
+    if (state->first_code && !request->partial)
         return fail (err, state->first_code, "%s", state->first_text);
     rc = restore_check_totals (r, to, err);
     return rc < 0 ? rc : 1;
@@ -166,10 +167,10 @@ static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *
         set_target (r, to);
         rc = start (r, r->state->removes ? REMOVE : ADD, err);
     }
-    if (rc == 0 && (int)r->state->pass == REMOVE && (rc = walk_on (r, err)) > 0)
+    if (rc == 0 && (int)r->state->pass == REMOVE && (rc = continue_pass (r, err)) > 0)
         rc = start (r, ADD, err);
     if (rc == 0 && (int)r->state->pass == ADD)
-        rc = walk_on (r, err);
+        rc = continue_pass (r, err);
     op->index = index;
     op->user = user;
     past_alter (op);
@@ -236,8 +237,8 @@ static int release (restore_t *r, dfs_error_t *err)
 /* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if it continues,
  * or the code of WHY. A refusal goes into the result, because the entry may have
  * written records. */
-static int conclude (restore_t *r, int outcome, const dfs_error_t *why,
-                     dfs_error_t *err)
+static int finish_entry (restore_t *r, int outcome, const dfs_error_t *why,
+                         dfs_error_t *err)
 {
     op_t *op = r->op;
     const uint64_t id = op->ns->counters[C_RESTORE_JOB];
@@ -257,7 +258,7 @@ static int conclude (restore_t *r, int outcome, const dfs_error_t *why,
     return rc < 0 ? rc : release (r, err);
 }
 
-static int advance (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int advance (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     dfs_error_t why = {0};
     place_t to;
@@ -265,11 +266,11 @@ static int advance (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
 
     if (r->state->index)
         rc = modify (r, NULL, NULL, &why);
-    else if ((rc = examine (r, ask, &to, &why)) > 0 && !r->state->dry_run) {
+    else if ((rc = examine (r, request, &to, &why)) > 0 && !r->state->dry_run) {
         set_field (r->state, index, r->op->index);
-        rc = modify (r, WHERE (ask), &to, &why);
+        rc = modify (r, WHERE (request), &to, &why);
     }
-    return conclude (r, rc, &why, err);
+    return finish_entry (r, rc, &why, err);
 }
 
 int restore_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
@@ -319,14 +320,14 @@ static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
 
 /* Finds the source of a restore that names no point in time. A directory needs the find
  * pass. It may still exist if all of its files were deleted. */
-static int find_deleted (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
+static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *from,
                          dfs_error_t *err)
 {
     op_t *op = r->op;
     dirstat_t row = {{0}};
     last_name_t last;
-    int rc =
-        last_name_of_path (op->view, op->scratch, WHERE (ask), 0, r->reads_all, &last, err);
+    int rc = last_name_of_path (op->view, op->scratch, WHERE (request), 0, r->reads_all,
+                                &last, err);
 
     if (rc < 0)
         return rc;
@@ -344,17 +345,18 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
     return set_point (r, last.at ? last.at : op->ns->applied, err);
 }
 
-static int find_source (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     op_t *op = r->op;
     place_t from;
-    int rc = ask->at ? set_point (r, ask->at, err) : find_deleted (r, ask, &from, err);
+    int rc = request->at ? set_point (r, request->at, err)
+                         : find_deleted (r, request, &from, err);
 
-    if (rc == 0 && ask->at)
-        rc = permissions_check (&r->then, op->scratch, op->user, WHERE (ask), 0, USE_STAT,
-                           err);
-    if (rc == 0 && ask->at)
-        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, &from, err);
+    if (rc == 0 && request->at)
+        rc = permissions_check (&r->then, op->scratch, op->user, WHERE (request), 0,
+                                USE_STAT, err);
+    if (rc == 0 && request->at)
+        rc = walk_existing (&r->then, op->scratch, WHERE (request), 0, &from, err);
     if (rc < 0)
         return rc;
     r->state->source = from.inode;
@@ -363,7 +365,7 @@ static int find_source (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *er
     return wait_for_jobs (op, (int)r->state->pass == FIND ? 0 : r->job->at, err);
 }
 
-static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *ask)
+static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
 {
     Dfs__RecJob *job = message_new (op->scratch, rec_job);
     Dfs__RecRestore *state = job->restore = message_new (op->scratch, rec_restore);
@@ -376,50 +378,51 @@ static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *ask)
     state->key = op->index | RESTORE_DECIDED; /* in `copied`, it is no inode number */
     state->n_sums = 2;
     state->report = message_new (op->scratch, restore_report);
-    message_tell (state, dry_run, ask->dry_run);
+    message_tell (state, dry_run, request->dry_run);
     return job;
 }
 
-static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     dfs_error_t why = {0};
     place_t to;
     int rc = restore_gate_history (r->op, err);
 
     if (rc == 0)
-        rc = attach (r, new_job (r->op, ask), err);
+        rc = attach (r, new_job (r->op, request), err);
     if (rc == 0)
-        rc = find_source (r, ask, err);
+        rc = find_source (r, request, err);
     if (rc == 0)
-        rc = find_target (r, ask, &to, err);
+        rc = find_target (r, request, &to, err);
     if (rc < 0)
         return rc;
     set_target (r, &to);
-    const bool same_path = ask->path_base == ask->to_base &&
-                           ask->path.len == ask->to.len &&
-                           memcmp (ask->path.data, ask->to.data, ask->to.len) == 0;
+    const bool same_path =
+        request->path_base == request->to_base &&
+        request->path.len == request->to.len &&
+        memcmp (request->path.data, request->to.data, request->to.len) == 0;
     message_tell (r->state, in_place, same_path || to.inode == r->state->source);
     rc = start (r, (int)r->state->pass, &why);
-    return rc < 0 ? conclude (r, rc, &why, err) : advance (r, ask, err);
+    return rc < 0 ? finish_entry (r, rc, &why, err) : advance (r, request, err);
 }
 
 /* --- the client's later entries --- */
 
-static int resume (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     op_t *op = r->op;
     const uint64_t *counters = op->ns->counters;
-    const bool decided = restore_gate_is_decided (op, ask);
+    const bool decided = restore_gate_is_decided (op, request);
     uint8_t key[KEY_MAX];
     Dfs__RecJob *job;
 
-    if (decided && counters[C_RESTORE_INDEX] != (ask->job & ~RESTORE_DECIDED)) {
+    if (decided && counters[C_RESTORE_INDEX] != (request->job & ~RESTORE_DECIDED)) {
         set_field (op->result, version,
-                   ask->job & ~RESTORE_DECIDED); /* the leader has finished it */
+                   request->job & ~RESTORE_DECIDED); /* the leader has finished it */
         return 0;
     }
     int rc = table_read (op->view, T_JOB, key,
-                         key_id (key, decided ? counters[C_RESTORE_JOB] : ask->job),
+                         key_id (key, decided ? counters[C_RESTORE_JOB] : request->job),
                          &dfs__rec_job__descriptor, op->scratch, &job, err);
     if (rc <= 0)
         return rc < 0 ? rc
@@ -427,23 +430,23 @@ static int resume (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
                               "the restore was cancelled after a long pause; nothing "
                               "was restored");
     if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* it began before the upgrade */
-        return restore_level2 (op, ask, err);
+        return restore_level2 (op, request, err);
     if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
         return fail (err, DFS_EINVAL, "the restore belongs to another client");
     rc = attach (r, job, err);
-    return rc < 0 ? rc : advance (r, ask, err);
+    return rc < 0 ? rc : advance (r, request, err);
 }
 
-int op_restore (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err)
+int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     if (namespace_level (op->ns) < 3)
-        return restore_level2 (op, ask, err);
-    if (ask->max_records < STEP_MIN || ask->max_records > ENTRY_RECORDS)
+        return restore_level2 (op, request, err);
+    if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
         return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
                      ENTRY_RECORDS);
     restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
-    op->limit = ask->max_records < STEP_MAX ? ask->max_records : STEP_MAX;
-    int rc = ask->job ? resume (&r, ask, err) : begin (&r, ask, err);
+    op->limit = request->max_records < STEP_MAX ? request->max_records : STEP_MAX;
+    int rc = request->job ? resume (&r, request, err) : begin (&r, request, err);
     op->limit = ENTRY_RECORDS;
     arena_destroy (&r.arena);
     return rc;

@@ -40,9 +40,9 @@ static int visit_to_remove (restore_t *r, pair_t *pair, dfs_error_t *err)
 
     if (rc < 0 || !pair->have.id)
         return rc;
-    if (pair->verdict == DECISION_KEEP && directory)
+    if (pair->decision == DECISION_KEEP && directory)
         return restore_descend (r, pair, pair->want.id, pair->have.id, 0, err);
-    if (pair->verdict != DECISION_REPLACE)
+    if (pair->decision != DECISION_REPLACE)
         return 0;
     return directory ? restore_descend (r, pair, 0, pair->have.id, DIR_TO_REMOVE, err)
                      : remove_name (r, pair, pair->have.id, false, err);
@@ -65,7 +65,7 @@ const pass_t restore_remove_pass = {visit_to_remove, leave_to_remove};
 
 /* Changes the record of pair->have, in memory, into a new one with the source's content
  * and attributes. Its owner, policy and links stay. */
-static int take_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
+static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     op_t *op = r->op;
     const Dfs__RecInode *want = pair->want.rec;
@@ -117,7 +117,7 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
 
     inode_part_owner (r->op, latest);
     revived.have = (side_t){id, latest->type, latest};
-    int rc = take_source (r, &revived, err);
+    int rc = copy_from_source (r, &revived, err);
     if (rc == 0)
         rc = add_inode (r, id, latest, pair->dir, err);
     return rc < 0 || !side_is_directory (&pair->want)
@@ -198,7 +198,7 @@ static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     if (restore_same_content (r, pair) && restore_same_attributes (pair))
         return 0;
-    int rc = take_source (r, pair, err);
+    int rc = copy_from_source (r, pair, err);
     recent_changes_add (r->op, pair->dir, pair->name, pair->len, pair->have.id);
     return rc < 0 ? rc : inode_replace (r->op, pair->have.id, pair->have.rec, err);
 }
@@ -237,8 +237,9 @@ static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
     linked.have = (side_t){pair->want.id, current->type, current};
     const bool unchanged =
         restore_same_content (r, &linked) && restore_same_attributes (&linked);
-    rc = hardlinks_within (r->op->view, r->arena, pair->want.id, current, r->job->made[0],
-                       unchanged ? HARDLINKS_ANY : HARDLINKS_ALL, err);
+    rc = hardlinks_within (r->op->view, r->arena, pair->want.id, current,
+                           r->job->made[0], unchanged ? HARDLINKS_ANY : HARDLINKS_ALL,
+                           err);
     *id = rc > 0 ? pair->want.id : 0;
     return rc < 0 ? rc : 0;
 }
@@ -276,7 +277,7 @@ static int keep_current (restore_t *r, pair_t *pair, dfs_error_t *err)
 }
 
 /* The target directory stays, and gets the content of another one. */
-static int take_over (restore_t *r, const pair_t *pair, dfs_error_t *err)
+static int succeed_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *latest;
     uint64_t source = pair->want.id, end;
@@ -292,7 +293,8 @@ static int take_over (restore_t *r, const pair_t *pair, dfs_error_t *err)
         rc = can_revive (r, source, &latest, &end, err);
     if (rc > 0 && source != pair->want.id)
         rc = restore_is_newer (r, source, err);
-    return rc <= 0 ? rc : dir_settings_set_successor (r->op, source, pair->have.id, err);
+    return rc <= 0 ? rc
+                   : dir_settings_set_successor (r->op, source, pair->have.id, err);
 }
 
 static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
@@ -303,15 +305,15 @@ static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
 
     if (rc < 0 || !pair->want.id)
         return rc;
-    if (pair->verdict == DECISION_FAIL)
+    if (pair->decision == DECISION_FAIL)
         return keep_current (r, pair, err);
-    const bool keep = pair->verdict == DECISION_KEEP;
+    const bool keep = pair->decision == DECISION_KEEP;
     if (!keep && id)
         return 0; /* it is exempt, or contains a mirror */
     if (!directory)
         return keep ? update (r, pair, err) : add_file (r, pair, err);
     if (keep && id != pair->want.id)
-        rc = take_over (r, pair, err);
+        rc = succeed_source (r, pair, err);
     if (rc == 0)
         rc = keep ? update (r, pair, err) : add_directory (r, pair, &id, err);
     return rc < 0 ? rc

@@ -36,7 +36,7 @@ static size_t visible_length (const restore_t *r)
 }
 
 /* Adds a note about the current name to the result. */
-static void note (restore_t *r, int code, const char *text, bool fatal)
+static void add_note (restore_t *r, int code, const char *text, bool fatal)
 {
     arena_t *arena = r->op->scratch;
     Dfs__RestoreNote *row =
@@ -118,7 +118,7 @@ static uint64_t bytes_of (const side_t *side)
 static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     const side_t *want = &pair->want, *have = &pair->have;
-    const bool keep = pair->verdict == DECISION_KEEP;
+    const bool keep = pair->decision == DECISION_KEEP;
     int rc = 0;
 
     if (!r->op->ns->counters[C_QUOTAS] || (keep && bytes_of (want) == bytes_of (have)))
@@ -146,7 +146,8 @@ static int leave (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err)
 
     sums[0] += sums[2];
     sums[1] += sums[3];
-    if (!dir || flags & DIR_TO_REMOVE || quota_check_dir_only (r->op, dir, &by, &why) == 0)
+    if (!dir || flags & DIR_TO_REMOVE ||
+        quota_check_dir_only (r->op, dir, &by, &why) == 0)
         return 0;
     return refuse_name (r, &why, err);
 }
@@ -172,7 +173,7 @@ static void count_pair (restore_t *r, const pair_t *pair)
 {
     const bool wanted = pair->want.id && !side_is_directory (&pair->want);
     const bool present = pair->have.id && !side_is_directory (&pair->have);
-    const bool keep = pair->verdict == DECISION_KEEP;
+    const bool keep = pair->decision == DECISION_KEEP;
     const bool same =
         keep && restore_same_content (r, pair) && restore_same_attributes (pair);
 
@@ -191,12 +192,12 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
     int rc = restore_decide (r, pair, err);
     if (rc < 0)
         return rc;
-    const bool failed = pair->verdict == DECISION_FAIL;
-    if (failed || pair->verdict == DECISION_EXEMPT) {
+    const bool failed = pair->decision == DECISION_FAIL;
+    if (failed || pair->decision == DECISION_EXEMPT) {
         if (failed && pair->top)
             return refuse_name (r, &pair->why, err);
         count (r->report, failed, failed);
-        note (r, pair->why.code, pair->why.text, failed);
+        add_note (r, pair->why.code, pair->why.text, failed);
         if (failed && !r->state->first_code) {
             dfs_error_t first;
             set_field (r->state, first_code, refuse_name (r, &pair->why, &first));
@@ -205,10 +206,10 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         }
         return 0;
     }
-    const bool keep = pair->verdict == DECISION_KEEP;
+    const bool keep = pair->decision == DECISION_KEEP;
     if (keep && (rc = restore_must_protect (r, pair, err)) > 0)
-        note (r, 0, "it becomes private, because its restored content was private",
-              false);
+        add_note (r, 0, "it becomes private, because its restored content was private",
+                  false);
     count_pair (r, pair);
     if (rc >= 0)
         rc = charge_pair (r, pair, err);

@@ -141,7 +141,7 @@ static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
                         restore_same_attributes (pair))
                    ? 1
                    : hardlinks_within (r->op->view, r->arena, have->id, have->rec,
-                                   r->job->made[0], HARDLINKS_ALL, err);
+                                       r->job->made[0], HARDLINKS_ALL, err);
     if (!directory &&
         (want->type != DFS__FILE_TYPE__FILE_REGULAR || have->rec->nlink > 1 ||
          (!pair->top && restore_links_possible (want->rec))))
@@ -158,7 +158,7 @@ static int keep_settings (restore_t *r, pair_t *pair, dfs_error_t *err)
 
     if (!pair->want.id)
         return 0;
-    if (pair->verdict != DECISION_KEEP)
+    if (pair->decision != DECISION_KEEP)
         rc = inode_latest (r->op->view, r->arena, pair->want.id, &current, &end, err);
     return rc <= 0 || current == pair->want.rec
                ? (rc < 0 ? rc : 0)
@@ -173,7 +173,7 @@ static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
 
     if (!pair->want.id || pair->want.rec->extents <= REMAKE_EXTENTS)
         return 0;
-    if (pair->verdict != DECISION_KEEP) {
+    if (pair->decision != DECISION_KEEP) {
         latest.have.id = pair->want.id;
         int rc = r->state->in_place
                      ? inode_latest (r->op->view, r->arena, pair->want.id,
@@ -191,12 +191,12 @@ static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
                        "it; restore it to a new path");
 }
 
-static int judge (restore_t *r, pair_t *pair, dfs_error_t *err)
+static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     int rc = pair->have.id ? read_record (r, r->op->view, &pair->have, err) : 0;
 
     if (rc == 0 && (rc = is_exempt (r, pair, err)) > 0) {
-        pair->verdict = pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
+        pair->decision = pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
         return 0;
     }
     if (rc == 0 && pair->want.id)
@@ -205,17 +205,17 @@ static int judge (restore_t *r, pair_t *pair, dfs_error_t *err)
         rc = is_kept (r, pair, err);
     if (rc < 0)
         return rc;
-    pair->verdict = rc ? DECISION_KEEP : DECISION_REPLACE;
+    pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
     rc = keep_settings (r, pair, err);
     return rc < 0 ? rc : check_policy (r, pair, err);
 }
 
 int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
-    int rc = judge (r, pair, &pair->why);
+    int rc = decide (r, pair, &pair->why);
 
     if (rc == DFS_EPRUNED || rc == DFS_EPERM || rc == DFS_ETOOBIG) {
-        pair->verdict = DECISION_FAIL;
+        pair->decision = DECISION_FAIL;
         return 0;
     }
     return rc < 0 ? fail (err, rc, "%s", pair->why.text) : 0;

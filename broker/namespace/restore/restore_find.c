@@ -91,7 +91,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         return restore_descend (r, pair, pair->want.id, 0, 0, err);
     }
     int rc = last_name_in_dir (r->op->view, r->arena, 0, pair->source_dir, pair->name,
-                           pair->len, &last, err);
+                               pair->len, &last, err);
     if (rc <= 0)
         return rc;
     const bool with_top = deleted && last.end >= deleted;

@@ -80,17 +80,17 @@ static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
 }
 
 /* What SOURCE was, for a name in DIR of the new tree: hard links stay links. */
-static int bring_back (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
-                       uint64_t dir, uint64_t *id, dfs_error_t *err)
+static int restore_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
+                          uint64_t dir, uint64_t *id, dfs_error_t *err)
 {
     uint64_t root = r->job->root;
-    bool meets = restore_links_possible (rec);
-    int rc = meets ? restore_links_find (r->op, root, source, id, err) : 0;
+    bool linked = restore_links_possible (rec);
+    int rc = linked ? restore_links_find (r->op, root, source, id, err) : 0;
 
     if (rc != 0)
         return rc < 0 ? rc : link_again (r->op, *id, dir, err);
     rc = copy_inode (r, source, rec, dir, id, err);
-    return rc < 0 || !meets ? rc : restore_links_add (r->op, root, source, *id, err);
+    return rc < 0 || !linked ? rc : restore_links_add (r->op, root, source, *id, err);
 }
 
 /* TO, a place whose missing directories are made, is inode ID from here on. */
@@ -122,7 +122,7 @@ static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
 
 /* The path of what was done last in JOB->after: the directory at hand ends in a slash
  * when nothing of it was. */
-static size_t last_part (const Dfs__RecJob *job)
+static size_t last_name_offset (const Dfs__RecJob *job)
 {
     size_t n = job->after.len;
     while (n > 0 && job->after.data[n - 1] != '/')
@@ -160,18 +160,18 @@ static int next_name (restore_t *r, dfs_error_t *err)
 {
     Dfs__RecJob *job = r->job;
     op_t *op = r->op;
-    size_t depth = job->n_made, part = last_part (job), len;
+    size_t depth = job->n_made, part = last_name_offset (job), len;
     uint64_t dir = job->made[depth - 1], id = 0;
     history_names_t names;
     Dfs__RecDentry *dentry;
     Dfs__RecInode *rec;
     const void *value;
-    size_t room = op->limit - op->records, max = room;
+    size_t budget = op->limit - op->records, max = budget;
     history_names_init (&names, job->sources[depth - 1], job->after.data + part,
-                job->after.len - part);
-    int rc =
-        history_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry, err);
-    op->records += (unsigned)(room - max); /* no past makes it endless */
+                        job->after.len - part);
+    int rc = history_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry,
+                                 err);
+    op->records += (unsigned)(budget - max); /* no past makes it endless */
     if (rc < 0)
         return rc;
     if (rc == 0) { /* up: the directory is the last thing done there */
@@ -191,7 +191,7 @@ static int next_name (restore_t *r, dfs_error_t *err)
     if (rc == 0 && down)
         rc = history_names_check_complete (&r->then, r->leaf, source, err);
     if (rc == 0)
-        rc = bring_back (r, source, rec, dir, &id, err);
+        rc = restore_inode (r, source, rec, dir, &id, err);
     if (rc == 0)
         rc = dentry_add (op, dir, names.key + 8, names.len - 8, id, type, err);
     if (rc < 0 || !down)
@@ -232,7 +232,7 @@ int restore_level2_abandon (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 }
 
 /* What was built goes again, bit by bit; who asks is told WHY. */
-static int give_up (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error_t *err)
+static int abandon (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error_t *err)
 {
     Dfs__RecJob *job = r->job;
     Dfs__OpResult *result = r->op->result;
@@ -249,16 +249,16 @@ static int give_up (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error
 static int check_quota (restore_t *r, uint64_t root, dfs_error_t *err)
 {
     dirstat_t row;
-    sums_t its = {.n[D_DIRECTORIES] = 1};
+    sums_t growth = {.n[D_DIRECTORIES] = 1};
     int rc = dirstat_read (r->op->view, root, &row, err);
 
     for (int i = 0; i < D_SUMS; i++)
-        its.n[i] += row.n[i];
-    return rc < 0 ? rc : quota_check_new (r->op, &r->to, &its, err);
+        growth.n[i] += row.n[i];
+    return rc < 0 ? rc : quota_check_new (r->op, &r->to, &growth, err);
 }
 
 /* Goes on with the tree under job ID (0: it has none yet), and puts it in place. */
-static int go_on (restore_t *r, uint64_t id, dfs_error_t *err)
+static int advance (restore_t *r, uint64_t id, dfs_error_t *err)
 {
     op_t *op = r->op;
     uint8_t key[KEY_MAX];
@@ -289,10 +289,10 @@ static int go_on (restore_t *r, uint64_t id, dfs_error_t *err)
         if (added < 0)
             return added;
     }
-    return rc < 0 ? give_up (r, id, &why, err) : write_job (r, id, err);
+    return rc < 0 ? abandon (r, id, &why, err) : write_job (r, id, err);
 }
 
-static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *from,
+static int start_tree (restore_t *r, const Dfs__OpRestore *request, const place_t *from,
                        const Dfs__RecInode *rec, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -307,30 +307,31 @@ static int start_tree (restore_t *r, const Dfs__OpRestore *ask, const place_t *f
     job->sources = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->sources);
     job->made = arena_alloc (op->scratch, (JOB_DEPTH + 1) * sizeof *job->made);
     job->after.data = arena_alloc (op->scratch, PATH_MAX_LEN + 1);
-    job->to = ask->to;
+    job->to = request->to;
     job->has_to = 1;
-    set_field (job, to_base, ask->to_base);
+    set_field (job, to_base, request->to_base);
     job->sources[0] = from->inode;
     job->n_sources = job->n_made = 1;
     rc = copy_inode (r, from->inode, rec, 0, &job->made[0], err);
     set_field (job, root, job->made[0]);
     set_field (op->result, inode, job->root);
-    return rc < 0 ? rc : go_on (r, 0, err);
+    return rc < 0 ? rc : advance (r, 0, err);
 }
 
 /* --- beginning, and going on --- */
 
 /* Finds the point in time and the source inode. */
-static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
+static int find_source (restore_t *r, const Dfs__OpRestore *request, place_t *from,
                         Dfs__RecInode **rec, dfs_error_t *err)
 {
     op_t *op = r->op;
-    uint64_t at = ask->at;
+    uint64_t at = request->at;
     if (!at) {
         last_name_t last;
-        bool deep =
-            permissions_everywhere (op->view, op->scratch, op->user, DFS__RIGHT__RIGHT_READ);
-        int rc = last_name_of_path (op->view, op->scratch, WHERE (ask), 0, deep, &last, err);
+        bool deep = permissions_everywhere (op->view, op->scratch, op->user,
+                                            DFS__RIGHT__RIGHT_READ);
+        int rc = last_name_of_path (op->view, op->scratch, WHERE (request), 0, deep,
+                                    &last, err);
         if (rc == 0 && last.at == 0)
             rc = fail (err, DFS_EEXIST, "is there; name a moment to go back to");
         if (rc < 0)
@@ -339,8 +340,8 @@ static int find_source (restore_t *r, const Dfs__OpRestore *ask, place_t *from,
         *from = (place_t){.inode = last.dentry->inode, .type = last.dentry->type};
     }
     int rc = history_view (op->view, at, op->index - 1, &r->then, err);
-    if (rc == 0 && ask->at)
-        rc = walk_existing (&r->then, op->scratch, WHERE (ask), 0, from, err);
+    if (rc == 0 && request->at)
+        rc = walk_existing (&r->then, op->scratch, WHERE (request), 0, from, err);
     return rc < 0 ? rc : inode_must (&r->then, op->scratch, from->inode, rec, err);
 }
 
@@ -354,24 +355,24 @@ static int find_target (restore_t *r, const where_t *where, bool no_replace,
     return rc == 0 && r->to.inode && no_replace ? refuse (err, DFS_EEXIST) : rc;
 }
 
-static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     op_t *op = r->op;
     place_t from;
     Dfs__RecInode *rec;
     uint64_t id;
-    int rc = find_source (r, ask, &from, &rec, err);
+    int rc = find_source (r, request, &from, &rec, err);
     if (rc == 0)
-        rc = find_target (r, WHERE_TO (ask), ask->no_replace, err);
+        rc = find_target (r, WHERE_TO (request), request->no_replace, err);
     if (rc < 0)
         return rc;
     set_field (op->result, version, op->index);
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        return start_tree (r, ask, &from, rec, err);
+        return start_tree (r, request, &from, rec, err);
     if (rec->type == DFS__FILE_TYPE__FILE_REGULAR && r->to.inode == from.inode)
         return file_go_back (op, from.inode, rec, err);
-    const sums_t its = sums_of (rec);
-    rc = quota_check_new (op, &r->to, &its, err);
+    const sums_t growth = sums_of (rec);
+    rc = quota_check_new (op, &r->to, &growth, err);
     if (rc == 0)
         rc = copy_inode (r, from.inode, rec, 0, &id, err);
     if (rc == 0)
@@ -380,7 +381,7 @@ static int begin (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
 }
 
 /* What the directories under way had is still kept. */
-static int check_kept (restore_t *r, dfs_error_t *err)
+static int check_retained (restore_t *r, dfs_error_t *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < r->job->n_sources; i++) {
@@ -390,10 +391,10 @@ static int check_kept (restore_t *r, dfs_error_t *err)
     return rc;
 }
 
-static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
+static int step (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     op_t *op = r->op;
-    const uint64_t id = ask->job;
+    const uint64_t id = request->job;
     uint8_t key[KEY_MAX];
     int rc = table_read (op->view, T_JOB, key, key_id (key, id),
                          &dfs__rec_job__descriptor, op->scratch, &r->job, err);
@@ -405,8 +406,8 @@ static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
     if (job->session != op->session || job->kind != DFS__JOB_KIND__JOB_RESTORE)
         return fail (err, DFS_EINVAL, "no restore of this client");
     /* The permission check has already covered the target. */
-    if (job->to_base != ask->to_base || job->to.len != ask->to.len ||
-        memcmp (job->to.data, ask->to.data, ask->to.len) != 0)
+    if (job->to_base != request->to_base || job->to.len != request->to.len ||
+        memcmp (job->to.data, request->to.data, request->to.len) != 0)
         return fail (err, DFS_EINVAL, "that restore goes elsewhere");
     rc = job_widen (op, job, err);
     if (rc == 0)
@@ -414,23 +415,23 @@ static int step (restore_t *r, const Dfs__OpRestore *ask, dfs_error_t *err)
     if (rc < 0)
         return rc;
     dfs_error_t why = {0};
-    if (find_target (r, WHERE_TO (ask), ask->no_replace, &why) < 0 ||
-        check_kept (r, &why) < 0)
+    if (find_target (r, WHERE_TO (request), request->no_replace, &why) < 0 ||
+        check_retained (r, &why) < 0)
         return op->view->broken ? fail (err, why.code, "%s", why.text)
-                                : give_up (r, id, &why, err);
+                                : abandon (r, id, &why, err);
     set_field (op->result, version, op->index);
     set_field (op->result, inode, job->root);
-    return go_on (r, id, err);
+    return advance (r, id, err);
 }
 
-int restore_level2 (op_t *op, const Dfs__OpRestore *ask, dfs_error_t *err)
+int restore_level2 (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     restore_t r = {.op = op, .leaf = op->ns->leaf};
-    if (ask->max_records < STEP_MIN || ask->max_records > ENTRY_RECORDS)
+    if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
         return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
                      ENTRY_RECORDS);
-    op->limit = ask->max_records;
-    int rc = ask->job ? step (&r, ask, err) : begin (&r, ask, err);
+    op->limit = request->max_records;
+    int rc = request->job ? step (&r, request, err) : begin (&r, request, err);
     op->limit = ENTRY_RECORDS;
     return rc;
 }

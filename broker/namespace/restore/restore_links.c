@@ -13,7 +13,7 @@ bool restore_links_possible (const Dfs__RecInode *rec)
 }
 
 int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
-                 dfs_error_t *err)
+                        dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     const void *value;
@@ -29,7 +29,7 @@ int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
 }
 
 int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
-                 dfs_error_t *err)
+                       dfs_error_t *err)
 {
     uint8_t key[KEY_MAX], value[8];
 
@@ -39,8 +39,8 @@ int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
 }
 
 /* 1 with the first row of ROOT, 0, negative. */
-static int first (op_t *op, uint64_t root, uint8_t key[KEY_MAX], size_t *len,
-                  dfs_error_t *err)
+static int first_row (op_t *op, uint64_t root, uint8_t key[KEY_MAX], size_t *len,
+                      dfs_error_t *err)
 {
     MDB_val k, v;
     int rc = table_seek (op->view, T_COPIED, key, key_id (key, root), &k, &v, err);
@@ -57,17 +57,17 @@ int restore_links_release (op_t *op, uint64_t root, dfs_error_t *err)
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     uint8_t key[KEY_MAX];
     size_t len;
-    bool had = op->result->has_job;
-    uint64_t other = op->result->job;
-    int rc = first (op, root, key, &len, err);
+    bool had_job = op->result->has_job;
+    uint64_t saved_job = op->result->job;
+    int rc = first_row (op, root, key, &len, err);
 
     if (rc <= 0)
         return rc;
     job.kind = DFS__JOB_KIND__JOB_COPIED;
     set_field (&job, root, root);
     rc = job_add (op, &job, err);
-    op->result->has_job = had; /* who asked has no interest in this one */
-    op->result->job = other;
+    op->result->has_job = had_job; /* who asked has no interest in this one */
+    op->result->job = saved_job;
     return rc;
 }
 
@@ -76,7 +76,7 @@ int restore_links_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err)
     while (op->records < op->limit) {
         uint8_t key[KEY_MAX];
         size_t len;
-        int rc = first (op, job->root, key, &len, err);
+        int rc = first_row (op, job->root, key, &len, err);
         if (rc <= 0)
             return rc < 0 ? rc : 1;
         rc = table_del (op, T_COPIED, key, len, err);

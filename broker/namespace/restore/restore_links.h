@@ -10,9 +10,9 @@
 bool restore_links_possible (const Dfs__RecInode *rec);
 /* The restore of tree ROOT has made *ID of inode SOURCE: 1, 0, negative. */
 int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
-                 dfs_error_t *err);
+                        dfs_error_t *err);
 int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
-                 dfs_error_t *err);
+                       dfs_error_t *err);
 /* Nobody goes on with tree ROOT: its rows go, by a job. */
 int restore_links_release (op_t *op, uint64_t root, dfs_error_t *err);
 /* 1: that is all. */

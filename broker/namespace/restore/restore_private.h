@@ -24,8 +24,8 @@ typedef struct restore {
 /* The flags of a level of the stack. */
 enum dir_flags {
     DIR_TO_REMOVE = 1, /* the target directory is to be removed */
-    DIR_CREATED = 2,  /* this restore has created the target directory */
-    DIR_PRIVATE = 4, /* the source directory is private, or in a private one */
+    DIR_CREATED = 2,   /* this restore has created the target directory */
+    DIR_PRIVATE = 4,   /* the source directory is private, or in a private one */
 };
 
 /* One side of a pair. ID is 0 if that tree lacks the name. */
@@ -35,7 +35,7 @@ typedef struct side {
     Dfs__RecInode *rec;
 } side_t;
 
-enum verdict {
+enum decision {
     DECISION_KEEP,    /* the current inode stays, and gets the content of the source */
     DECISION_REPLACE, /* the current inode, if any, goes; the source, if any, comes */
     DECISION_EXEMPT,  /* another cluster owns the content, so it stays as it is */
@@ -50,7 +50,7 @@ typedef struct pair {
     bool top;       /* this is the path that the user named */
     unsigned flags; /* of the parents' level */
     side_t want, have;
-    enum verdict verdict;
+    enum decision decision;
     bool private;    /* the source is a private directory */
     dfs_error_t why; /* of DECISION_EXEMPT and DECISION_FAIL */
 } pair_t;

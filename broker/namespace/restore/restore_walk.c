@@ -11,18 +11,19 @@
 enum {
     NAME_RECORDS = 16, /* that one name writes, apart from a change of policy */
     NOTES_MAX = 32,    /* in the result of one entry */
-    RUNS_ROOM = 3 * 257,
+    RUNS_CAPACITY = 3 * 257,
 };
 
-/* Moves the N items at *ARRAY to an array for ROOM of them. */
-static bool widen (arena_t *arena, uint64_t **array, size_t n, size_t room)
+/* Moves the N items at *ARRAY to an array for CAPACITY of them. */
+static bool reserve (arena_t *arena, uint64_t **array, size_t n, size_t capacity)
 {
-    uint64_t *wide = n <= room ? arena_zalloc (arena, room * sizeof *wide) : NULL;
+    uint64_t *grown =
+        n <= capacity ? arena_zalloc (arena, capacity * sizeof *grown) : NULL;
 
-    if (wide && n)
-        memcpy (wide, *array, n * sizeof *wide);
-    *array = wide;
-    return wide != NULL;
+    if (grown && n)
+        memcpy (grown, *array, n * sizeof *grown);
+    *array = grown;
+    return grown != NULL;
 }
 
 int restore_reserve (restore_t *r, dfs_error_t *err)
@@ -35,13 +36,13 @@ int restore_reserve (restore_t *r, dfs_error_t *err)
 
     if (!after || job->after.len > PATH_MAX_LEN || job->n_sources != depth ||
         state->n_flags != depth || state->n_sums != 2 * (depth + 1) ||
-        !widen (arena, &job->sources, depth, JOB_DEPTH) ||
-        !widen (arena, &job->made, depth, JOB_DEPTH) ||
-        !widen (arena, &state->flags, depth, JOB_DEPTH) ||
-        !widen (arena, &state->sums, state->sums ? state->n_sums : 0,
-                2 * (JOB_DEPTH + 1ULL)) ||
-        !widen (arena, &state->owners, state->n_owners, 3 * users + 3) ||
-        !widen (arena, &state->runs, state->n_runs, RUNS_ROOM))
+        !reserve (arena, &job->sources, depth, JOB_DEPTH) ||
+        !reserve (arena, &job->made, depth, JOB_DEPTH) ||
+        !reserve (arena, &state->flags, depth, JOB_DEPTH) ||
+        !reserve (arena, &state->sums, state->sums ? state->n_sums : 0,
+                  2 * (JOB_DEPTH + 1ULL)) ||
+        !reserve (arena, &state->owners, state->n_owners, 3 * users + 3) ||
+        !reserve (arena, &state->runs, state->n_runs, RUNS_CAPACITY))
         return broken (r->op->view, err, DFS_EDAMAGED, "a job record is malformed",
                        job->index);
     if (job->after.len)
@@ -58,7 +59,7 @@ static void set_depth (restore_t *r, size_t depth)
 }
 
 /* Returns the offset of the last name in job->after. */
-static size_t last_part (const Dfs__RecJob *job)
+static size_t last_name_offset (const Dfs__RecJob *job)
 {
     size_t n = job->after.len;
 
@@ -70,7 +71,7 @@ static size_t last_part (const Dfs__RecJob *job)
 void restore_position (const restore_t *r, pair_t *out)
 {
     const Dfs__RecJob *job = r->job;
-    const size_t depth = job->n_made, part = last_part (job);
+    const size_t depth = job->n_made, part = last_name_offset (job);
 
     out->top = depth == 0;
     out->source_dir = depth ? job->sources[depth - 1] : r->state->source_parent;
@@ -101,7 +102,7 @@ int restore_descend (restore_t *r, const pair_t *pair, uint64_t source, uint64_t
 
 static int ascend (restore_t *r, const pass_t *pass, dfs_error_t *err)
 {
-    const size_t depth = r->job->n_made - 1, part = last_part (r->job);
+    const size_t depth = r->job->n_made - 1, part = last_name_offset (r->job);
 
     r->job->after.len = part ? part - 1 : 0;
     set_depth (r, depth);
@@ -139,8 +140,8 @@ int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err)
 }
 
 /* Advances NAMES to the next current or past name of DIR. Returns 1, 0 or negative. */
-static int next_in (restore_t *r, uint64_t dir, const pair_t *last, history_names_t *names,
-                    dfs_error_t *err)
+static int next_in (restore_t *r, uint64_t dir, const pair_t *last,
+                    history_names_t *names, dfs_error_t *err)
 {
     history_names_init (names, dir, last->name, last->len);
     return dir ? history_names_step (r->op->view, names, err) : 0;
@@ -169,7 +170,7 @@ static int next_name (restore_t *r, dfs_error_t *err)
         return a < 0 ? a : b;
     const history_names_t *first =
         b == 0 || (a > 0 && is_before (&source, &target)) ? &source : &target;
-    const size_t part = last_part (r->job), len = first->len - 8;
+    const size_t part = last_name_offset (r->job), len = first->len - 8;
     if (part + len > PATH_MAX_LEN)
         return refuse (err, DFS_ENAMETOOLONG);
     memcpy (r->job->after.data + part, first->key + 8, len);

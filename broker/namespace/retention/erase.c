@@ -20,10 +20,10 @@
 /* Where a job is: SOURCES are the directories that it is in, AFTER the path of the name
  * at hand in each, and MADE how far that name is: */
 enum {
-    NAME_DONE = 0, /* the next one comes */
-    NAME_NOW = 1,  /* what it was went; what it is has a past, too */
+    NAME_DONE = 0,    /* the next one comes */
+    NAME_CURRENT = 1, /* what it was went; what it is has a past, too */
     /* else: what it was until then is still to go */
-    RECORDS = 12, /* that one record of the past writes, at most */
+    DROP_RECORDS = 12, /* that one record of the past writes, at most */
 };
 
 #define MINUTE (60ULL * 1000000000) /* to which old moments are known */
@@ -45,7 +45,7 @@ static bool is_locked (const op_t *op, uint32_t policy, const Dfs__RecPast *rec)
 }
 
 /* Takes ROW out of the queue that it waits in. 1: done; 0: it is locked. */
-static int leave_queue (op_t *op, const past_row_t *row, dfs_error_t *err)
+static int dequeue (op_t *op, const past_row_t *row, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
 
@@ -81,7 +81,7 @@ static int drop (op_t *op, enum table table, const uint8_t *key, size_t len,
     put64 (row.key, end);
     row.key[8] = (uint8_t)table;
     memcpy (row.key + 9, key, len);
-    int rc = leave_queue (op, &row, err);
+    int rc = dequeue (op, &row, err);
     arena_reset (op->ns->leaf);
     if (rc > 0)
         rc = past_drop (op, &row, err);
@@ -96,7 +96,7 @@ static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
     uint64_t until = e->job->at, end;
     const void *value;
 
-    while (e->op->records + RECORDS <= e->op->limit) {
+    while (e->op->records + DROP_RECORDS <= e->op->limit) {
         int rc = past_last (e->op->view, T_PAST_INODE, key, n, until, &value, &len,
                             &end, err);
         if (rc <= 0)
@@ -112,7 +112,7 @@ static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
 
 /* --- names --- */
 
-static size_t name_at (const Dfs__RecJob *job)
+static size_t last_name_offset (const Dfs__RecJob *job)
 {
     size_t n = job->after.len;
 
@@ -121,7 +121,7 @@ static size_t name_at (const Dfs__RecJob *job)
     return n;
 }
 
-static void go_down (const erase_t *e, uint64_t dir)
+static void descend (const erase_t *e, uint64_t dir)
 {
     Dfs__RecJob *job = e->job;
 
@@ -132,8 +132,8 @@ static void go_down (const erase_t *e, uint64_t dir)
 
 /* The last moment of which something may be gone: what a policy locks was replaced
  * after the one that is returned. */
-static int gone_until (const erase_t *e, uint32_t policy, uint64_t *at,
-                       dfs_error_t *err)
+static int erase_limit (const erase_t *e, uint32_t policy, uint64_t *at,
+                        dfs_error_t *err)
 {
     const Dfs__Policy *found = catalog_policy (
         &e->op->ns->catalog, catalog_base (&e->op->ns->catalog, policy));
@@ -144,8 +144,8 @@ static int gone_until (const erase_t *e, uint32_t policy, uint64_t *at,
         return 0;
     int rc = lock >= e->op->time
                  ? 0
-                 : time_index_find (e->op->view, e->op->time - lock + MINUTE, e->op->index,
-                                &index, err);
+                 : time_index_find (e->op->view, e->op->time - lock + MINUTE,
+                                    e->op->index, &index, err);
     *at = index < *at ? index : *at;
     return rc < 0 ? rc : 0;
 }
@@ -157,7 +157,7 @@ static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
     uint64_t at = 0;
     int rc = inode_read (e->op->view, e->op->scratch, id, &rec, err);
 
-    if (rc > 0 && gone_until (e, rec->policy, &at, err) < 0)
+    if (rc > 0 && erase_limit (e, rec->policy, &at, err) < 0)
         rc = err->code;
     if (rc <= 0 || rec->pruned >= at)
         return rc < 0 ? rc : 0;
@@ -170,30 +170,30 @@ static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
 static int next_name (const erase_t *e, dfs_error_t *err)
 {
     Dfs__RecJob *job = e->job;
-    size_t top = job->n_sources - 1, part = name_at (job);
+    size_t top = job->n_sources - 1, offset = last_name_offset (job);
     history_names_t names;
 
     if (top == 0 && job->one_name)
         return 1;
-    history_names_init (&names, job->sources[top], job->after.data + part,
-                job->after.len - part);
+    history_names_init (&names, job->sources[top], job->after.data + offset,
+                        job->after.len - offset);
     int rc = history_names_step (e->op->view, &names, err);
-    if (rc > 0 && part + names.len - 8 < PATH_MAX_LEN) {
-        memcpy (job->after.data + part, names.key + 8, names.len - 8);
-        job->after.len = part + names.len - 8;
+    if (rc > 0 && offset + names.len - 8 < PATH_MAX_LEN) {
+        memcpy (job->after.data + offset, names.key + 8, names.len - 8);
+        job->after.len = offset + names.len - 8;
         job->made[top] = job->at;
         return 0;
     }
     if (rc < 0)
         return rc;
     job->n_sources = job->n_made = top;
-    job->after.len = part ? part - 1 : 0;
+    job->after.len = offset ? offset - 1 : 0;
     return top == 0;
 }
 
 /* What the name at hand was: the newest first. */
-static int take_past (const erase_t *e, const uint8_t *key, size_t n, uint64_t *at,
-                      dfs_error_t *err)
+static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
+                             uint64_t *at, dfs_error_t *err)
 {
     const void *value;
     size_t len;
@@ -202,7 +202,7 @@ static int take_past (const erase_t *e, const uint8_t *key, size_t n, uint64_t *
     int rc =
         past_last (e->op->view, T_PAST_DENTRY, key, n, *at, &value, &len, &end, err);
     if (rc <= 0) {
-        *at = NAME_NOW;
+        *at = NAME_CURRENT;
         return rc;
     }
     Dfs__RecDentry *dentry =
@@ -211,26 +211,26 @@ static int take_past (const erase_t *e, const uint8_t *key, size_t n, uint64_t *
         return broken (e->op->view, err, DFS_EDAMAGED,
                        "a directory entry in the history is damaged", end);
     rc = inode_read (e->op->view, e->op->scratch, dentry->inode, &now, err);
-    bool gone = rc == 0;
-    if (gone) { /* else it is elsewhere, and has its past there */
+    bool deleted = rc == 0;
+    if (deleted) { /* else it is elsewhere, and has its past there */
         rc = drop_versions (e, dentry->inode, err);
         if (rc <= 0)
             return rc;
     }
     if (rc < 0)
         return rc;
-    bool down = gone && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+    bool down = deleted && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
                 e->job->n_sources < JOB_DEPTH && e->job->after.len + 1 < PATH_MAX_LEN;
     rc = drop (e->op, T_PAST_DENTRY, key, n, end, err);
-    *at = end > 2 ? end - 1 : NAME_NOW;
+    *at = end > 2 ? end - 1 : NAME_CURRENT;
     if (rc >= 0 && down)
-        go_down (e, dentry->inode);
+        descend (e, dentry->inode);
     return rc < 0 ? rc : 0;
 }
 
 /* What it is now stays, without its past. */
-static int take_now (const erase_t *e, const uint8_t *key, size_t n, uint64_t *at,
-                     dfs_error_t *err)
+static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
+                                 uint64_t *at, dfs_error_t *err)
 {
     Dfs__RecDentry *dentry;
     int rc = dentry_read (e->op->view, e->op->scratch, get64 (key), key + 8, n - 8,
@@ -249,25 +249,25 @@ static int take_now (const erase_t *e, const uint8_t *key, size_t n, uint64_t *a
         return 0;
     rc = mark_pruned (e, dentry->inode, err);
     if (rc == 0)
-        go_down (e, dentry->inode);
+        descend (e, dentry->inode);
     return rc;
 }
 
 /* A bit more. 1: that is all. */
-static int go_on (const erase_t *e, dfs_error_t *err)
+static int advance (const erase_t *e, dfs_error_t *err)
 {
     Dfs__RecJob *job = e->job;
-    size_t top = job->n_sources - 1, part = name_at (job);
+    size_t top = job->n_sources - 1, offset = last_name_offset (job);
     uint64_t *at = &job->made[top];
     uint8_t key[KEY_MAX];
 
     e->op->records++; /* nothing may be written for long */
     if (*at == NAME_DONE)
         return next_name (e, err);
-    size_t n = key_dentry (key, job->sources[top], job->after.data + part,
-                           job->after.len - part);
-    return *at == NAME_NOW ? take_now (e, key, n, at, err)
-                           : take_past (e, key, n, at, err);
+    size_t n = key_dentry (key, job->sources[top], job->after.data + offset,
+                           job->after.len - offset);
+    return *at == NAME_CURRENT ? erase_current_dentry (e, key, n, at, err)
+                               : erase_old_dentry (e, key, n, at, err);
 }
 
 /* --- the job --- */
@@ -279,13 +279,13 @@ int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     if (rc == 0)
         rc = snapshot_exempt_from_erase (op, job->index, err);
 
-    while (rc == 0 && op->records + 2 * RECORDS <= op->limit)
-        rc = go_on (&e, err);
+    while (rc == 0 && op->records + 2 * DROP_RECORDS <= op->limit)
+        rc = advance (&e, err);
     return rc;
 }
 
 /* Something is known of the name that PLACE has. */
-static int is_known (op_t *op, const place_t *place, dfs_error_t *err)
+static int has_records (op_t *op, const place_t *place, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     const void *value;
@@ -316,14 +316,14 @@ static int check_lock (op_t *op, uint64_t inode, dfs_error_t *err)
     return rc;
 }
 
-int op_erase (op_t *op, const Dfs__OpErase *ask, dfs_error_t *err)
+int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
 {
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     place_t place;
-    int rc = walk (op->view, op->scratch, WHERE (ask), 0, &place, err);
+    int rc = walk (op->view, op->scratch, WHERE (request), 0, &place, err);
 
     if (rc == 0 && place.name_len) {
-        rc = is_known (op, &place, err);
+        rc = has_records (op, &place, err);
         if (rc == 0)
             return refuse (err, DFS_ENOENT);
     }
@@ -332,7 +332,7 @@ int op_erase (op_t *op, const Dfs__OpErase *ask, dfs_error_t *err)
     if (rc < 0)
         return rc;
     uint64_t source = place.name_len ? place.parent : place.inode;
-    uint64_t at = ask->up_to ? ask->up_to : UINT64_MAX;
+    uint64_t at = request->up_to ? request->up_to : UINT64_MAX;
     uint64_t made = place.name_len ? at : NAME_DONE;
     job.kind = DFS__JOB_KIND__JOB_ERASE;
     set_field (&job, at, at);

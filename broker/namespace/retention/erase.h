@@ -6,7 +6,7 @@
 
 #include "broker/namespace/db/state.h"
 
-int op_erase (op_t *op, const Dfs__OpErase *ask, dfs_error_t *err);
+int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err);
 /* 1: that is all. */
 int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 

@@ -8,8 +8,8 @@
 #include "broker/namespace/history/past.h"
 
 enum {
-    PRUNE_LOOKED = 2048, /* in one search for what is due */
-    MOVE_RECORDS = 2,    /* that a row taken over writes */
+    SCAN_MAX = 2048,  /* in one search for what is due */
+    MOVE_RECORDS = 2, /* that a row taken over writes */
 };
 
 /* The policy of the file of which ROW is, 0 when it is not known any more. */
@@ -47,8 +47,8 @@ static int policy_of (view_t *view, arena_t *arena, const past_row_t *row,
 }
 
 /* 1 with the first row from AT on, and when it was replaced; 0, negative. */
-static int next_past (view_t *view, arena_t *arena, const namespace_place_t *at,
-                      past_row_t *row, uint64_t *time, dfs_error_t *err)
+static int next_row (view_t *view, arena_t *arena, const namespace_place_t *at,
+                     past_row_t *row, uint64_t *time, dfs_error_t *err)
 {
     MDB_val k, v;
     int rc =
@@ -75,7 +75,7 @@ static int is_due (view_t *view, const catalog_t *catalog, arena_t *arena,
     return rc < 0 ? rc : now > history && time < now - history;
 }
 
-static uint64_t shortest_history (const catalog_t *catalog)
+static uint64_t shortest_retention (const catalog_t *catalog)
 {
     uint64_t shortest = UINT64_MAX;
     for (size_t i = 0; i < catalog->n_policies; i++)
@@ -84,7 +84,7 @@ static uint64_t shortest_history (const catalog_t *catalog)
     return shortest;
 }
 
-static void go_behind (namespace_place_t *at, const past_row_t *row)
+static void skip_row (namespace_place_t *at, const past_row_t *row)
 {
     memcpy (at->key, row->key, row->len);
     at->key[row->len] = 0;
@@ -96,17 +96,17 @@ uint64_t prune_level1_oldest (namespace_t *ns)
     namespace_place_t begin = {.len = 0};
     past_row_t row;
     uint64_t time;
-    return next_past (&ns->view, ns->leaf, &begin, &row, &time, NULL) > 0 ? time
-                                                                          : UINT64_MAX;
+    return next_row (&ns->view, ns->leaf, &begin, &row, &time, NULL) > 0 ? time
+                                                                         : UINT64_MAX;
 }
 
 bool prune_level1_due (namespace_t *ns, uint64_t now, namespace_place_t *at)
 {
-    uint64_t shortest = shortest_history (&ns->catalog);
-    for (int i = 0; i < PRUNE_LOOKED; i++) {
+    uint64_t shortest = shortest_retention (&ns->catalog);
+    for (int i = 0; i < SCAN_MAX; i++) {
         past_row_t row;
         uint64_t time;
-        int rc = next_past (&ns->view, ns->leaf, at, &row, &time, NULL);
+        int rc = next_row (&ns->view, ns->leaf, at, &row, &time, NULL);
         if (rc <= 0 || now <= shortest || time >= now - shortest) {
             at->len = 0;
             return false;
@@ -114,7 +114,7 @@ bool prune_level1_due (namespace_t *ns, uint64_t now, namespace_place_t *at)
         rc = is_due (&ns->view, &ns->catalog, ns->leaf, &row, time, now, NULL);
         if (rc != 0)
             return rc > 0;
-        go_behind (at, &row);
+        skip_row (at, &row);
     }
     return false;
 }
@@ -127,7 +127,7 @@ int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
     while (op->records + 3 <= op->limit) {
         past_row_t row;
         uint64_t time;
-        int rc = next_past (op->view, op->ns->leaf, &at, &row, &time, err);
+        int rc = next_row (op->view, op->ns->leaf, &at, &row, &time, err);
         if (rc <= 0 || time > prune->up_to_time_ns)
             return rc < 0 ? rc : 0;
         if (prune->has_now_ns) {
@@ -137,7 +137,7 @@ int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
                 return rc;
             if (rc == 0) { /* nothing is written, but no past makes it endless */
                 op->records++;
-                go_behind (&at, &row);
+                skip_row (&at, &row);
                 continue;
             }
         }
@@ -157,7 +157,7 @@ int prune_level1_migrate (op_t *op, dfs_error_t *err)
         Dfs__RecPast rec = DFS__REC_PAST__INIT;
         past_row_t row;
         uint32_t policy;
-        int rc = next_past (op->view, op->ns->leaf, &begin, &row, &rec.time_ns, err);
+        int rc = next_row (op->view, op->ns->leaf, &begin, &row, &rec.time_ns, err);
         if (rc <= 0)
             return rc;
         rc = policy_of (op->view, op->ns->leaf, &row, &policy, err);

@@ -16,7 +16,7 @@ enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES =
 
 static const Dfs__PolicyKeep none = DFS__POLICY_KEEP__INIT;
 
-static uint32_t wanted (const Dfs__PolicyKeep *keep, int class)
+static uint32_t snapshots_wanted (const Dfs__PolicyKeep *keep, int class)
 {
     const uint32_t counts[CLASSES] = {keep->hourly, keep->daily, keep->weekly,
                                       keep->monthly};
@@ -24,7 +24,7 @@ static uint32_t wanted (const Dfs__PolicyKeep *keep, int class)
 }
 
 /* The number of the hour, day, week or month (of UTC) that SECOND is in. */
-static uint64_t period (uint64_t second, int class)
+static uint64_t period_number (uint64_t second, int class)
 {
     static const uint64_t lengths[] = {HOUR, DAY, WEEK};
     time_t time = (time_t)second;
@@ -36,7 +36,7 @@ static uint64_t period (uint64_t second, int class)
 }
 
 /* The first second of the period that SECOND is in. */
-static uint64_t begin (uint64_t second, int class)
+static uint64_t period_start (uint64_t second, int class)
 {
     static const uint64_t lengths[] = {HOUR, DAY, WEEK};
     time_t time = (time_t)second;
@@ -49,14 +49,16 @@ static uint64_t begin (uint64_t second, int class)
     return (uint64_t)timegm (&tm);
 }
 
-bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time, uint64_t now)
+bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time,
+                               uint64_t now)
 {
     const Dfs__Policy *p = catalog_policy (catalog, policy);
     const Dfs__PolicyKeep *keep = p && p->keep ? p->keep : &none;
     uint64_t second = time / SEC;
     for (int i = 0; i < CLASSES; i++)
-        if (begin (second, i) == second &&
-            period (now / SEC, i) - period (second, i) < wanted (keep, i))
+        if (period_start (second, i) == second &&
+            period_number (now / SEC, i) - period_number (second, i) <
+                snapshots_wanted (keep, i))
             return true;
     return false;
 }
@@ -69,17 +71,17 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
     for (size_t i = 0; i < self->catalog.n_policies; i++) {
         const Dfs__Policy *policy = self->catalog.policies[i];
         for (int class = 0; policy->keep && class < CLASSES; class ++) {
-            uint64_t second = begin (now / SEC, class), index;
+            uint64_t second = period_start (now / SEC, class), index;
             time_t time = (time_t)second;
             struct tm tm;
             char date[64];
-            if (!wanted (policy->keep, class) || !gmtime_r (&time, &tm))
+            if (!snapshots_wanted (policy->keep, class) || !gmtime_r (&time, &tm))
                 continue;
             strftime (date, sizeof date, "%Y-%m-%dT%H", &tm);
             snprintf (out->name, sizeof out->name, "policy%u-%s", policy->id, date);
             if (snapshot_find (&self->view, self->leaf, out->name, &index, NULL) != 0 ||
                 time_index_find (&self->view, second * SEC - 1, self->applied, &index,
-                             NULL) <= 0)
+                                 NULL) <= 0)
                 continue; /* it is there, or the cluster was not there yet */
             out->policy = policy->id;
             out->time_ns = second * SEC;
@@ -91,17 +93,17 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
 
 /* --- what is said of a policy's past --- */
 
-int retention_inherit (op_t *op, Dfs__Policy *fresh, dfs_error_t *err)
+int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
 {
-    const Dfs__Policy *old = catalog_policy (&op->ns->catalog, fresh->id);
-    fresh->keep = old ? old->keep : NULL;
-    fresh->has_history_max_ns = old && old->has_history_max_ns;
-    fresh->history_max_ns = old ? old->history_max_ns : 0;
-    fresh->has_lock_ns = old && old->has_lock_ns;
-    fresh->lock_ns = old ? old->lock_ns : 0;
-    fresh->has_locked_until = old && old->has_locked_until;
-    fresh->locked_until = old ? old->locked_until : 0;
-    return fresh->history_ns >= fresh->lock_ns
+    const Dfs__Policy *old = catalog_policy (&op->ns->catalog, updated->id);
+    updated->keep = old ? old->keep : NULL;
+    updated->has_history_max_ns = old && old->has_history_max_ns;
+    updated->history_max_ns = old ? old->history_max_ns : 0;
+    updated->has_lock_ns = old && old->has_lock_ns;
+    updated->lock_ns = old ? old->lock_ns : 0;
+    updated->has_locked_until = old && old->has_locked_until;
+    updated->locked_until = old ? old->locked_until : 0;
+    return updated->history_ns >= updated->lock_ns
                ? 0
                : fail (err, DFS_EPERM, "its past is locked, and not kept for less");
 }
@@ -118,32 +120,32 @@ int retention_check_reassign (op_t *op, uint32_t from, uint32_t to, dfs_error_t 
                        "for less");
 }
 
-int op_policy_past (op_t *op, const Dfs__OpPolicyPast *ask, dfs_error_t *err)
+int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err)
 {
-    const Dfs__Policy *old = catalog_policy (&op->ns->catalog, ask->id);
+    const Dfs__Policy *old = catalog_policy (&op->ns->catalog, request->id);
     uint64_t running = op->ns->counters[C_RUNNING];
     char left[32];
     if (!old)
-        return fail (err, DFS_ENOENT, "no policy %u", ask->id);
+        return fail (err, DFS_ENOENT, "no policy %u", request->id);
     if (old->variant_of)
         return fail (err, DFS_EINVAL,
                      "this policy has the history, snapshots and lock of policy %u; "
                      "change that one",
                      old->variant_of);
     Dfs__Policy policy = *old;
-    if (ask->has_history_ns)
-        policy.history_ns = ask->history_ns;
-    if (ask->has_history_max_ns)
-        set_field (&policy, history_max_ns, ask->history_max_ns);
-    if (ask->keep)
-        policy.keep = ask->keep;
-    if (ask->has_lock_ns) {
-        if (ask->lock_ns < old->lock_ns && running < old->locked_until)
+    if (request->has_history_ns)
+        policy.history_ns = request->history_ns;
+    if (request->has_history_max_ns)
+        set_field (&policy, history_max_ns, request->history_max_ns);
+    if (request->keep)
+        policy.keep = request->keep;
+    if (request->has_lock_ns) {
+        if (request->lock_ns < old->lock_ns && running < old->locked_until)
             return fail (
                 err, DFS_EPERM, "the lock can get shorter in %s",
                 units_format_duration (left, sizeof left, old->locked_until - running));
-        set_field (&policy, lock_ns, ask->lock_ns);
-        set_field (&policy, locked_until, running + ask->lock_ns);
+        set_field (&policy, lock_ns, request->lock_ns);
+        set_field (&policy, locked_until, running + request->lock_ns);
     }
     if (policy.history_ns < policy.lock_ns)
         return fail (err, DFS_EPERM, "history must last as long as the lock: it is %s",

@@ -6,15 +6,15 @@
 
 #include "broker/namespace/db/state.h"
 
-int op_policy_past (op_t *op, const Dfs__OpPolicyPast *ask, dfs_error_t *err);
-/* FRESH takes the place of the policy with its id, and keeps what was said of its past;
- * DFS_EPERM when its history would be shorter than the lock. */
-int retention_inherit (op_t *op, Dfs__Policy *fresh, dfs_error_t *err);
+int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err);
+/* UPDATED takes the place of the policy with its id, and keeps what was said of its
+ * past; DFS_EPERM when its history would be shorter than the lock. */
+int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err);
 /* DFS_EPERM when a file under policy FROM may not come under TO: its past would go
  * sooner than the lock says. */
 int retention_check_reassign (op_t *op, uint32_t from, uint32_t to, dfs_error_t *err);
 /* A rule of POLICY still wants the moment TIME at NOW. */
 bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64_t time,
-                 uint64_t now);
+                               uint64_t now);
 
 #endif

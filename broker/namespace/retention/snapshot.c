@@ -19,31 +19,32 @@
 #include "msgs/path.h"
 
 enum {
-    SNAPSHOT_PAGE = 2000,  /* rows in one answer */
+    SNAPSHOT_PAGE = 2000, /* rows in one answer */
 };
 
-#define READER_NS   (3600ULL * 1000000000) /* that one lasts: readers ask again */
-#define READER_MARK '~' /* its name begins with that, and no other's */
+#define READER_NS     (3600ULL * 1000000000) /* that one lasts: readers ask again */
+#define READER_PREFIX '~' /* its name begins with that, and no other's */
 
 /* --- making and removing them --- */
 
 static int check_name (const char *name, dfs_error_t *err)
 {
     size_t len = strlen (name);
-    bool good = len <= 64 && isalpha ((unsigned char)name[0]);
+    bool valid = len <= 64 && isalpha ((unsigned char)name[0]);
     for (size_t i = 0; i < len; i++)
-        good = good && (isalnum ((unsigned char)name[i]) || strchr ("-_.:", name[i]));
-    return good ? 0
-                : fail (err, DFS_EINVAL,
-                        "'%.64s': a snapshot's name begins with a letter, and has up "
-                        "to 64 "
-                        "letters, digits and -_.:",
-                        name);
+        valid = valid && (isalnum ((unsigned char)name[i]) || strchr ("-_.:", name[i]));
+    return valid ? 0
+                 : fail (err, DFS_EINVAL,
+                         "'%.64s': a snapshot's name begins with a letter, and has up "
+                         "to 64 "
+                         "letters, digits and -_.:",
+                         name);
 }
 
 /* How many there are of who reads (READERS), or of others. They are counted only where
  * all together are MAX. 0, or negative. */
-static int count (op_t *op, bool readers, size_t max, size_t *n, dfs_error_t *err)
+static int count_snapshots (op_t *op, bool readers, size_t max, size_t *n,
+                            dfs_error_t *err)
 {
     MDB_val k, v;
     *n = 0;
@@ -53,23 +54,23 @@ static int count (op_t *op, bool readers, size_t max, size_t *n, dfs_error_t *er
     if (!cursor)
         return err->code;
     while (mdb_cursor_get (cursor, &k, &v, MDB_NEXT) == 0)
-        *n += (((const char *)k.mv_data)[8] == READER_MARK) == readers;
+        *n += (((const char *)k.mv_data)[8] == READER_PREFIX) == readers;
     mdb_cursor_close (cursor);
     return 0;
 }
 
 /* Everything that the snapshot is to have is still there. */
-static int check_whole (op_t *op, uint64_t at, const Dfs__OpSnapshot *ask,
-                        dfs_error_t *err)
+static int check_complete (op_t *op, uint64_t at, const Dfs__OpSnapshot *request,
+                           dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     view_t then;
     int rc = history_view (op->view, at, op->index, &then, err);
     for (size_t i = 0; rc == 0 && i < catalog->n_policies; i++) {
         uint32_t id = catalog->policies[i]->id;
-        bool wanted = ask->n_policies == 0;
-        for (size_t k = 0; k < ask->n_policies; k++)
-            wanted = wanted || ask->policies[k] == id;
+        bool wanted = request->n_policies == 0;
+        for (size_t k = 0; k < request->n_policies; k++)
+            wanted = wanted || request->policies[k] == id;
         if (wanted && !history_is_complete (&then, op->scratch, id))
             rc = history_refuse_pruned (&then, id, err);
     }
@@ -78,7 +79,7 @@ static int check_whole (op_t *op, uint64_t at, const Dfs__OpSnapshot *ask,
 
 /* For who reads the state after entry AT, of what is still whole. Asked for again, it
  * lasts longer. */
-static int hold (op_t *op, uint64_t at, dfs_error_t *err)
+static int create_for_reader (op_t *op, uint64_t at, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     uint8_t key[KEY_MAX];
@@ -88,13 +89,13 @@ static int hold (op_t *op, uint64_t at, dfs_error_t *err)
     Dfs__RecSnapshot rec = DFS__REC_SNAPSHOT__INIT;
     view_t then;
 
-    snprintf (name, sizeof name, "%c%016" PRIx64 "-%" PRIu64, READER_MARK, op->session,
-              at);
+    snprintf (name, sizeof name, "%c%016" PRIx64 "-%" PRIu64, READER_PREFIX,
+              op->session, at);
     int rc = history_view (op->view, at, op->index, &then, err);
     if (rc == 0)
         rc = table_fetch (op->view, T_SNAPSHOT, key, snapshot_key (key, at, name),
                           &value, &len, err);
-    if (rc == 0 && (rc = count (op, true, READERS_MAX, &n, err)) == 0 &&
+    if (rc == 0 && (rc = count_snapshots (op, true, READERS_MAX, &n, err)) == 0 &&
         n >= READERS_MAX)
         return fail (err, DFS_ETOOBIG, "%d moments are kept for readers", READERS_MAX);
     if (rc < 0)
@@ -116,62 +117,64 @@ static int hold (op_t *op, uint64_t at, dfs_error_t *err)
                         PUT_ANY, err);
 }
 
-int op_snapshot (op_t *op, const Dfs__OpSnapshot *ask, dfs_error_t *err)
+int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     snapshot_row_t row;
     Dfs__RecSnapshot rec = DFS__REC_SNAPSHOT__INIT;
-    uint64_t at = ask->at ? ask->at : op->index;
+    uint64_t at = request->at ? request->at : op->index;
     uint64_t running = op->ns->counters[C_RUNNING];
     size_t n = 0;
     at = PLANTED_HISTORY (HISTORY_BUG_SHORT_INDEX) ? (uint32_t)at : at;
-    if (ask->reader)
-        return hold (op, at, err);
-    int rc = check_name (ask->name, err);
+    if (request->reader)
+        return create_for_reader (op, at, err);
+    int rc = check_name (request->name, err);
     if (rc == 0)
-        rc = snapshot_read (op->view, op->ns->leaf, ask->name, &row, err);
+        rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     if (rc > 0)
         return fail (err, DFS_EEXIST, "a snapshot with this name is there");
     if (rc == 0)
-        rc = count (op, false, SNAPSHOTS_MAX, &n, err);
+        rc = count_snapshots (op, false, SNAPSHOTS_MAX, &n, err);
     if (rc == 0 && n >= SNAPSHOTS_MAX)
         rc = fail (err, DFS_ETOOBIG, "there are %d snapshots, and no more are kept",
                    SNAPSHOTS_MAX);
-    for (size_t i = 0; rc == 0 && i < ask->n_policies; i++)
-        if (!catalog_policy (&op->ns->catalog, ask->policies[i]))
-            rc = fail (err, DFS_EINVAL, "no policy %u", ask->policies[i]);
+    for (size_t i = 0; rc == 0 && i < request->n_policies; i++)
+        if (!catalog_policy (&op->ns->catalog, request->policies[i]))
+            rc = fail (err, DFS_EINVAL, "no policy %u", request->policies[i]);
     if (rc == 0)
-        rc = check_whole (op, at, ask, err);
+        rc = check_complete (op, at, request, err);
     if (rc < 0)
         return rc;
     past_alter (op);
     uint64_t time = time_index_time (op->view, at);
-    rec.time_ns = ask->boundary_ns  ? ask->boundary_ns
-                  : ask->at && time ? time
-                                    : op->time;
-    rec.has_rule = rec.rule = ask->has_boundary_ns;
-    rec.n_policies = ask->n_policies;
-    rec.policies = arena_need (op->scratch, ask->n_policies * sizeof *rec.policies + 1);
-    for (size_t i = 0; i < ask->n_policies; i++)
-        rec.policies[i] = catalog_base (&op->ns->catalog, ask->policies[i]);
-    rec.has_ends = ask->for_ns != 0;
-    rec.ends = ask->for_ns ? running + ask->for_ns : 0;
-    rec.has_locked = ask->lock_ns != 0;
-    rec.locked = ask->lock_ns ? running + ask->lock_ns : 0;
+    rec.time_ns = request->boundary_ns  ? request->boundary_ns
+                  : request->at && time ? time
+                                        : op->time;
+    rec.has_rule = rec.rule = request->has_boundary_ns;
+    rec.n_policies = request->n_policies;
+    rec.policies =
+        arena_need (op->scratch, request->n_policies * sizeof *rec.policies + 1);
+    for (size_t i = 0; i < request->n_policies; i++)
+        rec.policies[i] = catalog_base (&op->ns->catalog, request->policies[i]);
+    rec.has_ends = request->for_ns != 0;
+    rec.ends = request->for_ns ? running + request->for_ns : 0;
+    rec.has_locked = request->lock_ns != 0;
+    rec.locked = request->lock_ns ? running + request->lock_ns : 0;
     rec.has_by = op->user != 0;
     rec.by = op->user;
     set_field (op->result, version, at);
-    return table_write (op, T_SNAPSHOT, key, snapshot_key (key, at, ask->name),
+    return table_write (op, T_SNAPSHOT, key, snapshot_key (key, at, request->name),
                         &rec.base, PUT_NEW, err);
 }
 
-int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t *err)
+int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
+                        dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     snapshot_row_t row;
     MDB_val k, v;
     char until[32];
-    int rc = snapshot_read (op->view, op->ns->leaf, ask->name, &row, err);
+    int rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     uint64_t running = op->ns->counters[C_RUNNING];
     if (rc == 0)
         return fail (err, DFS_ENOENT, "no such snapshot");
@@ -185,7 +188,8 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t 
                         err);
     if (rc == 0)
         rc = table_seek (op->view, T_KEPT, key, key_id (key, row.index), &k, &v, err);
-    if (rc <= 0 || get64 (k.mv_data) != row.index || PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
+    if (rc <= 0 || get64 (k.mv_data) != row.index ||
+        PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
         return rc < 0 ? rc : 0;
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     job.kind = DFS__JOB_KIND__JOB_SNAPSHOT;
@@ -196,17 +200,18 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *ask, dfs_error_t 
 
 /* --- looking at them --- */
 
-int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *ask, arena_t *arena,
-                         Dfs__SnapshotsReply *out, dfs_error_t *err)
+int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *request,
+                         arena_t *arena, Dfs__SnapshotsReply *out, dfs_error_t *err)
 {
     uint64_t running = self->counters[C_RUNNING];
-    snapshot_row_t row = {.index = ask->from};
+    snapshot_row_t row = {.index = request->from};
     int rc = state_begin (self, err);
     dfs__snapshots_reply__init (out);
     out->rows = arena_alloc (arena, SNAPSHOT_PAGE * sizeof *out->rows);
-    if (!out->rows || strlen (ask->from_name ? ask->from_name : "") > NAME_MAX_LEN)
+    if (!out->rows ||
+        strlen (request->from_name ? request->from_name : "") > NAME_MAX_LEN)
         return refuse (err, DFS_EINVAL);
-    strcpy (row.name, ask->from_name ? ask->from_name : "");
+    strcpy (row.name, request->from_name ? request->from_name : "");
     while (rc == 0 && out->n_rows < SNAPSHOT_PAGE) {
         arena_reset (self->leaf);
         rc = snapshot_next (&self->view, self->leaf, row.index, row.name, &row, err);
@@ -250,10 +255,11 @@ bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])
             0)
             return false;
         const Dfs__RecSnapshot *rec = row.rec;
-        bool over = (rec->has_ends && rec->ends <= running) ||
-                    (rec->rule && rec->n_policies == 1 &&
-                     !retention_schedule_keeps (&self->catalog, rec->policies[0], rec->time_ns, now));
-        if (over && rec->locked <= running) {
+        bool expired = (rec->has_ends && rec->ends <= running) ||
+                       (rec->rule && rec->n_policies == 1 &&
+                        !retention_schedule_keeps (&self->catalog, rec->policies[0],
+                                                   rec->time_ns, now));
+        if (expired && rec->locked <= running) {
             strcpy (name, row.name);
             return true;
         }

@@ -15,8 +15,9 @@ enum { KEEP_RECORDS = 4 }; /* that one past record writes, but for its pages */
 
 /* The newest snapshot, or LOCKED one, that sees a record of POLICY or OTHER from SINCE
  * until END. 1 with *INDEX, 0, negative. */
-static int sees (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
-                 uint32_t other, bool locked, uint64_t *index, dfs_error_t *err)
+static int find_covering (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
+                          uint32_t other, bool locked, uint64_t *index,
+                          dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t n = key_id (key, end);
@@ -31,7 +32,8 @@ static int sees (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
         if (rc < 0)
             return rc;
         *index = row.index;
-        if ((snapshot_has_policy (row.rec, policy) || snapshot_has_policy (row.rec, other)) &&
+        if ((snapshot_has_policy (row.rec, policy) ||
+             snapshot_has_policy (row.rec, other)) &&
             (!locked || row.rec->locked > op->ns->counters[C_RUNNING]))
             return 1;
         op->records++; /* nothing is written, but no number makes it endless */
@@ -40,7 +42,8 @@ static int sees (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
 }
 
 /* Since when the record was there that ROW names. */
-static int since_of (op_t *op, const past_row_t *row, uint64_t *since, dfs_error_t *err)
+static int record_since (op_t *op, const past_row_t *row, uint64_t *since,
+                         dfs_error_t *err)
 {
     enum table table = (enum table)row->key[8];
     uint64_t end;
@@ -67,17 +70,18 @@ static int since_of (op_t *op, const past_row_t *row, uint64_t *since, dfs_error
 }
 
 int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
-                   const Dfs__RecPast *rec, dfs_error_t *err)
+                     const Dfs__RecPast *rec, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     uint64_t since = 0, index = 0;
     Dfs__RecPast kept = *rec;
-    if (table_size (op->view, T_SNAPSHOT) == 0 || PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_FEW))
+    if (table_size (op->view, T_SNAPSHOT) == 0 ||
+        PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_FEW))
         return 0;
-    int rc = since_of (op, row, &since, err);
+    int rc = record_since (op, row, &since, err);
     if (rc == 0)
-        rc = sees (op, since, get64 (row->key), policy,
-                   rec->has_other ? rec->other : policy, false, &index, err);
+        rc = find_covering (op, since, get64 (row->key), policy,
+                            rec->has_other ? rec->other : policy, false, &index, err);
     if (rc <= 0)
         return rc;
     set_field (&kept, policy, policy);
@@ -128,15 +132,16 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 }
 
 int snapshot_locks_record (op_t *op, const past_row_t *row, uint32_t policy,
-                    const Dfs__RecPast *rec, dfs_error_t *err)
+                           const Dfs__RecPast *rec, dfs_error_t *err)
 {
     uint64_t since = 0, index;
     if (table_size (op->view, T_SNAPSHOT) == 0)
         return 0;
-    int rc = since_of (op, row, &since, err);
+    int rc = record_since (op, row, &since, err);
     return rc < 0 ? rc
-                  : sees (op, since, get64 (row->key), policy,
-                          rec->has_other ? rec->other : policy, true, &index, err);
+                  : find_covering (op, since, get64 (row->key), policy,
+                                   rec->has_other ? rec->other : policy, true, &index,
+                                   err);
 }
 
 int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err)
