@@ -8,8 +8,9 @@
 
 #include "broker/core/cluster/members.h"
 
-#define CHANGES_INITIAL_PAGES 1 /* inventory pages allowed before the first is stored  \
-                                 */
+#define CHANGES_INITIAL_PAGES                                                          \
+    1 /* inventory pages allowed before the first is stored                            \
+       */
 
 extern const core_part_t changes_part;
 /* Starts STORE with an empty inventory, because the location table does not know it. */
