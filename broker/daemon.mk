@@ -2,40 +2,53 @@
 noinst_LIBRARIES += broker/libbroker.a
 broker_libbroker_a_SOURCES = \
 	broker/links/act.c broker/links/act.h \
-	broker/links/act_clients.c broker/links/act_propose.c broker/links/links.c \
-	broker/links/links.h broker/links/reactor.c \
+	broker/links/act_clients.c \
+	broker/links/act_propose.c \
 	broker/links/context.c broker/links/context.h \
+	broker/links/links.c broker/links/links.h \
+	broker/links/reactor.c \
+	broker/links/transport/dispatch.c broker/links/transport/dispatch.h \
+	broker/links/transport/hello.c broker/links/transport/hello.h \
+	broker/links/transport/locality.c broker/links/transport/locality.h \
+	broker/links/transport/outbox.c broker/links/transport/outbox.h \
+	broker/links/transport/probe.c broker/links/transport/probe.h \
+	broker/links/transport/reply.c broker/links/transport/reply.h \
+	broker/links/transport/session.c broker/links/transport/session.h \
 	broker/links/proposals/pending.c broker/links/proposals/pending.h \
-	broker/links/proposals/pending_chunks.c broker/links/proposals/pending_journal.c \
-	broker/links/proposals/pending_private.h broker/links/proposals/results.c \
-	broker/links/transport/reply.c broker/links/transport/reply.h broker/links/clients/feed.c \
-	broker/links/clients/feed.h broker/links/clients/frontend.c broker/links/clients/frontend.h \
-	broker/links/clients/frontend_admin.c broker/links/clients/frontend_brokers.c \
-	broker/links/clients/frontend_policy.c broker/links/clients/frontend_read.c \
-	broker/links/clients/frontend_reclaim.c broker/links/clients/frontend_scrub.c \
-	broker/links/clients/frontend_status.c \
-	broker/links/clients/frontend_write.c broker/links/clients/login.c \
-	broker/links/clients/login.h broker/links/clients/reads.c \
-	broker/links/clients/reads.h \
+	broker/links/proposals/pending_chunks.c \
+	broker/links/proposals/pending_journal.c \
+	broker/links/proposals/pending_private.h \
+	broker/links/proposals/results.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
 	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \
 	broker/links/membership/keyring.c broker/links/membership/keyring.h \
+	broker/links/membership/maintenance.c broker/links/membership/maintenance.h \
 	broker/links/membership/maintenance_rescue.c \
 	broker/links/membership/registry.c broker/links/membership/registry.h \
-	broker/links/membership/seed.c broker/links/membership/seed.h broker/links/membership/upgrade.c \
-	broker/links/membership/upgrade.h broker/links/membership/maintenance.c broker/links/membership/maintenance.h \
-	broker/links/status/status_brokers.c broker/links/status/lost_files.c \
-	broker/links/status/lost_files.h broker/links/status/status.c broker/links/status/status.h \
-	broker/links/status/status_notes.c \
-	broker/links/transport/hello.c broker/links/transport/hello.h broker/links/transport/locality.c \
-	broker/links/transport/locality.h broker/links/transport/outbox.c broker/links/transport/outbox.h \
-	broker/links/transport/probe.c broker/links/transport/probe.h broker/links/transport/session.c \
-	broker/links/transport/session.h \
+	broker/links/membership/seed.c broker/links/membership/seed.h \
+	broker/links/membership/upgrade.c broker/links/membership/upgrade.h \
 	broker/links/workers/backend.c broker/links/workers/backend.h \
-	broker/links/workers/backend_backup.c broker/links/workers/backend_reports.c \
+	broker/links/workers/backend_backup.c \
 	broker/links/workers/backend_heartbeat.c \
+	broker/links/workers/backend_reports.c \
+	broker/links/status/lost_files.c broker/links/status/lost_files.h \
+	broker/links/status/status.c broker/links/status/status.h \
+	broker/links/status/status_brokers.c \
+	broker/links/status/status_notes.c \
+	broker/links/clients/feed.c broker/links/clients/feed.h \
+	broker/links/clients/frontend.c broker/links/clients/frontend.h \
+	broker/links/clients/frontend_admin.c \
+	broker/links/clients/frontend_brokers.c \
+	broker/links/clients/frontend_policy.c \
+	broker/links/clients/frontend_read.c \
+	broker/links/clients/frontend_reclaim.c \
+	broker/links/clients/frontend_scrub.c \
+	broker/links/clients/frontend_status.c \
+	broker/links/clients/frontend_write.c \
+	broker/links/clients/login.c broker/links/clients/login.h \
+	broker/links/clients/reads.c broker/links/clients/reads.h \
 	broker/state/lookup_core.c \
 	broker/state/lookup_reclaim.c \
 	broker/state/lookup_job.c \

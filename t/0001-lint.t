@@ -108,24 +108,25 @@ core" | none
 test_expect_success 'so they do in the reactor' '
     upwards broker/links "timekeeper hash seed
 session outbox
-near
+locality
 links.h probe
-shared
-hello answer
+context
+hello reply
+dispatch
 reads
-roster
+registry
 pending results
 state
 stall
 upgrade
-back pulse
+backend
 keyring
-upkeep
+maintenance
 lost
-status brokers
+status
 feed
 login
-front
+frontend
 act
 reactor
 links" | none

@@ -194,7 +194,7 @@ static void announce (links_t *self, const action_t *action)
     Dfs__Announcement a = DFS__ANNOUNCEMENT__INIT;
     const char *leader = links_leader (self);
 
-    if (!self->roster->directory->seeded)
+    if (!self->registry->directory->seeded)
         return;
     a.number = what->number;
     a.broker = self->config.broker->name;
@@ -265,7 +265,7 @@ static act_f *const acts[] = {
 
 void act_run (links_t *self, const mail_actions_t *mail)
 {
-    self->acts = mail;
+    self->running_actions = mail;
     for (size_t i = 0; i < actions_count (mail->actions); i++) {
         const action_t *action = actions_at (mail->actions, i);
 
@@ -273,5 +273,5 @@ void act_run (links_t *self, const mail_actions_t *mail)
         assert (action->type < sizeof acts / sizeof acts[0] && acts[action->type]);
         acts[action->type](self, action);
     }
-    self->acts = NULL;
+    self->running_actions = NULL;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the helpers that the modules of the reactor share. */
 #include "broker/links/context.h"
 
 #include <assert.h>
@@ -11,21 +12,21 @@
 #include "msgs/auth/grant.h"
 #include "msgs/check.h"
 
-#define DROP_BURST  20        /* lines about bad peers at once, and then a second */
-#define STOOD_STILL (5 * SEC) /* from one wake to the next; there are some each second */
+#define DROP_BURST  20        /* log lines about dropped messages per second */
+#define SUSPEND_GAP (5 * SEC) /* a longer gap between wakeups means a suspension */
 
 /* --- time --- */
 
 void links_wake (links_t *self, uint64_t now)
 {
-    if (now - self->now >= STOOD_STILL)
-        self->awake = now;
+    if (now - self->now >= SUSPEND_GAP)
+        self->resumed_at = now;
     self->now = now;
 }
 
 uint64_t links_time_since (const links_t *self, uint64_t since)
 {
-    return self->now - (since > self->awake ? since : self->awake);
+    return self->now - (since > self->resumed_at ? since : self->resumed_at);
 }
 
 void links_advance_log_time (links_t *self, uint64_t time)
@@ -36,16 +37,17 @@ void links_advance_log_time (links_t *self, uint64_t time)
     self->log_time_at = clock_boot ();
 }
 
-/* A clock that no majority has confirmed may be far ahead, and what was told once is
- * not taken back: until then time goes on from where the log was. */
+/* A clock that no majority has confirmed may be far ahead, and log time can never go
+ * back. Until the clock is confirmed, log time therefore advances from its last value
+ * by the elapsed time. */
 uint64_t links_log_time (links_t *self)
 {
     uint64_t wall = clock_wall (), boot = clock_boot ();
 
     if (timekeeper_confirmed (&self->time))
-        links_advance_log_time (self,
-                        timekeeper_log_time (timekeeper_now (&self->time, wall, boot),
-                                        self->log_time, boot - self->log_time_at));
+        links_advance_log_time (
+            self, timekeeper_log_time (timekeeper_now (&self->time, wall, boot),
+                                       self->log_time, boot - self->log_time_at));
     else if (self->log_time)
         links_advance_log_time (self, self->log_time + (boot - self->log_time_at));
     else if (self->role == JOURNAL_LEADER)
@@ -55,21 +57,22 @@ uint64_t links_log_time (links_t *self)
 
 bool links_expiry_suspended (const links_t *self)
 {
-    return timekeeper_untrusted (&self->time) || self->altered;
+    return timekeeper_untrusted (&self->time) || self->corrupt;
 }
 
-/* --- the core, and this broker's part --- */
+/* --- the core and the role of this broker --- */
 
-/* While the core's thread hangs what workers say would pile up: they say it again. */
-static bool is_repeated (const links_t *self, const event_t *event)
+/* Worker events would pile up while the storage thread is stalled. They can be dropped,
+ * because workers repeat them. */
+static bool can_skip_event (const links_t *self, const event_t *event)
 {
-    return self->hangs && event->type >= EVENT_WORKER_HEARD &&
+    return self->stalled && event->type >= EVENT_WORKER_HEARD &&
            event->type <= EVENT_YIELDED;
 }
 
 void links_step (links_t *self, event_t *event)
 {
-    if (is_repeated (self, event))
+    if (can_skip_event (self, event))
         return;
     event->now = self->now;
     event->log_time = links_log_time (self);
@@ -77,15 +80,23 @@ void links_step (links_t *self, event_t *event)
     storage_push (self->storage, &mail_event_new (event)->head);
 }
 
+void links_end_session (links_t *self, session_t *session)
+{
+    event_t event = {.type = EVENT_SESSION_GONE, .u.session = {.id = session->id}};
+
+    clients_remove (self->clients, &session);
+    links_step (self, &event);
+}
+
 bool links_is_serving (const links_t *self)
 {
-    return self->leads && !self->stopping && !self->hangs;
+    return self->leads && !self->stopping && !self->stalled;
 }
 
 bool links_is_replicated (const links_t *self)
 {
-    /* The log's voters count, whatever an edited cluster.cfg says. */
-    return self->several || self->voters > 1 || self->config.cluster->n_brokers > 1;
+    /* The Raft voters count even if an edited cluster.cfg lists only one broker. */
+    return self->replicated || self->voters > 1 || self->config.cluster->n_brokers > 1;
 }
 
 bool links_other_voter_healthy (const links_t *self)
@@ -116,7 +127,7 @@ void links_fatal (links_t *self, const char *text)
 /* --- messages --- */
 
 void links_log_dropped (links_t *self, const char *link, const envelope_from_t *from,
-                 const char *why)
+                        const char *why)
 {
     char quoted[600];
 
@@ -183,12 +194,13 @@ Dfs__Epoch *links_epoch (links_t *self)
 
 ProtobufCBinaryData links_grant (links_t *self, const grant_t *grant)
 {
-    grant_t mine = *grant;
-    uint8_t *sealed = links_alloc (self, GRANT_LEN_MAX);
+    grant_t copy = *grant;
+    uint8_t *signed_grant = links_alloc (self, GRANT_LEN_MAX);
 
-    mine.key_id = GRANT_KEY_ID;
+    copy.key_id = GRANT_KEY_ID;
     return (ProtobufCBinaryData){
-        .len = grant_pack (&mine, self->config.grant_key, sealed), .data = sealed};
+        .len = grant_pack (&copy, self->config.grant_key, signed_grant),
+        .data = signed_grant};
 }
 
 Dfs__Worker *links_worker (links_t *self, const core_address_t *address)

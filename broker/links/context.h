@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the modules of the reactor share: its sockets, the moment, its part in the log,
- * and each other. Private to broker/links; each module owns its part and is reached by
- * its functions. Everything here belongs to the reactor thread. */
+/* The state and the helpers that all modules of the reactor share: the sockets, the
+ * current time, this broker's role, and pointers to the state of each module. This
+ * header is private to broker/links.
+ *
+ * All this state belongs to the reactor thread. A *wakeup* is one iteration of the
+ * reactor's loop. Each module owns its part of the state, and other modules reach that
+ * part through the module's functions. */
 #ifndef BROKER_LINKS_CONTEXT_H
 #define BROKER_LINKS_CONTEXT_H
 
@@ -14,8 +18,8 @@
 #include "common/map.h"
 #include "common/units.h"
 
-#define DRAIN_MAX    64 /* messages of one socket in one wake */
-#define GRANT_KEY_ID 1  /* the one HMAC key there is */
+#define DRAIN_MAX    64 /* messages read from one socket in one wakeup */
+#define GRANT_KEY_ID 1  /* ID of the only HMAC key */
 
 typedef struct mail_reload {
     mail_t head;
@@ -24,141 +28,151 @@ typedef struct mail_reload {
 
 struct links {
     links_config_t config;
-    cluster_t *reloaded; /* owned: replaces the one of config */
+    cluster_t *reloaded; /* owned; replaces config.cluster after a reload */
     uint16_t ports[5];
-    link_t front;    /* clients */
-    link_t back;     /* workers */
-    link_t pulse;    /* their heartbeats; nobody says hello there... */
-    link_t announce; /* ...nor here, where the broker publishes */
+    link_t front;      /* ROUTER for clients */
+    link_t back;       /* ROUTER for workers */
+    link_t heartbeats; /* SUB for worker heartbeats; has no Hello */
+    link_t announce;   /* PUB for announcements; has no Hello */
     journal_t *journal;
     storage_t *storage;
-    uint64_t core_wake;         /* when the core wants to hear the time */
-    const mail_actions_t *acts; /* that are being carried out; NULL: none are */
+    uint64_t core_wake;                    /* when the core needs its next tick */
+    const mail_actions_t *running_actions; /* NULL outside act_run */
     clients_t *clients;
-    size_t n_asked;   /* jobs that are at storage */
-    size_t n_listing; /* listings, which take long: not among them */
-    arena_t *scratch; /* for messages that are built and sent at once */
+    size_t n_lookups; /* lookups in flight */
+    /* listings in flight, which are slow and are counted separately */
+    size_t n_listing;
+    arena_t *scratch; /* for messages that are built and sent immediately */
 
     pthread_t thread;
     bool running;
     int stop_fd; /* eventfd: links_stop was called */
     bool stopping;
-    uint64_t stop_by; /* monotonic */
-    int serving_fd;   /* eventfd: links_is_serving has become true */
-    bool served;      /* it said so to serving_fd */
-    bool blocked;     /* some peer's queue is full: try again soon */
+    uint64_t stop_by; /* monotonic deadline of the shutdown */
+    int serving_fd;   /* eventfd: this broker has begun to serve */
+    bool served;      /* serving_fd has been signaled */
+    bool blocked;     /* a peer's send queue is full, so retry soon */
 
-    uint64_t now;     /* monotonic, of this wake */
-    uint64_t awake;   /* monotonic: this broker stood still until then */
-    uint64_t started; /* monotonic */
-    uint64_t tick_at; /* monotonic: once a second */
+    uint64_t now;        /* monotonic time of this wakeup */
+    uint64_t resumed_at; /* monotonic: end of the last suspension of this process */
+    uint64_t started;    /* monotonic */
+    uint64_t tick_at;    /* monotonic: next tick of the one-second timer */
     timekeeper_t time;
-    uint64_t log_time;    /* never goes back */
-    uint64_t log_time_at; /* when it was that, by the machine's clock */
-    uint64_t log_index;   /* applied */
-    bounds_t bounds;      /* of the namespace, now */
+    uint64_t log_time;    /* never decreases */
+    uint64_t log_time_at; /* CLOCK_BOOTTIME when log_time was set */
+    uint64_t log_index;   /* last applied entry */
+    bounds_t bounds;      /* current limits of the namespace */
     uint32_t incarnation;
-    uint32_t level; /* in force, as of the last directory */
+    uint32_t level; /* format level, from the last directory */
     uint64_t term;
     enum journal_role role;
     char leader[64];
-    uint64_t
-        role_at;     /* monotonic: role, term and leader are what they are since then */
-    uint32_t voters; /* of the journal */
-    bool several;    /* the configuration of the start named other brokers */
+    uint64_t role_at; /* monotonic: last change of role, term or leader */
+    uint32_t voters;  /* number of Raft voters */
+    bool replicated;  /* cluster.cfg listed other brokers at startup */
 
-    /* What keeps this broker from its part. */
-    bool leads;     /* the core knows it, and the directory is one of this term */
-    bool unfit;     /* its namespace is not that of the others (state_check.h) */
-    bool was_unfit; /* when its part was last looked at */
-    bool altered;   /* records are not what was written */
-    bool hangs;     /* the disk of the namespace does not answer (stall.h)... */
-    bool full;      /* ...or has no room */
+    /* Conditions that decide whether this broker serves requests. */
+    bool leads;     /* the core acts as leader, and the directory is of this term */
+    bool unfit;     /* the namespace is corrupt or has diverged (state_check.h) */
+    bool was_unfit; /* `unfit` when the role was last evaluated */
+    bool corrupt;   /* namespace records are corrupt on disk */
+    bool stalled;   /* the metadata disk is not responding (stall.h) */
+    bool disk_full; /* the metadata disk is full or nearly full */
 
-    map_t *workers;          /* member id → conn_t of its newest connection */
-    uint64_t names_kept;     /* when a worker last had all names, but for the newest */
-    map_t *programs;         /* what they run, by member id (upgrade.c) */
-    Dfs__Worker **directory; /* the workers, as the core last told */
+    map_t *workers; /* member ID → conn_t of the newest connection */
+    /* when a worker last had a nearly current metadata backup */
+    uint64_t backup_confirmed_at;
+    map_t *worker_versions;  /* member ID → software version (upgrade.c) */
+    Dfs__Worker **directory; /* the workers, as last reported by the core */
     size_t n_directory;
     arena_t *directory_arena;
 
-    uint64_t log_tokens; /* lines about bad peers that may still be written */
-    uint64_t log_filled; /* when tokens were last added */
+    uint64_t log_tokens; /* remaining log lines about dropped messages */
+    uint64_t log_filled; /* when log_tokens was last refilled */
     uint64_t log_muted;
 
     struct prober *prober;
     struct pending *pending;
     struct reads *reads;
-    struct roster *roster;
+    struct registry *registry;
     struct keyring *keyring;
-    struct lost *lost_files;
+    struct lost_files *lost_files;
     struct state_check *check;
     struct stall *stall;
     struct feed *feed;
-    list_t errands; /* of operators, with brokers (frontend_brokers.c) */
+    list_t broker_ops; /* leadership transfers and replacements (frontend_brokers.c) */
 };
 
 enum link_access {
-    LINK_PUBLIC, /* before the hello */
-    LINK_AUTHENTICATED,   /* who has said it */
+    LINK_PUBLIC,        /* allowed before the Hello */
+    LINK_AUTHENTICATED, /* allowed after a successful Hello */
     LINK_ADMINS,
 };
 
-/* What becomes of a kind of message; tables of these are indexed by it. What a handler
- * fails with is the answer: JOB->err has the text. */
+/* Handles one type of message. If a handler returns an error code, the dispatcher sends
+ * that code as the reply, with the text in JOB->err. The handler tables are indexed by
+ * message type. */
 typedef int (link_handler_f) (links_t *self, conn_t *conn, job_t *job);
 typedef struct link_handler_entry {
-    link_handler_f *handler; /* NULL: nobody sends that there */
-    enum link_access right;
-    bool stale; /* who does not lead answers it, too, where that will do */
+    link_handler_f *handler; /* NULL: this socket does not accept the message */
+    enum link_access access;
+    bool stale; /* a follower may serve it if the session allows stale reads */
 } link_handler_entry_t;
 
-/* The thread (reactor.c); ARG is the links_t. */
+/* Runs the reactor thread (reactor.c). ARG is the links_t. */
 void *links_run (void *arg);
-/* It is NOW, a wake later. */
+/* Starts a wakeup at the monotonic time NOW, and detects whether the process was
+ * suspended. */
 void links_wake (links_t *self, uint64_t now);
-/* How long somebody was silent who was heard at SINCE: what came while this broker
- * stood still waits to be read. */
+/* Returns how long a peer has been silent since SINCE. Time before the end of this
+ * process's last suspension does not count, because messages from that period may still
+ * be unread. */
 uint64_t links_time_since (const links_t *self, uint64_t since);
-/* Log time now: the wall clock, but never before an entry. */
+/* Returns the current log time. Log time follows the wall clock, but it is never
+ * earlier than an applied entry. */
 uint64_t links_log_time (links_t *self);
-/* The log is at TIME at least. */
+/* Advances the log time to TIME, unless it is already later. */
 void links_advance_log_time (links_t *self, uint64_t time);
-/* What may not be taken back (pruning, expiring, condemning) must wait. */
+/* Returns true while irreversible work must wait, because the clock or the namespace is
+ * not trusted. That work is pruning, expiry, and marking chunks for deletion. */
 bool links_expiry_suspended (const links_t *self);
-/* The broker cannot go on, because of TEXT: it ends. */
+/* Logs TEXT as a fatal error and asks the broker to exit. */
 void links_fatal (links_t *self, const char *text);
-/* The core hears EVENT (its times are set here); what it wants comes by mail. */
+/* Sets the time fields of EVENT and sends a copy to the core on the storage thread. The
+ * resulting actions arrive later by mail. */
 void links_step (links_t *self, event_t *event);
-/* A line about a peer's message that was dropped, unless there were too many of them.
- */
+/* Removes SESSION and reports its end to the core. */
+void links_end_session (links_t *self, session_t *session);
+/* Logs that a peer's message was dropped. These log lines are rate-limited. */
 void links_log_dropped (links_t *self, const char *link, const envelope_from_t *from,
-                 const char *why);
-/* This broker leads, and its namespace has its seed and all that was committed under
- * leaders before it, and goes on. */
+                        const char *why);
+/* Returns true if this broker is the leader and can serve: its namespace is initialized
+ * and includes all commits of earlier leaders, and the broker is neither stalled nor
+ * stopping. */
 bool links_is_serving (const links_t *self);
-/* The cluster has other brokers. */
+/* Returns true if the cluster has more than one broker. */
 bool links_is_replicated (const links_t *self);
-/* Another voter is there and has no trouble. */
+/* Returns true if another voter is reachable and reports no fault. */
 bool links_other_voter_healthy (const links_t *self);
-/* Name of the broker that leads, as far as this one knows; NULL: not known. */
+/* Returns the name of the leader, or NULL if this broker knows no leader. */
 const char *links_leader (const links_t *self);
 
-/* Zeroed memory of the scratch arena: messages that are built and sent at once. It is
- * emptied before the next message, mail or action is taken. */
+/* These functions allocate from the scratch arena, and links_alloc zeroes the memory.
+ * The arena is reset before the next message, mail or action is handled. */
 void *links_alloc (links_t *self, size_t size);
 char *links_strdup (links_t *self, const char *text);
 char *links_printf (const links_t *self, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));
-/* An empty message of KIND (store_mark, …) there; one more in the LIST of MESSAGE. */
+/* links_new_message creates an empty message of KIND (such as store_mark) in the
+ * scratch arena. links_add appends ELEMENT to the repeated field LIST of MESSAGE. */
 #define links_new_message(self, kind) message_new ((self)->scratch, kind)
 #define links_add(self, message, list, element)                                        \
     message_add ((self)->scratch, message, list, element)
-/* Things as messages show them, likewise. */
+/* These functions convert a value to its protocol message in the scratch arena. */
 Dfs__Worker *links_worker (links_t *self, const core_address_t *address);
 Dfs__CopyKey *links_key (links_t *self, const copykey_t *key);
 Dfs__Epoch *links_epoch (links_t *self);
-/* GRANT, sealed. */
+/* Returns GRANT, packed and signed, in the scratch arena. */
 ProtobufCBinaryData links_grant (links_t *self, const grant_t *grant);
 
 #endif

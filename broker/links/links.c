@@ -33,7 +33,7 @@ static const struct {
 } doors[DOORS] = {
     {offsetof (links_t, front), SOCK_FRONT, "front"},
     {offsetof (links_t, back), SOCK_BACK, "back"},
-    {offsetof (links_t, pulse), SOCK_PULSE, "pulse"},
+    {offsetof (links_t, heartbeats), SOCK_PULSE, "pulse"},
     {offsetof (links_t, announce), SOCK_ANNOUNCE, "announce"},
 };
 
@@ -68,10 +68,10 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     const cluster_t *cluster = config->cluster;
 
     self->config = *config;
-    self->several = cluster->n_brokers > 1;
+    self->replicated = cluster->n_brokers > 1;
     self->now = self->started = clock_mono ();
     timekeeper_start (&self->time, clock_wall (), clock_boot ());
-    self->time.lonely = self->several;
+    self->time.no_quorum = self->replicated;
     self->stop_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
     self->serving_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
     for (int i = 0; i < DOORS; i++)
@@ -80,8 +80,8 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->pending = pending_new ();
     self->lost_files = lost_files_new ();
     self->reads = reads_new ();
-    self->roster = registry_new ();
-    self->programs = map_new (0);
+    self->registry = registry_new ();
+    self->worker_versions = map_new (0);
     self->check = memory_zalloc (sizeof *self->check);
     self->stall = memory_zalloc (sizeof *self->stall);
     self->feed = memory_zalloc (sizeof *self->feed);
@@ -93,7 +93,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     if (config->directory) {
         self->level = config->directory->level;
         self->bounds = config->directory->bounds;
-        registry_replace (self->roster, config->directory);
+        registry_replace (self->registry, config->directory);
     }
     keyring_reload (self);
     if (self->stop_fd < 0 || self->serving_fd < 0)
@@ -170,9 +170,9 @@ void links_destroy (links_t **self_p)
     reads_destroy (&self->reads);
     frontend_broker_ops_clear (self);
     clients_destroy (&self->clients);
-    registry_destroy (&self->roster);
+    registry_destroy (&self->registry);
     keyring_destroy (&self->keyring);
-    map_destroy (&self->programs, free);
+    map_destroy (&self->worker_versions, free);
     for (int i = 0; i < DOORS; i++)
         link_clear (door (self, i));
     map_destroy (&self->workers, NULL);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The broker's reactor: one thread that owns the sockets (front, back, pulse,
- * announce), the sessions and the core. It never waits for a disk: what needs the
- * journal or the tables goes out by mail and comes back by mail. */
+ * announce) and the sessions; the storage thread owns the core. The reactor never waits
+ * for a disk: what needs the journal or the tables goes out by mail and comes back by
+ * mail. */
 #ifndef BROKER_LINKS_LINKS_H
 #define BROKER_LINKS_LINKS_H
 

@@ -229,9 +229,9 @@ static void look_at_clock (links_t *self)
 {
     if (!timekeeper_check_jump (&self->time, clock_wall (), clock_boot ()))
         return;
-    if (self->time.off)
+    if (self->time.jump)
         log_error ("clock_jumped", "seconds=%lld",
-                   (long long)self->time.off / (long long)SEC);
+                   (long long)self->time.jump / (long long)SEC);
     else
         log_info ("clock_back", "seconds=0");
 }
@@ -269,7 +269,8 @@ static void tick (links_t *self)
 
 static int next_wait (const links_t *self)
 {
-    const link_t *doors[] = {&self->front, &self->back, &self->pulse, &self->announce};
+    const link_t *doors[] = {&self->front, &self->back, &self->heartbeats,
+                             &self->announce};
     uint64_t now = clock_mono ();
     uint64_t next = self->core_wake, look = UINT64_MAX;
 
@@ -300,7 +301,7 @@ static bool stopped (const links_t *self)
 
 static void watch_doors (links_t *self)
 {
-    link_t *doors[] = {&self->front, &self->back, &self->pulse, &self->announce};
+    link_t *doors[] = {&self->front, &self->back, &self->heartbeats, &self->announce};
 
     for (size_t i = 0; i < sizeof doors / sizeof doors[0]; i++)
         endless_look (doors[i]->endless, doors[i]->sock, self->now);
@@ -334,9 +335,9 @@ void *links_run (void *arg)
         [ITEM_MAIL] = {.fd = mailbox_fd (self->config.mail), .events = ZMQ_POLLIN},
         [ITEM_FRONT_MONITOR] = sock_monitor_item (self->front.monitor),
         [ITEM_BACK_MONITOR] = sock_monitor_item (self->back.monitor),
-        [ITEM_PULSE_MONITOR] = sock_monitor_item (self->pulse.monitor),
+        [ITEM_PULSE_MONITOR] = sock_monitor_item (self->heartbeats.monitor),
         [ITEM_ANNOUNCE_MONITOR] = sock_monitor_item (self->announce.monitor),
-        [ITEM_PULSE] = {.socket = self->pulse.sock, .events = ZMQ_POLLIN},
+        [ITEM_PULSE] = {.socket = self->heartbeats.sock, .events = ZMQ_POLLIN},
         [ITEM_BACK] = {.socket = self->back.sock, .events = ZMQ_POLLIN},
         [ITEM_FRONT] = {.socket = self->front.sock, .events = ZMQ_POLLIN},
     };
@@ -344,7 +345,7 @@ void *links_run (void *arg)
     while (!stopped (self)) {
         /* Clients wait in their queues while storage has enough to do, and are refused
          * while it hangs. */
-        bool enough = self->n_asked >= ASKED_MAX && !self->hangs;
+        bool enough = self->n_lookups >= ASKED_MAX && !self->stalled;
         int n = self->stopping || enough ? ITEM_FRONT : ITEMS;
         int rc = sock_poll (items, n, next_wait (self));
         if (rc < 0 && errno != EINTR)
@@ -365,7 +366,7 @@ void *links_run (void *arg)
         if (items[ITEM_BACK_MONITOR].revents)
             backend_reap_closed (self);
         if (items[ITEM_PULSE_MONITOR].revents)
-            read_monitor (self, &self->pulse);
+            read_monitor (self, &self->heartbeats);
         if (items[ITEM_ANNOUNCE_MONITOR].revents)
             read_monitor (self, &self->announce);
         drain_mail (self);

@@ -33,12 +33,12 @@ static void who_is_who (void **state)
     Dfs__Member *all[N];
     Dfs__User *people[N];
     mail_directory_t *mail = mail_new (MAIL_DIRECTORY, sizeof *mail);
-    registry_t *roster = registry_new ();
+    registry_t *registry = registry_new ();
 
     (void)state;
-    assert_null (registry_worker_by_id (roster, 1));
-    assert_null (registry_worker (roster, "w1"));
-    assert_null (registry_user (roster, "w1"));
+    assert_null (registry_worker_by_id (registry, 1));
+    assert_null (registry_worker (registry, "w1"));
+    assert_null (registry_user (registry, "w1"));
     for (uint32_t k = 0; k < N; k++) {
         uint32_t i = k * 7 % N;
 
@@ -59,25 +59,25 @@ static void who_is_who (void **state)
     mail->members = all;
     mail->users = people;
     mail->n_members = mail->n_users = N;
-    registry_replace (roster, mail);
+    registry_replace (registry, mail);
     for (uint32_t i = 0; i < N; i++) {
         bool worker = i % 10 != 3, removed = worker && i % 10 == 4;
         const Dfs__Member *want = worker && !removed ? &members[i] : NULL;
 
-        assert_ptr_equal (registry_worker_by_id (roster, i + 1), want);
-        assert_ptr_equal (registry_worker (roster, names[i]), want);
-        assert_int_equal (registry_worker_removed (roster, names[i]), removed);
-        assert_ptr_equal (registry_user (roster, names[i]), &users[i]);
-        assert_int_equal (registry_is_admin (roster, 1000 - i), i % 3 == 0);
+        assert_ptr_equal (registry_worker_by_id (registry, i + 1), want);
+        assert_ptr_equal (registry_worker (registry, names[i]), want);
+        assert_int_equal (registry_worker_removed (registry, names[i]), removed);
+        assert_ptr_equal (registry_user (registry, names[i]), &users[i]);
+        assert_int_equal (registry_is_admin (registry, 1000 - i), i % 3 == 0);
     }
-    assert_null (registry_worker_by_id (roster, N + 1));
-    assert_null (registry_worker (roster, "w"));
-    assert_false (registry_is_admin (roster, 1001));
+    assert_null (registry_worker_by_id (registry, N + 1));
+    assert_null (registry_worker (registry, "w"));
+    assert_false (registry_is_admin (registry, 1001));
     /* The next directory has none of them. */
-    registry_replace (roster, mail_new (MAIL_DIRECTORY, sizeof *mail));
-    assert_null (registry_worker_by_id (roster, 1));
-    assert_null (registry_user (roster, "w1"));
-    registry_destroy (&roster);
+    registry_replace (registry, mail_new (MAIL_DIRECTORY, sizeof *mail));
+    assert_null (registry_worker_by_id (registry, 1));
+    assert_null (registry_user (registry, "w1"));
+    registry_destroy (&registry);
 }
 
 static void ping (Dfs__Envelope *env, uint64_t seq)
@@ -168,7 +168,7 @@ static void slow_peer (void **state)
     } while (rc == 0);
     assert_int_equal (rc, DFS_EAGAIN);
     assert_in_range (sent, OUTBOX_MESSAGES, OUTBOX_MESSAGES + 100);
-    assert_true (talk.conn->kept_bytes <= OUTBOX_BYTES);
+    assert_true (talk.conn->queued_bytes <= OUTBOX_BYTES);
     for (uint64_t seq = 1; seq < sent; seq++) {
         Dfs__Envelope *got = NULL;
         /* As the reactor does: what cannot go now goes a little later. */
@@ -180,10 +180,10 @@ static void slow_peer (void **state)
         assert_int_equal (got->seq, seq);
     }
     assert_false (outbox_retry (&talk.link));
-    assert_int_equal (talk.conn->n_kept, 0);
+    assert_int_equal (talk.conn->n_queued, 0);
 
     /* Gone with something kept: nothing is left of it. */
-    while (outbox_send (&talk.link, talk.conn, &env) == 0 && talk.conn->n_kept < 10)
+    while (outbox_send (&talk.link, talk.conn, &env) == 0 && talk.conn->n_queued < 10)
         ;
     link_remove_conn (&talk.link, &talk.conn);
     assert_true (list_empty (&talk.link.blocked));
@@ -202,7 +202,7 @@ static void an_unconfirmed_read (void **state)
     (void)state;
     talk_begin (&talk);
     silent.filling = &silent.queues[0];
-    links.several = true;
+    links.replicated = true;
     links.role = JOURNAL_LEADER;
     links.journal = &silent;
     links.reads = reads_new ();
@@ -217,10 +217,10 @@ static void an_unconfirmed_read (void **state)
     assert_int_equal (silent.queues[0].n_reads, 1);
     links.now = 2 * SEC;
     reads_tick (&links);
-    assert_int_equal (links.n_asked, 1);
+    assert_int_equal (links.n_lookups, 1);
     links.now = 4 * SEC;
     reads_tick (&links);
-    assert_int_equal (links.n_asked, 0);
+    assert_int_equal (links.n_lookups, 0);
     const Dfs__Envelope *got = receive (talk.peer, false, talk.arena, &from, 60000);
     assert_non_null (got);
     assert_int_equal (got->seq, 2);
@@ -245,17 +245,18 @@ static void a_lost_user (void **state)
     links.storage = &storage;
     links.level = 1;
     links.pending = pending_new ();
-    links.roster = registry_new ();
+    links.registry = registry_new ();
     user.id = 1;
     user.name = name;
     set.user = &user;
     pending_propose_internal (&links, &set.base, NULL, false);
     maintenance_scan (&links);
     assert_null (mailbox_pop (storage.in));
-    mail_dropped_t *lost = mail_dropped_new (&links.pending->last, 1, DFS_ENOTLEADER);
+    mail_dropped_t *lost =
+        mail_dropped_new (&links.pending->last_cookie, 1, DFS_ENOTLEADER);
     pending_dropped (&links, lost);
     mail_free (&lost->head);
-    assert_int_equal (links.pending->own_members, 0);
+    assert_int_equal (links.pending->internal_members, 0);
     maintenance_scan (&links);
     mail_t *mail = mailbox_pop (storage.in);
     assert_non_null (mail);
@@ -264,7 +265,7 @@ static void a_lost_user (void **state)
     maintenance_scan (&links);
     assert_null (mailbox_pop (storage.in));
     pending_destroy (&links.pending);
-    registry_destroy (&links.roster);
+    registry_destroy (&links.registry);
     mailbox_destroy (&storage.in, NULL);
 }
 
@@ -280,13 +281,13 @@ static void clock_that_jumps (void **state)
         wall += SEC + SEC / 10; /* a second too fast every ten */
         boot += SEC;
         assert_false (timekeeper_check_jump (&t, wall, boot));
-        assert_int_equal (t.off, 0);
+        assert_int_equal (t.jump, 0);
         assert_int_equal (timekeeper_now (&t, wall, boot), wall);
     }
     uint64_t true_wall = wall;
     wall += 86400 * SEC;
     assert_true (timekeeper_check_jump (&t, wall, boot));
-    assert_int_equal (t.off, 86400 * SEC);
+    assert_int_equal (t.jump, 86400 * SEC);
     wall += 10 * SEC;
     boot += 10 * SEC;
     true_wall += 10 * SEC;
@@ -296,7 +297,7 @@ static void clock_that_jumps (void **state)
     assert_false (timekeeper_check_jump (&t, wall, boot));
     assert_int_equal (timekeeper_now (&t, wall, boot), true_wall);
     assert_true (timekeeper_check_jump (&t, true_wall + SEC, boot));
-    assert_int_equal (t.off, 0);
+    assert_int_equal (t.jump, 0);
 }
 
 static void sessions_end (void **state)
@@ -308,7 +309,7 @@ static void sessions_end (void **state)
     (void)state;
     live->conn = &conn;
     for (uint64_t i = 1; i <= 6; i++)
-        clients_add (clients, i)->gone_at = i <= 5 ? SEC : 1000 * SEC;
+        clients_add (clients, i)->disconnected_at = i <= 5 ? SEC : 1000 * SEC;
     size_t n = clients_expired (clients, 1001 * SEC, out, 4);
     assert_int_equal (n, 4);
     for (size_t i = 0; i < n; i++) {
@@ -403,7 +404,7 @@ static void a_worker_is_gone (void **state)
     links.scratch = arena_new (ENVELOPE_ARENA);
     links.clients = clients_new ();
     links.workers = map_new (1);
-    links.roster = registry_new ();
+    links.registry = registry_new ();
     talk_t talk;
     talk_begin (&talk);
     links.back = talk.link;
@@ -418,7 +419,7 @@ static void a_worker_is_gone (void **state)
     talk.link = links.back;
     talk_end (&talk);
     actions_destroy (&mail.actions);
-    registry_destroy (&links.roster);
+    registry_destroy (&links.registry);
     map_destroy (&links.workers, NULL);
     clients_destroy (&links.clients);
     arena_destroy (&links.scratch);

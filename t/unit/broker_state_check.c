@@ -18,7 +18,7 @@ static void clocks_of_others (void **state)
         size_t voters, n;
         int64_t offsets[4]; /* seconds that the others' clocks are ahead */
         int64_t ahead, shift;
-        bool lonely;
+        bool no_quorum;
     } cases[] = {
         {.voters = 1},
         {.voters = 3, .n = 2, .offsets = {1, -2}},
@@ -27,10 +27,10 @@ static void clocks_of_others (void **state)
         {.voters = 3, .n = 2, .offsets = {60, -60}, .ahead = 60},
         {.voters = 3, .n = 1, .offsets = {60}, .ahead = -60},
         {.voters = 3, .n = 1, .offsets = {4}},
-        {.voters = 3, .n = 0, .lonely = true},
+        {.voters = 3, .n = 0, .no_quorum = true},
         {.voters = 5, .n = 4, .offsets = {0, 1, 90, 90}},
         {.voters = 5, .n = 4, .offsets = {0, 90, 90, 91}, .ahead = -90, .shift = 90},
-        {.voters = 5, .n = 1, .offsets = {0}, .lonely = true},
+        {.voters = 5, .n = 1, .offsets = {0}, .no_quorum = true},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -42,11 +42,12 @@ static void clocks_of_others (void **state)
         bool other = timekeeper_compare (&t, offsets, cases[i].n, cases[i].voters);
         assert_int_equal (t.ahead, cases[i].ahead * s);
         assert_int_equal (t.shift, cases[i].shift * s);
-        assert_int_equal (t.lonely, cases[i].lonely);
+        assert_int_equal (t.no_quorum, cases[i].no_quorum);
         assert_int_equal (other, cases[i].ahead != 0);
-        assert_int_equal (timekeeper_untrusted (&t), cases[i].ahead || cases[i].lonely);
+        assert_int_equal (timekeeper_untrusted (&t),
+                          cases[i].ahead || cases[i].no_quorum);
         assert_int_equal (timekeeper_confirmed (&t),
-                          !cases[i].lonely && (!cases[i].ahead || cases[i].shift));
+                          !cases[i].no_quorum && (!cases[i].ahead || cases[i].shift));
         assert_int_equal (timekeeper_now (&t, 10000 * SEC, 9010 * SEC),
                           (10000 + cases[i].shift) * s);
         /* it was put right */

@@ -95,8 +95,9 @@ static void test_both_ways (void **state)
     assert_false (datagrams_read (b, &got));
 }
 
-/* The age is that at which it came, not at which it was read. The kernel begins to stamp
- * what comes in only some time after the first socket of the machine asks for it. */
+/* The age is that at which it came, not at which it was read. The kernel begins to
+ * stamp what comes in only some time after the first socket of the machine asks for it.
+ */
 static void test_age (void **state)
 {
     datagram_t got = {0};

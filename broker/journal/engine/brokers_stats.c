@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The brokers as others see them: who is there, how far each one is, what ails it. */
+/* Builds the journal's view of the brokers for journal_stats: membership, reachability,
+ * replication progress and faults. It runs on the engine thread, except for
+ * journal_other_well, which only reads its argument. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,13 +9,13 @@
 
 #include "broker/journal/engine/journal_private.h"
 
-#define CLOCK_MS 5000 /* so long a clock is known after it was told */
+#define CLOCK_MS 5000 /* how long a reported clock offset stays valid */
 
 enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t cap)
 {
-    bool waits =
+    bool waiting =
         self->waiting_at && (self->founding || !raft_driver_voters (self->driver));
-    if (waits)
+    if (waiting)
         snprintf (why, cap, "waiting to initialize the metadata log: %s",
                   self->waits_for);
     if (self->refused[0])
@@ -32,7 +34,7 @@ enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t c
                               : JOURNAL_WELL;
 }
 
-static void fill (journal_t *self, uint64_t now, journal_member_t *out)
+static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
 {
     const known_t *known = brokers_known (self, out->name);
     out->self = out->id == self->id;
@@ -41,7 +43,8 @@ static void fill (journal_t *self, uint64_t now, journal_member_t *out)
         out->heard_ns = 0;
     else if (known && known->id == out->id && known->heard)
         out->heard_ns = (now - known->heard) * MS;
-    uint64_t most = self->election_ms > 2 * HELLO_MS ? self->election_ms : 2 * HELLO_MS;
+    uint64_t timeout_ms =
+        self->election_ms > 2 * HELLO_MS ? self->election_ms : 2 * HELLO_MS;
     if (out->self)
         out->trouble = brokers_trouble (self, NULL, 0);
     else if (known && known->id == out->id)
@@ -53,7 +56,7 @@ static void fill (journal_t *self, uint64_t now, journal_member_t *out)
         out->level = known->level;
         memcpy (out->version, known->version, sizeof out->version);
     }
-    out->connected = out->heard_ns <= (most + HELLO_MS) * MS;
+    out->connected = out->heard_ns <= (timeout_ms + HELLO_MS) * MS;
     if (known && known->id == out->id && known->hello && !out->self) {
         out->word = known->word;
         out->clock_known = now <= known->hello + CLOCK_MS;
@@ -76,22 +79,22 @@ void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
         m->part = s[i].role == MEMBER_VOTER ? JOURNAL_VOTER : JOURNAL_STANDBY;
         m->match = s[i].match;
         snprintf (m->name, sizeof m->name, "%.63s", s[i].address);
-        fill (self, now, m);
+        fill_member (self, now, m);
         if (m->self)
             out->part = m->part;
     }
     for (size_t i = 0; i < self->n_known && k < JOURNAL_MEMBERS; i++) {
         const known_t *known = &self->known[i];
-        bool there = !known->id;
+        bool listed = !known->id;
         for (size_t j = 0; j < n; j++)
-            there |= s[j].id == known->id;
-        if (there)
+            listed |= s[j].id == known->id;
+        if (listed)
             continue;
         journal_member_t *m = &out->members[k++];
         m->id = known->id;
         m->part = JOURNAL_JOINER;
         memcpy (m->name, known->name, sizeof m->name);
-        fill (self, now, m);
+        fill_member (self, now, m);
     }
     out->n_members = k;
 }

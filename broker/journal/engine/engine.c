@@ -71,8 +71,8 @@ void engine_take (journal_t *self, note_t *note, uint64_t now)
         break;
     case NOTE_KEY:
         if (self->datagrams)
-            datagrams_import_key (self->datagrams, note->name, note->address, note->bytes,
-                             note->len);
+            datagrams_import_key (self->datagrams, note->name, note->address,
+                                  note->bytes, note->len);
         break;
     case NOTE_TRANSFER:
         brokers_ask_transfer (self, note, now);

@@ -1,42 +1,45 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* An idle set of brokers: what they say again and again goes by datagrams, which wake
- * nobody. A follower looks for them often enough that the leader hears of it in time;
- * the consensus core gets each with the time at which it came, so its timers are what
- * they are when each wakes the engine. */
+/* Reduces wakeups while the cluster is idle, by sending heartbeats and hellos as
+ * datagrams (datagrams.h). This code runs on the engine thread.
+ *
+ * A follower polls for datagrams often enough that the leader receives its replies in
+ * time. Raft receives each datagram with its arrival time, so the Raft timers behave as
+ * if every datagram had woken the engine. */
 #include <string.h>
 
 #include "common/units.h"
 
 #include "broker/journal/engine/journal_private.h"
 
-#define CALM_MS   1000       /* without anything to do */
-#define LISTEN_MS 150        /* between looks: half of the shortest election timeout */
-#define AGAIN_MS  50         /* when the leader is late... */
-#define LATE_MS   300        /* ...until it is heard by its connection */
-#define BEAT_NS   (250 * MS) /* one whose heartbeats are heard was heard in this */
-#define HELLO_NS  (1200 * MS)
+#define IDLE_MS      1000 /* time without work after which a leader is idle */
+#define POLL_MS      150  /* poll interval: half of the shortest election timeout */
+#define RETRY_MS     50   /* poll interval while the leader's heartbeat is late */
+#define LATE_MS      300  /* end of those retries; the leader then uses TCP */
+#define HEARTBEAT_NS (250 * MS) /* maximum age of a confirmation for UDP heartbeats */
+#define HELLO_NS     (1200 * MS)
 
-static bool leads_calmly (const journal_t *self)
+static bool is_idle_leader (const journal_t *self)
 {
-    return self->role == JOURNAL_LEADER && self->clock > self->active_at + CALM_MS;
+    return self->role == JOURNAL_LEADER && self->clock > self->active_at + IDLE_MS;
 }
 
-/* A look takes place though something else has woken the engine before, and is not the
- * last one when it finds nothing: the leader has to hear that it is heard. */
+/* Schedules the next poll. A poll stays scheduled even if another event wakes the
+ * engine earlier, and an empty poll is retried, because the leader must learn that its
+ * datagrams arrive. */
 void engine_looked (journal_t *self, uint64_t now, bool found)
 {
     if (found) {
         self->beat_at = now;
-        self->listen_at = now + LISTEN_MS;
+        self->listen_at = now + POLL_MS;
     } else if (self->listen_at && self->listen_at <= now)
-        self->listen_at = now < self->beat_at + LATE_MS ? now + AGAIN_MS : 0;
+        self->listen_at = now < self->beat_at + LATE_MS ? now + RETRY_MS : 0;
 }
 
 void engine_listen (journal_t *self, uint64_t now)
 {
     datagram_t d;
     bool found = false;
-    raft_driver_calm (self->driver, leads_calmly (self));
+    raft_driver_calm (self->driver, is_idle_leader (self));
     while (self->datagrams && datagrams_read (self->datagrams, &d)) {
         note_t note = {.kind = d.kind == PEERS_HELLO ? NOTE_HELLO : NOTE_PACKET,
                        .bytes = d.bytes,
@@ -55,13 +58,13 @@ void engine_listen (journal_t *self, uint64_t now)
 
 void engine_send (journal_t *self, const char *name, const void *bytes, size_t len)
 {
-    bool beat = wire_is_beat (bytes, len);
-    if ((self->answers || leads_calmly (self)) && self->datagrams && beat &&
-        datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, BEAT_NS))
+    bool heartbeat = wire_is_beat (bytes, len);
+    if ((self->answers || is_idle_leader (self)) && self->datagrams && heartbeat &&
+        datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HEARTBEAT_NS))
         return;
-    /* A datagram would overtake what goes by the connection, which would be too late
-     * then: the core gets packets in order. */
-    if (!beat)
+    /* Raft needs packets in order, and a datagram could overtake this packet. The
+     * leader therefore leaves the idle state. */
+    if (!heartbeat)
         self->active_at = self->clock;
     peers_send (self->peers, name, PEERS_PACKET, bytes, len);
 }

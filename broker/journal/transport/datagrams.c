@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the UDP transport. A datagram consists of a header, the payload and an
+ * AEAD trailer. The stream ID of the key identifies the sender. */
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -19,31 +21,32 @@
 
 #include "broker/journal/transport/datagrams.h"
 
-#define NAMES_MAX 32
-#define READS_MAX 64 /* of strangers, before one that counts is looked for later */
-#define HEARS_NS  (1200 * MS) /* for so long one that was heard counts as heard */
-#define HEAD      4           /* kind, flags, two zeros; behind them the bytes */
-#define HEARS_YOU 1           /* flag: the sender has heard the receiver */
+#define NAMES_MAX   32
+#define INVALID_MAX 64 /* invalid datagrams that one read skips before it gives up */
+/* how long a peer counts as received after a datagram */
+#define RECEIVED_NS    (1200 * MS)
+#define HEAD           4 /* header size: kind, flags and two zero bytes */
+#define FLAG_RECEIVING 1 /* the sender has recently received from the recipient */
 
-/* One other broker. */
-typedef struct station {
+/* The keys and the address of one other broker. */
+typedef struct peer {
     char name[JOURNAL_NAME];
-    aead_key_t key; /* of what goes there */
+    aead_key_t key; /* for outgoing datagrams */
     aead_t *out;
-    aead_t *in;   /* NULL: it has told none */
-    uint64_t run; /* of its process, as told with that */
+    aead_t *in;      /* NULL until the peer has sent its key */
+    uint64_t run_id; /* identifies the peer's process; sent with the key */
     struct sockaddr_storage to;
     socklen_t to_len;
-    uint64_t heard;     /* when the last one was sent that was read; 0: never */
-    uint64_t confirmed; /* likewise, one that says that it hears this one */
-} station_t;
+    uint64_t received_at;  /* arrival of the last valid datagram; 0: never */
+    uint64_t confirmed_at; /* arrival of the last datagram with FLAG_RECEIVING */
+} udp_peer_t;
 
 struct datagrams {
     int fd;
     int family;
     uint16_t port;
-    uint64_t run; /* of this process */
-    station_t *stations[NAMES_MAX];
+    uint64_t run_id; /* random number that identifies this process */
+    udp_peer_t *peers[NAMES_MAX];
     size_t n;
 };
 
@@ -102,7 +105,7 @@ datagrams_t *datagrams_new (const char *host, uint16_t port)
     self->fd = fd;
     self->family = family;
     self->port = port_of (fd);
-    self->run = rng_secret_u64 ();
+    self->run_id = rng_secret_u64 ();
     return self;
 }
 
@@ -112,9 +115,9 @@ void datagrams_destroy (datagrams_t **self_p)
     if (!self)
         return;
     for (size_t i = 0; i < self->n; i++) {
-        aead_destroy (&self->stations[i]->out);
-        aead_destroy (&self->stations[i]->in);
-        free (self->stations[i]);
+        aead_destroy (&self->peers[i]->out);
+        aead_destroy (&self->peers[i]->in);
+        free (self->peers[i]);
     }
     close (self->fd);
     free (self);
@@ -123,75 +126,76 @@ void datagrams_destroy (datagrams_t **self_p)
 
 /* --- keys --- */
 
-static station_t *find (datagrams_t *self, const char *name)
+static udp_peer_t *find (datagrams_t *self, const char *name)
 {
     for (size_t i = 0; i < self->n; i++)
-        if (strcmp (self->stations[i]->name, name) == 0)
-            return self->stations[i];
+        if (strcmp (self->peers[i]->name, name) == 0)
+            return self->peers[i];
     return NULL;
 }
 
-static void renew (station_t *station)
+static void rotate_key (udp_peer_t *peer)
 {
-    aead_destroy (&station->out);
-    aead_new_key (aead_best (), &station->key);
-    station->out = aead_new (&station->key);
-    station->confirmed = 0;
+    aead_destroy (&peer->out);
+    aead_new_key (aead_best (), &peer->key);
+    peer->out = aead_new (&peer->key);
+    peer->confirmed_at = 0;
 }
 
-/* NULL: there are too many. Only names of proved brokers come here. */
-static station_t *find_or_add (datagrams_t *self, const char *name)
+/* Returns NULL if the table is full. NAME must be an authenticated broker. */
+static udp_peer_t *find_or_add (datagrams_t *self, const char *name)
 {
-    station_t *station = find (self, name);
-    if (station || self->n == NAMES_MAX)
-        return station;
-    station = memory_zalloc (sizeof *station);
-    snprintf (station->name, sizeof station->name, "%s", name);
-    renew (station);
-    self->stations[self->n++] = station;
-    return station;
+    udp_peer_t *peer = find (self, name);
+    if (peer || self->n == NAMES_MAX)
+        return peer;
+    peer = memory_zalloc (sizeof *peer);
+    snprintf (peer->name, sizeof peer->name, "%s", name);
+    rotate_key (peer);
+    self->peers[self->n++] = peer;
+    return peer;
 }
 
-void datagrams_export_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY])
+void datagrams_export_key (datagrams_t *self, const char *name,
+                           uint8_t out[DATAGRAM_KEY])
 {
-    const station_t *station = find_or_add (self, name);
+    const udp_peer_t *peer = find_or_add (self, name);
     memset (out, 0, DATAGRAM_KEY);
-    if (!station)
+    if (!peer)
         return;
-    aead_key_pack (&station->key, out);
+    aead_key_pack (&peer->key, out);
     put_le16 (out + AEAD_KEY_MESSAGE, self->port);
-    put_le64 (out + AEAD_KEY_MESSAGE + 2, self->run);
+    put_le64 (out + AEAD_KEY_MESSAGE + 2, self->run_id);
 }
 
 void datagrams_import_key (datagrams_t *self, const char *name, const char *address,
-                      const void *key, size_t len)
+                           const void *key, size_t len)
 {
     struct addrinfo hints = {.ai_family = self->family,
                              .ai_socktype = SOCK_DGRAM,
                              .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_V4MAPPED};
     struct addrinfo *at = NULL;
-    aead_key_t told;
+    aead_key_t peer_key;
     char service[8];
-    station_t *station = find_or_add (self, name);
-    if (!station || len != DATAGRAM_KEY ||
-        aead_key_unpack (key, AEAD_KEY_MESSAGE, &told, NULL) < 0)
+    udp_peer_t *peer = find_or_add (self, name);
+    if (!peer || len != DATAGRAM_KEY ||
+        aead_key_unpack (key, AEAD_KEY_MESSAGE, &peer_key, NULL) < 0)
         return;
-    aead_t *in = aead_new (&told);
-    if (station->in && aead_stream (in) == aead_stream (station->in)) {
-        aead_destroy (&in); /* with another counter old ones could come again */
+    aead_t *in = aead_new (&peer_key);
+    if (peer->in && aead_stream (in) == aead_stream (peer->in)) {
+        aead_destroy (&in); /* a fresh counter would allow replays */
     } else {
-        aead_destroy (&station->in);
-        station->in = in;
+        aead_destroy (&peer->in);
+        peer->in = in;
     }
     const uint8_t *port = (const uint8_t *)key + AEAD_KEY_MESSAGE;
-    if (station->run != get_le64 (port + 2))
-        renew (station); /* another process does not know what the last one has read */
-    station->run = get_le64 (port + 2);
+    if (peer->run_id != get_le64 (port + 2))
+        rotate_key (peer); /* a new process could not detect replays */
+    peer->run_id = get_le64 (port + 2);
     snprintf (service, sizeof service, "%u", get_le16 (port));
     if (getaddrinfo (address, service, &hints, &at) != 0)
         return;
-    memcpy (&station->to, at->ai_addr, at->ai_addrlen);
-    station->to_len = at->ai_addrlen;
+    memcpy (&peer->to, at->ai_addr, at->ai_addrlen);
+    peer->to_len = at->ai_addrlen;
     freeaddrinfo (at);
 }
 
@@ -200,18 +204,19 @@ void datagrams_import_key (datagrams_t *self, const char *name, const char *addr
 bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
                      const void *bytes, size_t len, uint64_t within)
 {
-    station_t *station = find (self, name);
+    udp_peer_t *peer = find (self, name);
     uint8_t packet[HEAD + DATAGRAM_MAX + AEAD_TRAILER] = {0};
     uint64_t now = clock_mono ();
-    if (!station || !station->to_len || len > DATAGRAM_MAX)
+    if (!peer || !peer->to_len || len > DATAGRAM_MAX)
         return false;
     packet[0] = (uint8_t)kind;
-    packet[1] = station->heard && now - station->heard < HEARS_NS ? HEARS_YOU : 0;
+    packet[1] =
+        peer->received_at && now - peer->received_at < RECEIVED_NS ? FLAG_RECEIVING : 0;
     memcpy (packet + HEAD, bytes, len);
-    aead_seal (station->out, packet, HEAD + len, NULL, NULL, 0);
+    aead_seal (peer->out, packet, HEAD + len, NULL, NULL, 0);
     ssize_t rc = sendto (self->fd, packet, HEAD + len + AEAD_TRAILER, MSG_NOSIGNAL,
-                         (const struct sockaddr *)&station->to, station->to_len);
-    return rc >= 0 && station->confirmed && now - station->confirmed < within;
+                         (const struct sockaddr *)&peer->to, peer->to_len);
+    return rc >= 0 && peer->confirmed_at && now - peer->confirmed_at < within;
 }
 
 static uint64_t age_of (struct msghdr *msg)
@@ -220,21 +225,22 @@ static uint64_t age_of (struct msghdr *msg)
     for (struct cmsghdr *c = CMSG_FIRSTHDR (msg); c; c = CMSG_NXTHDR (msg, c))
         if (c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_TIMESTAMPNS) {
             memcpy (&at, CMSG_DATA (c), sizeof at);
-            uint64_t came = (uint64_t)at.tv_sec * SEC + (uint64_t)at.tv_nsec;
+            uint64_t arrived = (uint64_t)at.tv_sec * SEC + (uint64_t)at.tv_nsec;
             uint64_t now = clock_wall ();
-            return now > came ? now - came : 0;
+            return now > arrived ? now - arrived : 0;
         }
     return 0;
 }
 
-static bool take (datagrams_t *self, const uint8_t *packet, size_t len, datagram_t *out)
+static bool decrypt (datagrams_t *self, const uint8_t *packet, size_t len,
+                     datagram_t *out)
 {
     aead_body_t body;
-    station_t *from = NULL;
+    udp_peer_t *from = NULL;
     uint64_t stream = aead_stream_of (packet, len), now = clock_mono ();
     for (size_t i = 0; i < self->n && !from; i++)
-        if (self->stations[i]->in && aead_stream (self->stations[i]->in) == stream)
-            from = self->stations[i];
+        if (self->peers[i]->in && aead_stream (self->peers[i]->in) == stream)
+            from = self->peers[i];
     if (!from || len < HEAD + AEAD_TRAILER ||
         aead_open (from->in, packet, len, &body, NULL) < 0 ||
         (packet[0] != PEERS_PACKET && packet[0] != PEERS_HELLO))
@@ -243,16 +249,16 @@ static bool take (datagrams_t *self, const uint8_t *packet, size_t len, datagram
     out->len = len - HEAD - AEAD_TRAILER;
     memcpy (out->name, from->name, sizeof out->name);
     memcpy (out->bytes, packet + HEAD, out->len);
-    from->heard = now > out->age ? now - out->age : now;
-    if (packet[1] & HEARS_YOU)
-        from->confirmed = from->heard;
+    from->received_at = now > out->age ? now - out->age : now;
+    if (packet[1] & FLAG_RECEIVING)
+        from->confirmed_at = from->received_at;
     return true;
 }
 
 bool datagrams_read (datagrams_t *self, datagram_t *out)
 {
     uint8_t packet[HEAD + DATAGRAM_MAX + AEAD_TRAILER];
-    for (int i = 0; i < READS_MAX; i++) {
+    for (int i = 0; i < INVALID_MAX; i++) {
         uint8_t control[CMSG_SPACE (sizeof (struct timespec))];
         struct iovec iov = {packet, sizeof packet};
         struct msghdr msg = {.msg_iov = &iov,
@@ -263,7 +269,7 @@ bool datagrams_read (datagrams_t *self, datagram_t *out)
         if (n < 0)
             return false;
         out->age = age_of (&msg);
-        if (!(msg.msg_flags & MSG_TRUNC) && take (self, packet, (size_t)n, out))
+        if (!(msg.msg_flags & MSG_TRUNC) && decrypt (self, packet, (size_t)n, out))
             return true;
     }
     return false;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What brokers say again and again while nothing happens, as UDP datagrams: heartbeats,
- * their answers, hellos. The kernel keeps them until the engine wakes for a timer of
- * its own, so they wake nobody; each has the time at which it came. Sealed by keys that
- * came over CURVE, one for each direction. Nothing is promised: where they do not
- * arrive, all goes by connections (peers.h).
+/* Carries the periodic traffic of an idle cluster over UDP: Raft heartbeats, their
+ * replies, and hellos. The kernel queues the datagrams until the engine wakes for one
+ * of its own timers, so they cause no wakeup. Each datagram has its arrival time.
  *
- * Threads: one owner, the engine. */
+ * Datagrams are encrypted with one key for each direction, and the keys are exchanged
+ * over CURVE. Delivery is not guaranteed. If datagrams do not arrive, all traffic uses
+ * the TCP connections (peers.h).
+ *
+ * Only the engine thread uses this module. */
 #ifndef BROKER_JOURNAL_TRANSPORT_DATAGRAMS_H
 #define BROKER_JOURNAL_TRANSPORT_DATAGRAMS_H
 
@@ -14,33 +16,38 @@
 #include "broker/journal/transport/peers.h"
 
 #define DATAGRAM_MAX 512
-#define DATAGRAM_KEY 46 /* bytes of a message PEERS_KEY */
+#define DATAGRAM_KEY 46 /* size of a PEERS_KEY message */
 
 typedef struct datagrams datagrams_t;
 
 typedef struct datagram {
     enum peers_kind kind;
-    char name[JOURNAL_NAME]; /* of the sender, proved */
-    uint64_t age;            /* ns since it came */
+    char name[JOURNAL_NAME]; /* authenticated name of the sender */
+    uint64_t age;            /* ns since arrival */
     size_t len;
     uint8_t bytes[DATAGRAM_MAX];
 } datagram_t;
 
-/* On HOST (NULL: all) and PORT, or another one when that is taken. NULL: not here. */
+/* Binds to HOST (NULL for all addresses) and PORT, or to any free port if PORT is in
+ * use. Returns NULL if no socket or no cipher is available. */
 datagrams_t *datagrams_new (const char *host, uint16_t port);
 void datagrams_destroy (datagrams_t **self_p);
 
-/* What broker NAME has to know to hear this one; to be sent to it over CURVE. */
-void datagrams_export_key (datagrams_t *self, const char *name, uint8_t out[DATAGRAM_KEY]);
-/* The same of NAME, who is at the numeric ADDRESS. */
+/* Writes the key, the port and the run ID that broker NAME needs to exchange
+ * datagrams with this broker. The caller must send them over CURVE. */
+void datagrams_export_key (datagrams_t *self, const char *name,
+                           uint8_t out[DATAGRAM_KEY]);
+/* Installs the KEY message that broker NAME exported. ADDRESS is the numeric address of
+ * that broker. */
 void datagrams_import_key (datagrams_t *self, const char *name, const char *address,
-                      const void *key, size_t len);
+                           const void *key, size_t len);
 
-/* Sends it when NAME is known. True: NAME was heard within the last WITHIN ns and hears
- * this one, so that no other way is needed. */
+/* Sends a datagram if the address of broker NAME is known. Returns true if NAME has
+ * confirmed within the last WITHIN ns that it receives this broker's datagrams. The
+ * caller then does not need to send the message over TCP. */
 bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
                      const void *bytes, size_t len, uint64_t within);
-/* The next one that came, without waiting. */
+/* Reads the next valid datagram without blocking. Returns false if there is none. */
 bool datagrams_read (datagrams_t *self, datagram_t *out);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the change feed. */
 #include "broker/links/clients/feed.h"
 
 #include <assert.h>
@@ -7,8 +8,8 @@
 
 #include "broker/links/transport/outbox.h"
 
-#define FEED_EVERY (10 * MS)
-#define FEED_ROWS  4096 /* told at once; with more anything may have changed */
+#define FEED_INTERVAL (10 * MS)
+#define FEED_ROWS     4096 /* more changes are reported as "all inodes" */
 
 void feed_destroy (feed_t **self_p)
 {
@@ -26,7 +27,7 @@ void feed_applied (links_t *links, const mail_applied_t *mail)
     if (!self->watched || (mail->n_touched == 0 && !mail->touched_all))
         return;
     if (self->due == 0)
-        self->due = links->now + FEED_EVERY;
+        self->due = links->now + FEED_INTERVAL;
     self->all |= mail->touched_all || n > FEED_ROWS;
     if (self->all)
         return;
@@ -46,8 +47,9 @@ static int by_inode (const void *a, const void *b)
     return (x->inode > y->inode) - (x->inode < y->inode);
 }
 
-/* What others than CONN's session changed. */
-static void tell (links_t *links, conn_t *conn, uint64_t *inodes)
+/* Sends CONN the inodes that other sessions changed. INODES is a buffer for the
+ * list. */
+static void notify_client (links_t *links, conn_t *conn, uint64_t *inodes)
 {
     const feed_t *self = links->feed;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -58,8 +60,8 @@ static void tell (links_t *links, conn_t *conn, uint64_t *inodes)
     touched.has_all = touched.all = self->all || conn->missed;
     for (size_t i = 0; i < self->n && !touched.all; i++) {
         const touched_row_t *row = &self->rows[i];
-        bool told = touched.n_inodes && inodes[touched.n_inodes - 1] == row->inode;
-        if (!told && row->session != conn->session->id)
+        bool duplicate = touched.n_inodes && inodes[touched.n_inodes - 1] == row->inode;
+        if (!duplicate && row->session != conn->session->id)
             inodes[touched.n_inodes++] = row->inode;
     }
     if (!touched.all && touched.n_inodes == 0)
@@ -85,7 +87,7 @@ void feed_flush (links_t *links)
         if (!conn->watches || !conn->session)
             continue;
         self->watched = true;
-        tell (links, conn, inodes);
+        notify_client (links, conn, inodes);
     }
     self->due = self->n = 0;
     self->all = false;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The clients' ROUTER: takes messages, finds who sent them, calls handlers, answers. */
+/* Contains the table of request handlers, the checks that apply to every client
+ * request, and the Hello handshake of clients. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
+#include "broker/links/transport/dispatch.h"
 #include "broker/links/transport/hello.h"
 #include "broker/links/transport/locality.h"
 #include "broker/links/transport/reply.h"
@@ -16,12 +18,13 @@
 #include "common/clock.h"
 #include "msgs/auth/token.h"
 
-/* A client's connection is gone; its session waits a while for it to come back. */
-static void lose (links_t *self, conn_t *conn)
+/* Removes a client's connection. The session stays for its grace period, so that the
+ * client can reconnect. */
+static void drop_connection (links_t *self, conn_t *conn)
 {
     if (conn->session) {
         conn->session->conn = NULL;
-        conn->session->gone_at = self->now;
+        conn->session->disconnected_at = self->now;
     }
     link_remove_conn (&self->front, &conn);
 }
@@ -31,22 +34,23 @@ void frontend_reap_closed (links_t *self)
     conn_t *conn;
 
     while ((conn = link_next_closed (&self->front, self->now)))
-        lose (self, conn);
+        drop_connection (self, conn);
 }
 
-/* A question of SESSION came: its answer tells how long it took, if that is wanted. */
-static void note_question (links_t *self, session_t *session, const Dfs__Envelope *env)
+/* Records the arrival of a request, so that its latency can be measured at the
+ * reply. */
+static void record_request (links_t *self, session_t *session, const Dfs__Envelope *env)
 {
-    size_t i = session->n_asked++ % SESSION_RECENT;
+    size_t i = session->n_recent++ % SESSION_RECENT;
 
     session->traced = env->traced;
-    session->asked[i].seq = env->seq;
-    session->asked[i].came = self->now;
-    session->asked[i].trace = session->trace;
-    session->asked[i].kind = envelope_kind (env);
+    session->recent[i].seq = env->seq;
+    session->recent[i].received_at = self->now;
+    session->recent[i].trace = session->trace;
+    session->recent[i].kind = envelope_kind (env);
 }
 
-/* What clients may ask, who answers it, and who may ask. */
+/* The handler and the required access for each type of request. */
 static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_HELLO] = {frontend_hello, LINK_PUBLIC, false},
     [DFS__ENVELOPE__BODY_PING] = {frontend_ping, LINK_PUBLIC, false},
@@ -80,31 +84,34 @@ const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
     return known && handlers[body].handler ? &handlers[body] : NULL;
 }
 
-/* This broker answers SESSION: it leads, or what it knows will do. */
-static bool may_answer (const links_t *self, const session_t *session,
-                        Dfs__Envelope__BodyCase body)
+/* Returns true if this broker may serve the request, either as the leader or as a stale
+ * read. */
+static bool can_serve (const links_t *self, const session_t *session,
+                       Dfs__Envelope__BodyCase body)
 {
-    bool believed = !self->unfit && !self->hangs;
+    bool healthy = !self->unfit && !self->stalled;
 
     return links_is_serving (self) ||
            (session->stale && handlers[body].stale &&
-            (believed || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
+            (healthy || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
 }
 
-static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_entry_t *row)
+static int check_request (links_t *self, conn_t *conn, job_t *job,
+                          const link_handler_entry_t *row)
 {
     Dfs__Envelope__BodyCase body = job->env->body_case;
     session_t *session = conn ? conn->session : NULL;
 
     if (session)
-        session->heard = self->now;
-    if (row->right == LINK_PUBLIC)
+        session->last_seen = self->now;
+    if (row->access == LINK_PUBLIC)
         return DFS_OK;
     if (!session && !links_is_replicated (self))
         return fail (&job->err, DFS_ESTALE,
                      "the connection has no session: send Hello first");
-    /* It ended with the leadership: the client says hello to whoever leads. */
-    if (!session || !may_answer (self, session, body))
+    /* Sessions end when the leader changes, so the client must send a Hello to the new
+     * leader. */
+    if (!session || !can_serve (self, session, body))
         return reply_not_leader (self, job);
     if (session->invited && body != DFS__ENVELOPE__BODY_CHANGE)
         return fail (&job->err, DFS_EPERM, ONLY_JOIN_TEXT);
@@ -112,95 +119,100 @@ static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_en
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
     job->session = session->id;
-    job->user = session->speaks ? session->speaks : session->user;
+    job->user = session->acts_for ? session->acts_for : session->user;
     session->trace = job->env->trace;
-    note_question (self, session, job->env);
+    record_request (self, session, job->env);
     if (session->trace)
         log_debug ("request", "req=%016" PRIx64 " kind=%s session=%016" PRIx64,
                    session->trace, envelope_kind (job->env), job->session);
     if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
-    if (row->right == LINK_ADMINS && !registry_is_admin (self->roster, job->user))
+    if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user))
         return fail (&job->err, DFS_EPERM, "only administrators can do this");
     return DFS_OK;
 }
 
 void frontend_receive (links_t *self)
 {
-    dispatch_messages (self, &self->front, frontend_find_handler, check);
+    dispatch_messages (self, &self->front, frontend_find_handler, check_request);
 }
 
 /* --- hello --- */
 
 static bool same_peer (const session_t *session, const conn_t *conn, uint32_t user,
-                       uint32_t speaks)
+                       uint32_t acts_for)
 {
-    return session->user == user && session->speaks == speaks &&
+    return session->user == user && session->acts_for == acts_for &&
            session->has_key == conn->has_key &&
            memcmp (session->key, conn->key, sizeof conn->key) == 0;
 }
 
-/* The session that the client goes on with, or a new one. One that is not known here
- * any more (this broker was restarted) is taken up under its old number: what it sent
- * before stands in the log under that. */
+/* Resumes the client's session or creates a new one. If the session is unknown, as
+ * after a restart of this broker, it is recreated under its old ID, because the log
+ * records the client's earlier requests under that ID. */
 static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *hello,
-                                uint32_t user, uint32_t speaks)
+                                uint32_t user, uint32_t acts_for)
 {
     uint64_t resume = hello->resume;
     session_t *session = resume ? clients_get (self->clients, resume) : conn->session;
 
-    if (session && !same_peer (session, conn, user, speaks))
+    if (session && !same_peer (session, conn, user, acts_for))
         return NULL;
     if (!session)
         session = clients_add (self->clients, resume);
     if (!session)
         return NULL;
     session->user = user;
-    session->speaks = speaks;
+    session->acts_for = acts_for;
     session->stale = hello->stale;
     session->has_key = conn->has_key;
     memcpy (session->key, conn->key, sizeof session->key);
-    session_t *left = conn->session != session ? conn->session : NULL;
+    session_t *abandoned = conn->session != session ? conn->session : NULL;
     if (session->conn && session->conn != conn)
         session->conn->session = NULL;
     session->conn = conn;
-    session->heard = self->now;
+    session->last_seen = self->now;
     conn->session = session;
-    if (left) { /* by its own will: it does not come back */
-        left->conn = NULL;
-        links_end_session (self, left);
+    /* the client gave up its previous session and will not resume it */
+    if (abandoned) {
+        abandoned->conn = NULL;
+        links_end_session (self, abandoned);
     }
     return session;
 }
 
-static void welcome (links_t *self, session_t *session, job_t *job)
+static void send_welcome (links_t *self, session_t *session, job_t *job)
 {
-    uint64_t most = self->config.cluster->inline_max;
+    uint64_t inline_limit = self->config.cluster->inline_max;
     Dfs__Welcome *w = hello_welcome (self);
-    Dfs__Policy *policy = self->roster->directory->policy;
+    Dfs__Policy *policy = self->registry->directory->policy;
 
     w->session = session->id;
     w->policy = policy;
-    if (most > self->bounds.inline_max) /* what the log says counts */
-        most = self->bounds.inline_max;
-    /* A voter is a copy: nothing is inlined where they are fewer than replicas. */
-    message_set (w, inline_max, policy && self->voters >= policy->replicas ? most : 0);
-    message_set (w, user, session->speaks ? session->speaks : session->user);
-    w->has_speaks = w->speaks = session->speaks != 0;
+    /* the limit in the log takes precedence */
+    if (inline_limit > self->bounds.inline_max)
+        inline_limit = self->bounds.inline_max;
+    /* Each voter holds one replica of inline data, so inlining needs at least as many
+     * voters as the policy has replicas. */
+    message_set (w, inline_max,
+                 policy && self->voters >= policy->replicas ? inline_limit : 0);
+    message_set (w, user, session->acts_for ? session->acts_for : session->user);
+    w->has_speaks = w->speaks = session->acts_for != 0;
     message_set (w, max_place, CORE_PLACE_ITEMS);
-    w->has_policies = w->policies = (self->roster->directory->n_policies > 1);
+    w->has_policies = w->policies = (self->registry->directory->n_policies > 1);
     w->has_quotas = w->quotas = self->bounds.quotas;
     w->has_leads = w->leads = self->bounds.leads;
     message_set (&job->answer, session, session->id);
     envelope_put (&job->answer, &w->base);
-    /* It has gone since, and its monitor's event came before its hello. */
+    /* The client has disconnected, and its monitor event was handled before its
+     * Hello. */
     if (reply_send (self, job) == DFS_EUNAVAIL)
-        lose (self, session->conn);
+        drop_connection (self, session->conn);
 }
 
-/* What the workers at the address of the client at FD have in common, if there are any.
- */
-static void find_place (links_t *self, int fd, char place[CORE_LOCATION_MAX])
+/* Sets LOCATION to the common location of the workers that have the same address as the
+ * client at FD. LOCATION is unchanged if there are no such workers. */
+static void find_location (links_t *self, int fd, char location[CORE_LOCATION_MAX])
 {
     uint8_t client[16];
     const conn_t *conn;
@@ -210,14 +222,14 @@ static void find_place (links_t *self, int fd, char place[CORE_LOCATION_MAX])
     if (!locality_peer_address (fd, client))
         return;
     while ((conn = locality_next_worker (self->workers, client, &pos))) {
-        const Dfs__Member *m = registry_worker_by_id (self->roster, conn->worker);
+        const Dfs__Member *m = registry_worker_by_id (self->registry, conn->worker);
 
         if (!m || !m->location)
             continue;
         if (found)
-            locality_common_prefix (place, m->location);
+            locality_common_prefix (location, m->location);
         else
-            snprintf (place, CORE_LOCATION_MAX, "%s", m->location);
+            snprintf (location, CORE_LOCATION_MAX, "%s", m->location);
         found = true;
     }
 }
@@ -231,8 +243,8 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
         links_log_dropped (self, "front", &job->from, job->err.text);
     if (rc < 0)
         return rc;
-    const Dfs__User *user = registry_user (self->roster, hello->name);
-    bool stale = hello->stale && self->roster->directory->seeded;
+    const Dfs__User *user = registry_user (self->registry, hello->name);
+    bool stale = hello->stale && self->registry->directory->seeded;
     if (!links_is_serving (self) && !stale)
         return reply_not_leader (self, job);
     if (!user)
@@ -244,18 +256,20 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (use == KEYRING_UNKNOWN)
         return fail (&job->err, DFS_EAUTH, "this key is no longer valid for user %s",
                      user->name);
-    const Dfs__User *who =
+    const Dfs__User *target =
         hello->as ? login_resolve_user (self, user, hello->as, &job->err) : NULL;
-    if (hello->as && !who)
+    if (hello->as && !target)
         return job->err.code;
-    /* The monitor has told by now if this descriptor had another connection before. */
+    /* If an earlier connection had this file descriptor, the monitor has reported its
+     * end by now. */
     frontend_reap_closed (self);
     conn = link_register (&self->front, &job->from);
-    uint32_t speaks = who ? who->id : 0;
+    uint32_t acts_for = target ? target->id : 0;
     session_t *session =
-        conn ? find_session (self, conn, hello, user->id, speaks) : NULL;
+        conn ? find_session (self, conn, hello, user->id, acts_for) : NULL;
     if (!session) {
-        links_log_dropped (self, "front", &job->from, "cannot open a session for this Hello");
+        links_log_dropped (self, "front", &job->from,
+                           "cannot open a session for this Hello");
         return !conn || clients_full (self->clients)
                    ? fail (&job->err, DFS_EAGAIN,
                            "the broker has too many client sessions")
@@ -263,13 +277,13 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
                            "cannot open or resume the requested session");
     }
     session->invited = use == KEYRING_INVITED;
-    if (who && !who->owner)
+    if (target && !target->owner)
         token_read (hello->as, &session->login_id, &session->login_expires);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
-    find_place (self, conn->fd, event.u.session.location);
+    find_location (self, conn->fd, event.u.session.location);
     memcpy (event.u.session.client_key, session->key, sizeof session->key);
     links_step (self, &event);
-    welcome (self, session, job);
+    send_welcome (self, session, job);
     return DFS_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What an operator asks for: workers emptied, taken back, removed; the end of a hold.
- * All but the last are entries of the log. Policies: frontend_policy.c. */
+/* Dispatches Admin requests, and handles the drain, undrain and removal of workers,
+ * format upgrades, and the resumption of repair. All but the last of these become log
+ * entries. This code runs on the reactor thread. */
 
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
@@ -16,7 +17,7 @@
 
 /* --- workers --- */
 
-static const char *why_not (int state)
+static const char *in_use_reason (int state)
 {
     switch (state) {
     case WORKER_DEAD:
@@ -39,10 +40,11 @@ static int propose_worker (links_t *self, job_t *job, Dfs__Member *member)
     return pending_propose_internal (self, &set.base, job, true);
 }
 
-int frontend_worker_remove_checked (links_t *self, job_t *job, const mail_totals_t *mail)
+int frontend_worker_remove_checked (links_t *self, job_t *job,
+                                    const mail_totals_t *mail)
 {
-    const Dfs__Admin *ask = job->env->admin;
-    const Dfs__Member *found = registry_worker (self->roster, ask->worker);
+    const Dfs__Admin *request = job->env->admin;
+    const Dfs__Member *found = registry_worker (self->registry, request->worker);
     Dfs__Member member;
     int state = WORKER_REMOVED;
 
@@ -54,8 +56,8 @@ int frontend_worker_remove_checked (links_t *self, job_t *job, const mail_totals
     if (!found || found->id != mail->worker)
         return fail (&job->err, DFS_EAGAIN,
                      "the set of workers changed during the request: try again");
-    if (mail->code != DFS_OK && !(state == WORKER_DEAD && ask->force))
-        return fail (&job->err, DFS_EINUSE, "%s", why_not (state));
+    if (mail->code != DFS_OK && !(state == WORKER_DEAD && request->force))
+        return fail (&job->err, DFS_EINUSE, "%s", in_use_reason (state));
     member = *found;
     member.has_removed = member.removed = true;
     return propose_worker (self, job, &member);
@@ -63,47 +65,47 @@ int frontend_worker_remove_checked (links_t *self, job_t *job, const mail_totals
 
 static int set_worker (links_t *self, job_t *job)
 {
-    const Dfs__Admin *ask = job->env->admin;
-    bool remove = ask->action == DFS__ADMIN_ACTION__ADMIN_REMOVE;
+    const Dfs__Admin *request = job->env->admin;
+    bool remove = request->action == DFS__ADMIN_ACTION__ADMIN_REMOVE;
     const Dfs__Member *found;
     Dfs__Member member;
 
-    if (check_text (ask->worker, NAME_MAX_LEN, "the worker name", &job->err) < 0)
+    if (check_text (request->worker, NAME_MAX_LEN, "the worker name", &job->err) < 0)
         return job->err.code;
-    found = registry_worker (self->roster, ask->worker);
-    /* The answer may have been lost: it is asked again. */
-    if (!found && remove && registry_worker_removed (self->roster, ask->worker))
+    found = registry_worker (self->registry, request->worker);
+    /* The client may be repeating a removal whose reply was lost. */
+    if (!found && remove && registry_worker_removed (self->registry, request->worker))
         return reply_admin_done (self, job);
     if (!found)
         return fail (&job->err, DFS_ENOENT, "no such worker");
     if (remove) {
-        /* Whether data depends on it is known where the core is. */
+        /* Only the storage thread knows whether data still depends on the worker. */
         job->refs++;
         reads_request_totals (self, job, found->id);
         return DFS_OK;
     }
     member = *found;
-    message_set (&member, draining, ask->action == DFS__ADMIN_ACTION__ADMIN_DRAIN);
+    message_set (&member, draining, request->action == DFS__ADMIN_ACTION__ADMIN_DRAIN);
     return member.draining == found->draining ? reply_admin_done (self, job)
                                               : propose_worker (self, job, &member);
 }
 
-/* The cluster is to be at another level. */
+/* Raises the format level of the cluster. */
 static int set_level (links_t *self, job_t *job)
 {
-    const Dfs__Admin *ask = job->env->admin;
-    uint32_t level = ask->has_level ? ask->level : LEVEL_MAX;
-    Dfs__OpLevel what = DFS__OP_LEVEL__INIT;
+    const Dfs__Admin *request = job->env->admin;
+    uint32_t level = request->has_level ? request->level : LEVEL_MAX;
+    Dfs__OpLevel op = DFS__OP_LEVEL__INIT;
 
-    if (level <= self->level) /* its answer may have been lost */
+    if (level <= self->level) /* the first reply may have been lost */
         return reply_admin_done (self, job);
     if (upgrade_check_level (self, level, &job->err) < 0)
         return job->err.code;
-    what.level = level;
-    what.needs = (char *)(uintptr_t)level_version (level);
+    op.level = level;
+    op.needs = (char *)(uintptr_t)level_version (level);
     log_info ("admin_upgrade", "level=%u", level);
     maintenance_import_users (self);
-    return pending_propose_internal (self, &what.base, job, true);
+    return pending_propose_internal (self, &op.base, job, true);
 }
 
 static int resume_repair (links_t *self, job_t *job)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What an operator does to brokers: another one leads, one that lost its disk is taken
- * in again. */
+/* Handles the Admin requests that transfer the leadership or replace a broker that has
+ * lost its disk. The journal performs the operation in the background, and the client
+ * repeats its request until the reply has the outcome. This code runs on the reactor
+ * thread. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +12,8 @@
 #include "common/memory.h"
 #include "msgs/check.h"
 
-/* A transfer or an exchange that goes on, or has ended and was not told yet. */
+/* A transfer or replacement that is running, or whose outcome has not been reported
+ * yet. */
 typedef struct broker_op {
     list_t node;
     uint64_t cookie;
@@ -23,14 +26,14 @@ typedef struct broker_op {
 
 void frontend_broker_ops_clear (links_t *self)
 {
-    LIST_EACH (broker_op_t, errand, &self->errands, node)
-        free (errand);
-    list_init (&self->errands);
+    LIST_EACH (broker_op_t, op, &self->broker_ops, node)
+        free (op);
+    list_init (&self->broker_ops);
 }
 
 void frontend_broker_op_done (links_t *self, const mail_journal_t *mail)
 {
-    LIST_EACH (broker_op_t, e, &self->errands, node) {
+    LIST_EACH (broker_op_t, e, &self->broker_ops, node) {
         if (e->cookie != mail->cookie)
             continue;
         e->ended = true;
@@ -41,50 +44,51 @@ void frontend_broker_op_done (links_t *self, const mail_journal_t *mail)
     }
 }
 
-static broker_op_t *begin (links_t *self, Dfs__AdminAction action,
-                               const char *broker)
+static broker_op_t *start_op (links_t *self, Dfs__AdminAction action,
+                              const char *broker)
 {
     static uint64_t last; /* reactor thread only */
-    broker_op_t *errand = memory_zalloc (sizeof *errand);
+    broker_op_t *op = memory_zalloc (sizeof *op);
 
-    errand->cookie = ++last;
-    errand->action = action;
-    snprintf (errand->broker, sizeof errand->broker, "%s", broker);
-    list_push (&self->errands, &errand->node);
+    op->cookie = ++last;
+    op->action = action;
+    snprintf (op->broker, sizeof op->broker, "%s", broker);
+    list_push (&self->broker_ops, &op->node);
     log_info ("brokers_admin", "action=%d broker=%s", (int)action, broker);
     if (action == DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER)
-        journal_transfer (self->journal, broker, errand->cookie);
+        journal_transfer (self->journal, broker, op->cookie);
     else
-        journal_replace (self->journal, broker, broker, errand->cookie);
-    return errand;
+        journal_replace (self->journal, broker, broker, op->cookie);
+    return op;
 }
 
 int frontend_brokers (links_t *self, job_t *job)
 {
-    const Dfs__Admin *ask = job->env->admin;
+    const Dfs__Admin *request = job->env->admin;
     Dfs__AdminReply out = DFS__ADMIN_REPLY__INIT;
-    broker_op_t *errand = NULL;
+    broker_op_t *op = NULL;
     int rc = DFS_OK;
 
-    if (check_text (ask->broker, CORE_NAME_MAX - 1, "the broker name", &job->err) < 0)
+    if (check_text (request->broker, CORE_NAME_MAX - 1, "the broker name", &job->err) <
+        0)
         return job->err.code;
-    if (!cluster_broker (self->config.cluster, ask->broker))
+    if (!cluster_broker (self->config.cluster, request->broker))
         return fail (&job->err, DFS_ENOENT, "no such broker");
-    if (ask->action == DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER &&
-        strcmp (ask->broker, self->config.broker->name) == 0)
+    if (request->action == DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER &&
+        strcmp (request->broker, self->config.broker->name) == 0)
         return reply_admin_done (self, job);
-    LIST_EACH (broker_op_t, e, &self->errands, node)
-        if (e->action == ask->action && strcmp (e->broker, ask->broker) == 0)
-            errand = e;
-    if (!errand)
-        errand = begin (self, ask->action, ask->broker);
-    out.has_going = out.going = !errand->ended;
-    if (errand->ended) {
-        if (errand->code < 0)
-            rc = fail (&job->err, errand->code, "%s",
-                       errand->text[0] ? errand->text : dfs_error_text (errand->code));
-        list_remove (&errand->node);
-        free (errand);
+    LIST_EACH (broker_op_t, e, &self->broker_ops, node)
+        if (e->action == request->action && strcmp (e->broker, request->broker) == 0)
+            op = e;
+    if (!op)
+        op = start_op (self, request->action, request->broker);
+    out.has_going = out.going = !op->ended;
+    if (op->ended) {
+        if (op->code < 0)
+            rc = fail (&job->err, op->code, "%s",
+                       op->text[0] ? op->text : dfs_error_text (op->code));
+        list_remove (&op->node);
+        free (op);
     }
     return rc < 0 ? rc : reply_with (self, job, &out.base);
 }

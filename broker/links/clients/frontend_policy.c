@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What an operator does with policies. */
+/* Handles the Admin requests that list, set and remove policies, on the reactor thread.
+ *
+ * A removal takes two rounds, and each round first checks that the policy is unused.
+ * The first round proposes BEGIN, which prevents new uses, and the second proposes
+ * END. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,27 +22,28 @@ int frontend_policy_list (links_t *self, job_t *job)
 {
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
-    reply.policies = self->roster->directory->policies;
-    reply.n_policies = self->roster->directory->n_policies;
+    reply.policies = self->registry->directory->policies;
+    reply.n_policies = self->registry->directory->n_policies;
     return reply_with (self, job, &reply.base);
 }
 
 int frontend_policy_set (links_t *self, job_t *job)
 {
-    const Dfs__Admin *ask = job->env->admin;
+    const Dfs__Admin *request = job->env->admin;
     Dfs__OpPolicySet set = DFS__OP_POLICY_SET__INIT;
-    const mail_directory_t *log = self->roster->directory;
+    const mail_directory_t *directory = self->registry->directory;
     Dfs__Policy policy;
     const Dfs__Policy *old = NULL;
 
-    if (!ask->policy || !ask->policy->name ||
-        check_text (ask->policy->name, NAME_MAX_LEN, "the policy name", &job->err) < 0)
+    if (!request->policy || !request->policy->name ||
+        check_text (request->policy->name, NAME_MAX_LEN, "the policy name", &job->err) <
+            0)
         return fail (
             &job->err, DFS_EPROTO,
             "invalid Admin request: the policy is missing or has an invalid name");
-    policy = *ask->policy;
-    for (size_t i = 0; i < log->n_policies && policy.id > 0; i++) {
-        const Dfs__Policy *other = log->policies[i];
+    policy = *request->policy;
+    for (size_t i = 0; i < directory->n_policies && policy.id > 0; i++) {
+        const Dfs__Policy *other = directory->policies[i];
 
         if (other->id == policy.id)
             old = other;
@@ -47,34 +52,35 @@ int frontend_policy_set (links_t *self, job_t *job)
     }
     if (policy.id > 0 && !old)
         return fail (&job->err, DFS_ENOENT, "no such policy");
-    /* One that is new gets its number where all agree on it: at apply. */
+    /* A new policy gets its ID when the entry is applied, so that all brokers agree on
+     * it. */
     set.policy = &policy;
     log_info ("admin_policy", "id=%u name=%s replicas=%u", policy.id, policy.name,
               policy.replicas);
     return pending_propose_internal (self, &set.base, job, true);
 }
 
-/* --- one is removed --- */
+/* --- removal --- */
 
 int frontend_policy_remove (links_t *self, job_t *job)
 {
-    const Dfs__Policy *asked = job->env->admin->policy;
+    const Dfs__Policy *requested = job->env->admin->policy;
 
-    if (!asked)
+    if (!requested)
         return fail (
             &job->err, DFS_EPROTO,
             "invalid Admin request: the policy is missing or has an invalid name");
-    if (!registry_policy_by_id (self->roster, asked->id))
+    if (!registry_policy_by_id (self->registry, requested->id))
         return fail (&job->err, DFS_ENOENT, "no such policy");
-    if (asked->id == DEFAULT_POLICY)
+    if (requested->id == DEFAULT_POLICY)
         return fail (&job->err, DFS_EINVAL, "the default policy cannot be removed");
     job->refs++;
     reads_next_round (self, job);
     return DFS_OK;
 }
 
-/* JOB hears what became of the last step, and goes on after the first; for a cancel it
- * only tells who asked. */
+/* Proposes one step of a removal. JOB continues with its next round after BEGIN, and
+ * gets its reply after END. For CANCEL, JOB only identifies the requesting user. */
 static int propose (links_t *self, job_t *job, const policy_use_t *use,
                     Dfs__PolicyRemoveStep step)
 {
@@ -86,12 +92,12 @@ static int propose (links_t *self, job_t *job, const policy_use_t *use,
     log_info ("admin_policy", "id=%" PRIu32 " remove=%d", use->policy, (int)step);
     if (step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_END)
         job->round = 0;
-    return pending_propose_internal (self, &remove.base, job,
-                        step != DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
+    return pending_propose_internal (
+        self, &remove.base, job, step != DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
 }
 
-static size_t count (char *text, size_t len, size_t cap, uint64_t n, const char *one,
-                     const char *many)
+static size_t append_count (char *text, size_t len, size_t cap, uint64_t n,
+                            const char *one, const char *many)
 {
     if (n > 0 && len < cap)
         len += (size_t)snprintf (text + len, cap - len, "%s%" PRIu64 " %s",
@@ -99,17 +105,19 @@ static size_t count (char *text, size_t len, size_t cap, uint64_t n, const char 
     return len;
 }
 
-/* Says what is under it; false: nothing is. */
-static bool used (const policy_use_t *use, char *text, size_t cap)
+/* Writes to TEXT which objects use the policy. Returns false if the policy is
+ * unused. */
+static bool describe_use (const policy_use_t *use, char *text, size_t cap)
 {
     size_t len = 0;
 
     text[0] = 0;
-    len = count (text, len, cap, use->directories, "directory", "directories");
-    len = count (text, len, cap, use->files, "file", "files");
-    len = count (text, len, cap, use->past, "old file version", "old file versions");
-    len = count (text, len, cap, use->uploads, "upload", "uploads");
-    len = count (text, len, cap, use->chunks, "chunk", "chunks");
+    len = append_count (text, len, cap, use->directories, "directory", "directories");
+    len = append_count (text, len, cap, use->files, "file", "files");
+    len = append_count (text, len, cap, use->past, "old file version",
+                        "old file versions");
+    len = append_count (text, len, cap, use->uploads, "upload", "uploads");
+    len = append_count (text, len, cap, use->chunks, "chunk", "chunks");
     return len > 0;
 }
 
@@ -123,7 +131,7 @@ int frontend_policy_remove_round (links_t *self, job_t *job, const mail_totals_t
     if (mail->code < 0)
         return fail (&job->err, mail->code,
                      "cannot determine whether the policy is in use");
-    if (used (use, what, sizeof what)) {
+    if (describe_use (use, what, sizeof what)) {
         if (use->removing > 0)
             propose (self, job, use, DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL);
         return fail (&job->err, DFS_EINUSE, "the policy is in use by %s", what);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Clients' reading: what needs the tables goes to storage and comes back to
- * frontend_lookup_done; fetches go to the core. */
+/* Handles the read requests of clients, on the reactor thread. Lookups and listings go
+ * to the storage thread and return through frontend_lookup_done. Fetch and Cancel
+ * requests go to the core. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -18,16 +19,16 @@
 #define STAT_MAX    1024
 #define OPEN_MAX    256
 #define LIST_MAX    10000
-#define LIST_LIMIT  1000 /* when the client names none */
+#define LIST_LIMIT  1000 /* default page size */
 #define CURSOR_MAX  8192
 #define PATTERN_MAX 1024
 #define HANDLES_MAX 256
 #define CANCEL_MAX  4096
 #define CHUNK_MAX   (64 * MIB)
-#define VERIFY_MAX  16 /* of one session that wait for workers */
+#define VERIFY_MAX  16 /* Verify requests of one session that wait for workers */
 
-/* Linearizable, unless the client does not want that, or asks of a moment AT that does
- * not change any more. */
+/* Submits a read. The read is linearizable unless the client accepts stale data, or AT
+ * is a point in time that is already applied and therefore cannot change. */
 static void read_at (links_t *self, job_t *job, uint64_t at)
 {
     if (job->stale || (at && at <= self->log_index))
@@ -36,9 +37,10 @@ static void read_at (links_t *self, job_t *job, uint64_t at)
         reads_submit_linearizable (self, job);
 }
 
-/* BASES: numbers of inodes beside the paths, for none or for each. */
-static bool paths_fit (const ProtobufCBinaryData *paths, size_t n, size_t n_bases,
-                       size_t max)
+/* Checks the number and the lengths of PATHS. N_BASES counts the base inodes, and must
+ * be either 0 or N. */
+static bool paths_valid (const ProtobufCBinaryData *paths, size_t n, size_t n_bases,
+                         size_t max)
 {
     if (n == 0 || n > max || (n_bases && n_bases != n))
         return false;
@@ -49,7 +51,7 @@ static bool paths_fit (const ProtobufCBinaryData *paths, size_t n, size_t n_base
     return true;
 }
 
-static bool generations_fit (const Dfs__Open *open)
+static bool generations_valid (const Dfs__Open *open)
 {
     size_t n = open->n_generations;
 
@@ -61,9 +63,9 @@ static bool generations_fit (const Dfs__Open *open)
     return true;
 }
 
-/* What is wrong with a question about names, or NULL; *AT: the moment that it is about.
- */
-static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
+/* Returns an error text if the query is malformed, or NULL. Sets *AT if the query has a
+ * point in time. */
+static const char *validate_query (const Dfs__Envelope *env, uint64_t *at)
 {
     const Dfs__Stat *stat = env->stat;
     const Dfs__Open *open = env->open;
@@ -71,16 +73,16 @@ static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
     switch (env->body_case) {
     case DFS__ENVELOPE__BODY_STAT:
         *at = stat->at;
-        return paths_fit (stat->paths, stat->n_paths, stat->n_path_bases, STAT_MAX)
+        return paths_valid (stat->paths, stat->n_paths, stat->n_path_bases, STAT_MAX)
                    ? NULL
                    : "invalid Stat request: wrong number of paths, or a path is too "
                      "long";
     case DFS__ENVELOPE__BODY_OPEN:
         *at = open->at;
-        if (!generations_fit (open))
+        if (!generations_valid (open))
             return "invalid Open request: each generation needs an inode and an empty "
                    "path";
-        return paths_fit (open->paths, open->n_paths, open->n_path_bases, OPEN_MAX)
+        return paths_valid (open->paths, open->n_paths, open->n_path_bases, OPEN_MAX)
                    ? NULL
                    : "invalid Open request: wrong number of paths, or a path is too "
                      "long";
@@ -103,18 +105,18 @@ static const char *check_question (const Dfs__Envelope *env, uint64_t *at)
 int frontend_query (links_t *self, conn_t *conn, job_t *job)
 {
     uint64_t at = 0;
-    const char *wrong = check_question (job->env, &at);
+    const char *problem = validate_query (job->env, &at);
 
     job->index = self->log_index;
-    if (wrong)
-        return fail (&job->err, DFS_EPROTO, "%s", wrong);
+    if (problem)
+        return fail (&job->err, DFS_EPROTO, "%s", problem);
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->login)
         return login_request (self, conn, job);
     read_at (self, job, at);
     return DFS_OK;
 }
 
-/* What is checked where the tables are. */
+/* Forwards a request that the storage thread validates. */
 int frontend_lookup (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
@@ -124,26 +126,26 @@ int frontend_lookup (links_t *self, conn_t *conn, job_t *job)
 
 int frontend_list (links_t *self, conn_t *conn, job_t *job)
 {
-    Dfs__List *ask = job->env->list;
+    Dfs__List *request = job->env->list;
 
     (void)conn;
-    if (ask->path.len > PATH_MAX_LEN ||
-        (ask->has_cursor && ask->cursor.len > CURSOR_MAX) ||
-        (ask->pattern && strlen (ask->pattern) > PATTERN_MAX))
+    if (request->path.len > PATH_MAX_LEN ||
+        (request->has_cursor && request->cursor.len > CURSOR_MAX) ||
+        (request->pattern && strlen (request->pattern) > PATTERN_MAX))
         return fail (&job->err, DFS_EPROTO,
                      "invalid List request: the path, cursor or pattern is too long");
-    if (!ask->has_limit || ask->limit == 0)
-        ask->limit = LIST_LIMIT;
-    if (ask->limit > LIST_MAX)
-        ask->limit = LIST_MAX;
-    ask->has_limit = true;
+    if (!request->has_limit || request->limit == 0)
+        request->limit = LIST_LIMIT;
+    if (request->limit > LIST_MAX)
+        request->limit = LIST_MAX;
+    request->has_limit = true;
     job->index = self->log_index;
-    if (ask->lost && !self->leads)
+    if (request->lost && !self->leads)
         return reply_not_leader (self, job);
-    if (ask->has_index && ask->index > 0)
-        reads_submit (self, job); /* the next page of what was confirmed */
+    if (request->has_index && request->index > 0)
+        reads_submit (self, job); /* the first page confirmed the leadership */
     else
-        read_at (self, job, ask->at);
+        read_at (self, job, request->at);
     return DFS_OK;
 }
 
@@ -158,28 +160,28 @@ int frontend_watch (links_t *self, conn_t *conn, job_t *job)
 
 /* --- fetch --- */
 
-static int take_handles (links_t *self, const job_t *job, handle_t *out,
-                         dfs_error_t *err)
+static int parse_handles (links_t *self, const job_t *job, handle_t *out,
+                          dfs_error_t *err)
 {
-    const Dfs__Fetch *ask = job->env->fetch;
+    const Dfs__Fetch *request = job->env->fetch;
 
-    for (size_t i = 0; i < ask->n_handles; i++) {
-        int rc = handle_unpack (ask->handles[i].data, ask->handles[i].len,
+    for (size_t i = 0; i < request->n_handles; i++) {
+        int rc = handle_unpack (request->handles[i].data, request->handles[i].len,
                                 self->config.handle_key, &out[i], err);
         if (rc < 0)
             return rc;
         if (out[i].user != job->user)
             return fail (err, DFS_EPERM, "the file handle belongs to another user");
         if (out[i].expiry_ns < links_log_time (self) ||
-            registry_permissions_revoked (self->roster, job->user, out[i].since))
+            registry_permissions_revoked (self->registry, job->user, out[i].since))
             return fail (err, DFS_ESTALE,
                          "the file handle has expired: open the file again");
     }
     return DFS_OK;
 }
 
-static int take_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_handles,
-                       event_piece_t *out, dfs_error_t *err)
+static int parse_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_handles,
+                        event_piece_t *out, dfs_error_t *err)
 {
     if (in->handle >= n_handles)
         return fail (err, DFS_EPROTO,
@@ -203,59 +205,59 @@ static int take_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_h
 
 int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Fetch *ask = job->env->fetch;
+    const Dfs__Fetch *request = job->env->fetch;
     handle_t *handles;
     event_piece_t *pieces;
 
     (void)conn;
-    if (ask->n_handles == 0 || ask->n_handles > HANDLES_MAX || ask->n_pieces == 0 ||
-        ask->n_pieces > CORE_FETCH_PIECES)
+    if (request->n_handles == 0 || request->n_handles > HANDLES_MAX ||
+        request->n_pieces == 0 || request->n_pieces > CORE_FETCH_PIECES)
         return fail (
             &job->err, DFS_EPROTO,
             "invalid Fetch request: the number of handles or pieces is out of range");
-    handles = links_alloc (self, ask->n_handles * sizeof *handles);
-    pieces = links_alloc (self, ask->n_pieces * sizeof *pieces);
-    int rc = take_handles (self, job, handles, &job->err);
-    for (size_t i = 0; rc == DFS_OK && i < ask->n_pieces; i++)
-        rc =
-            take_piece (ask->pieces[i], handles, ask->n_handles, &pieces[i], &job->err);
+    handles = links_alloc (self, request->n_handles * sizeof *handles);
+    pieces = links_alloc (self, request->n_pieces * sizeof *pieces);
+    int rc = parse_handles (self, job, handles, &job->err);
+    for (size_t i = 0; rc == DFS_OK && i < request->n_pieces; i++)
+        rc = parse_piece (request->pieces[i], handles, request->n_handles, &pieces[i],
+                          &job->err);
     if (rc < 0)
         return rc;
     session_t *session = clients_get (self->clients, job->session);
     if (session)
-        session->cipher = ask->cipher;
+        session->cipher = request->cipher;
     event_t event = {.type = EVENT_FETCH,
                      .u.fetch = {.session = job->session,
                                  .seq = job->env->seq,
                                  .pieces = pieces,
-                                 .n = ask->n_pieces}};
+                                 .n = request->n_pieces}};
     links_step (self, &event);
     return DFS_OK;
 }
 
 int frontend_cancel (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Cancel *ask = job->env->cancel;
+    const Dfs__Cancel *request = job->env->cancel;
 
     (void)conn;
-    if (ask->n_pieces > CANCEL_MAX)
+    if (request->n_pieces > CANCEL_MAX)
         return fail (&job->err, DFS_EPROTO, "invalid Cancel request: too many pieces");
     event_t event = {.type = EVENT_CANCEL,
                      .u.cancel = {.session = job->session,
-                                  .pieces = ask->pieces,
-                                  .n = ask->n_pieces}};
+                                  .pieces = request->pieces,
+                                  .n = request->n_pieces}};
     links_step (self, &event);
     return DFS_OK;
 }
 
-/* --- back from storage --- */
+/* --- replies from the storage thread --- */
 
 static void listing_done (links_t *self, const job_t *job)
 {
     session_t *session = clients_get (self->clients, job->session);
 
     self->n_listing--;
-    if (session && session->n_listing > 0) /* it may be another one by now */
+    if (session && session->n_listing > 0) /* the session may have been recreated */
         session->n_listing--;
 }
 
@@ -269,10 +271,10 @@ static void name_replicas (links_t *self, job_t *job)
 
         for (size_t k = 0; k < chunk->n_replicas; k++) {
             Dfs__Replica *r = chunk->replicas[k];
-            const Dfs__Member *m = registry_worker_by_id (self->roster, r->worker);
+            const Dfs__Member *m = registry_worker_by_id (self->registry, r->worker);
 
             if (!m)
-                continue; /* of a worker that was removed */
+                continue; /* the worker was removed */
             chunk->replicas[n++] = r;
             r->name = m->name;
             r->location = m->location;
@@ -291,9 +293,9 @@ static void start_verify (links_t *self, job_t *job)
     LIST_EACH (const job_t, other, &session->verifies, node)
         waiting++;
     if (waiting >= VERIFY_MAX) {
-        /* asked again a little later; others' have room meanwhile */
+        /* The client retries shortly. The limit leaves capacity for other clients. */
         reply_error (self, job, DFS_EAGAIN,
-                      "this client has too many verifications in progress");
+                     "this client has too many verifications in progress");
         return;
     }
     list_push (&session->verifies, &job->node);
@@ -312,7 +314,7 @@ void frontend_lookup_done (links_t *self, job_t *job)
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         listing_done (self, job);
     else
-        self->n_asked--;
+        self->n_lookups--;
     if (job->expires && clock_mono () >= job->expires)
         log_debug ("request_expired", "session=%016" PRIx64, job->session);
     else if (job->env->body_case == DFS__ENVELOPE__BODY_VERIFY && !job->answer.status)
@@ -350,7 +352,7 @@ void frontend_verify_done (links_t *self, const action_t *action)
         Dfs__VerifiedReplica *r =
             links_add (self, out, replicas, links_new_message (self, verified_replica));
         const core_verified_t *v = &reply->replicas[i];
-        const Dfs__Member *m = registry_worker_by_id (self->roster, v->worker);
+        const Dfs__Member *m = registry_worker_by_id (self->registry, v->worker);
         r->key = links_key (self, &v->key);
         r->worker = v->worker;
         r->name = m ? m->name : links_strdup (self, "?");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What an operator asks of reclaim and rebalance. */
+/* Handles the Admin requests that resume, undo or explain reclaim, and the request that
+ * starts rebalancing. This code runs on the reactor thread. */
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
@@ -8,11 +9,12 @@
 #include "broker/links/transport/reply.h"
 
 #define KEYS_MAX     256
-#define UNDO_RECORDS 1500 /* of one entry, three for each chunk */
+#define UNDO_RECORDS 1500 /* records in one entry; a chunk takes three */
 #define UNDO_ROUNDS  2    /* entries for one request */
 
-/* JOB is answered when it is done, unless that is one of its rounds. */
-static int hold (links_t *self, job_t *job, bool held, char *why)
+/* Proposes to pause or resume reclaim. JOB gets its reply after the entry is applied,
+ * unless JOB runs in rounds. */
+static int propose_hold (links_t *self, job_t *job, bool held, char *why)
 {
     Dfs__OpReclaimHold set = DFS__OP_RECLAIM_HOLD__INIT;
 
@@ -22,9 +24,9 @@ static int hold (links_t *self, job_t *job, bool held, char *why)
     return pending_propose_internal (self, &set.base, job, job->round == 0);
 }
 
-/* First nothing more goes, then the marks are lifted: one entry after the other, each
- * when the one before is applied. What one request does not come to the client asks
- * for again. */
+/* Runs one round of an undo. The first round also pauses reclaim. Each round proposes
+ * one entry that removes deletion marks, and the next round starts when that entry is
+ * applied. If marks remain after the last round, the client repeats the request. */
 int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     static char why[] = "undone by an operator"; /* stored: see namespace/reword.h */
@@ -39,7 +41,7 @@ int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t 
         return reply_with (self, job, &reply.base);
     }
     if (job->round == 1 && !(mail->hold.held && strcmp (mail->hold.why, why) == 0))
-        hold (self, job, true, why);
+        propose_hold (self, job, true, why);
     undo.max_records = UNDO_RECORDS;
     return pending_propose_internal (self, &undo.base, job, true);
 }
@@ -55,7 +57,7 @@ int frontend_rebalance (links_t *self, job_t *job)
 
 int frontend_reclaim_resume (links_t *self, job_t *job)
 {
-    return hold (self, job, false, NULL);
+    return propose_hold (self, job, false, NULL);
 }
 
 int frontend_reclaim_undo (links_t *self, job_t *job)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Scrub: an administrator has workers hash their copies again. */
+/* Handles the Scrub request, with which an administrator orders workers to rehash their
+ * replicas. This code runs on the reactor thread. */
 
 #include "broker/links/clients/frontend.h"
 #include "broker/links/membership/registry.h"
@@ -14,11 +15,12 @@ static void order_scrub (links_t *self, conn_t *conn, Dfs__ScrubReply *reply)
     backend_order (self, conn->worker, &order.base, NULL);
 }
 
-/* The order is given to who is there; one that is away hears nothing of it. */
+/* Only connected workers get the order. It is not stored for workers that connect
+ * later. */
 int frontend_scrub (links_t *self, conn_t *conn, job_t *job)
 {
     const char *name = job->env->scrub->worker;
-    const Dfs__Member *member = name ? registry_worker (self->roster, name) : NULL;
+    const Dfs__Member *member = name ? registry_worker (self->registry, name) : NULL;
     Dfs__ScrubReply reply = DFS__SCRUB_REPLY__INIT;
     size_t pos = 0;
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Totals of the tables: for a status, or to decide what an administrator asks for. */
+/* Handles the ClusterStatus request, and routes the totals from the storage thread to
+ * the status or Admin request that waits for them. While the storage thread is stalled,
+ * the status uses cached totals. This code runs on the reactor thread. */
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/health/stall.h"
@@ -10,7 +12,7 @@ int frontend_status (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
     job->refs++;
-    if (self->hangs)
+    if (self->stalled)
         status_reply (self, job, &self->stall->last);
     else
         reads_request_totals (self, job, 0);
@@ -25,17 +27,17 @@ void frontend_totals_done (links_t *self, mail_totals_t *mail)
         stall_cache_totals (self, mail);
         return;
     }
-    self->n_asked--;
+    self->n_lookups--;
     mail->job = NULL;
     if (job->env->body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS) {
         status_reply (self, job, mail);
         stall_cache_totals (self, mail);
         return;
     }
-    Dfs__AdminAction asked = job->env->admin->action;
-    int rc = asked == DFS__ADMIN_ACTION__ADMIN_REMOVE
+    Dfs__AdminAction action = job->env->admin->action;
+    int rc = action == DFS__ADMIN_ACTION__ADMIN_REMOVE
                  ? frontend_worker_remove_checked (self, job, mail)
-             : asked == DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE
+             : action == DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE
                  ? frontend_policy_remove_round (self, job, mail)
                  : frontend_reclaim_undo_round (self, job, mail);
     if (rc < 0)

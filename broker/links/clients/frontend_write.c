@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Clients' writing: changes of names, and placing of chunks. */
+/* Validates the write requests of clients, on the reactor thread. A Change request goes
+ * to pending.h and becomes log entries. A Place request goes to the core, which chooses
+ * workers for the chunks. */
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
@@ -11,7 +13,8 @@
 #define REQUESTS_MAX 256
 #define CHUNK_MAX    (64 * MIB)
 
-/* What the tables cannot tell; who may do what is decided at apply. */
+/* Performs the checks that depend on the session or the configuration. Permissions are
+ * checked when the entry is applied. */
 static int check_session (links_t *self, const session_t *session, const Dfs__Op *op,
                           dfs_error_t *err)
 {
@@ -33,18 +36,18 @@ static int check_session (links_t *self, const session_t *session, const Dfs__Op
 
 int frontend_change (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Change *ask = job->env->change;
-    uint64_t done_below = ask->done_below;
+    const Dfs__Change *message = job->env->change;
+    uint64_t done_below = message->done_below;
 
-    if (ask->n_requests == 0 || ask->n_requests > REQUESTS_MAX)
+    if (message->n_requests == 0 || message->n_requests > REQUESTS_MAX)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Change message: the number of requests is out of range");
-    for (size_t i = 0; i < ask->n_requests; i++)
-        if (ask->requests[i]->request == 0)
+    for (size_t i = 0; i < message->n_requests; i++)
+        if (message->requests[i]->request == 0)
             return fail (&job->err, DFS_EPROTO,
                          "invalid Change message: a request has the number 0");
-    for (size_t i = 0; i < ask->n_requests; i++) {
-        const Dfs__Request *request = ask->requests[i];
+    for (size_t i = 0; i < message->n_requests; i++) {
+        const Dfs__Request *request = message->requests[i];
         dfs_error_t err;
 
         int rc = check_op (request->op, false, &err);
@@ -60,8 +63,8 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-static int take_item (const Dfs__PlaceItem *in, event_place_item_t *out,
-                      dfs_error_t *err)
+static int parse_item (const Dfs__PlaceItem *in, event_place_item_t *out,
+                       dfs_error_t *err)
 {
     int rc = check_copykey (in->key, &out->key, err);
 
@@ -78,26 +81,27 @@ static int take_item (const Dfs__PlaceItem *in, event_place_item_t *out,
 
 int frontend_place (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Place *ask = job->env->place;
+    const Dfs__Place *message = job->env->place;
     event_place_item_t *items;
     uint32_t user = conn->session->user;
 
-    if (ask->n_items == 0 || ask->n_items > CORE_PLACE_ITEMS)
+    if (message->n_items == 0 || message->n_items > CORE_PLACE_ITEMS)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Place request: the number of items is out of range");
-    items = links_alloc (self, ask->n_items * sizeof *items);
-    for (size_t i = 0; i < ask->n_items; i++)
-        if (take_item (ask->items[i], &items[i], &job->err) < 0)
+    items = links_alloc (self, message->n_items * sizeof *items);
+    for (size_t i = 0; i < message->n_items; i++)
+        if (parse_item (message->items[i], &items[i], &job->err) < 0)
             return job->err.code;
-    event_t event = {.type = EVENT_PLACE,
-                     .u.place = {.session = job->session,
-                                 .seq = job->env->seq,
-                                 .upload = ask->upload,
-                                 .prove = registry_must_send_chunks (self->roster, user),
-                                 .look = ask->look,
-                                 .policy = ask->policy,
-                                 .items = items,
-                                 .n = ask->n_items}};
+    event_t event = {
+        .type = EVENT_PLACE,
+        .u.place = {.session = job->session,
+                    .seq = job->env->seq,
+                    .upload = message->upload,
+                    .prove = registry_must_send_chunks (self->registry, user),
+                    .look = message->look,
+                    .policy = message->policy,
+                    .items = items,
+                    .n = message->n_items}};
     links_step (self, &event);
     return DFS_OK;
 }

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who comes through a gateway. Somebody who logs in asks a broker for a link, opens it
- * at the gateway, and the gateway trades it for a token with which it speaks for them.
- * It can make neither itself. Reactor thread. */
+/* Authenticates users who connect through a gateway. A user requests a login link from
+ * the broker and opens it at the gateway. The gateway exchanges the link for a token
+ * with which it acts for that user. A gateway can create neither a link nor a token
+ * itself. These functions run on the reactor thread. */
 #ifndef BROKER_LINKS_CLIENTS_LOGIN_H
 #define BROKER_LINKS_CLIENTS_LOGIN_H
 
 #include "broker/links/context.h"
 
-/* Users.login: gives the link, or takes one and gives the token. */
+/* Handles Users.login: issues a login link, or exchanges a link for a token. */
 link_handler_f login_request;
-/* Whom GATEWAY speaks for in a session that began with Hello.as AS. Borrowed until the
- * next directory; NULL: for nobody. */
-const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway, const char *as,
-                            dfs_error_t *err);
+/* Returns the user for whom GATEWAY acts. AS is the value of Hello.as, which is a token
+ * or the ID of an access key. The result is valid until the registry is replaced.
+ * Returns NULL and sets ERR if AS is not valid. */
+const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
+                                     const char *as, dfs_error_t *err);
 
 #endif

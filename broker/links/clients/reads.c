@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the batches of linearizable reads and the limits on listings. */
 #include "broker/links/clients/reads.h"
 
 #include <stdlib.h>
@@ -6,24 +7,24 @@
 #include "broker/links/transport/reply.h"
 #include "common/memory.h"
 
-#define PATIENCE        (3 * SEC)
-#define LISTING_MAX     256 /* listings at storage, and those of one session */
+#define CONFIRM_TIMEOUT (3 * SEC)
+#define LISTING_MAX     256 /* listings in flight, in total and for each session */
 #define LISTING_SESSION 16
 
 /* Reads that share one confirmation. */
 typedef struct read_batch {
     list_t node;
     uint64_t cookie;
-    uint64_t asked; /* monotonic */
+    uint64_t requested_at; /* monotonic */
     bool confirmed;
-    uint64_t index; /* to be applied first */
-    list_t jobs;    /* each holds a reference */
+    uint64_t index; /* must be applied before the reads run */
+    list_t jobs;    /* the batch holds a reference to each job */
 } read_batch_t;
 
 struct reads {
-    list_t batches; /* that the journal was asked about, or that wait for an index */
-    list_t fresh;   /* jobs of this wake */
-    uint64_t last;
+    list_t batches;   /* waiting for a confirmation or for their index */
+    list_t collected; /* jobs of this wakeup */
+    uint64_t last_cookie;
 };
 
 reads_t *reads_new (void)
@@ -37,7 +38,7 @@ void reads_destroy (reads_t **self_p)
 
     if (!self)
         return;
-    jobs_release (&self->fresh);
+    jobs_release (&self->collected);
     LIST_EACH (read_batch_t, batch, &self->batches, node) {
         jobs_release (&batch->jobs);
         free (batch);
@@ -46,16 +47,16 @@ void reads_destroy (reads_t **self_p)
     *self_p = NULL;
 }
 
-/* Listings take long and go one after the other: those of one client must not keep
- * everybody else from being served. */
-static bool take_listing (links_t *links, job_t *job)
+/* Counts a listing, or refuses it and returns false. Listings are slow and run one at a
+ * time, so one client's listings must not starve the other clients. */
+static bool admit_listing (links_t *links, job_t *job)
 {
     session_t *session = clients_get (links->clients, job->session);
 
     if (links->n_listing >= LISTING_MAX ||
         (session && session->n_listing >= LISTING_SESSION)) {
         reply_error (links, job, DFS_EAGAIN,
-                      "too many directory listings are in progress");
+                     "too many directory listings are in progress");
         return false;
     }
     links->n_listing++;
@@ -67,8 +68,8 @@ static bool take_listing (links_t *links, job_t *job)
 void reads_submit (links_t *links, job_t *job)
 {
     if (job->env->body_case != DFS__ENVELOPE__BODY_LIST)
-        links->n_asked++;
-    else if (!take_listing (links, job))
+        links->n_lookups++;
+    else if (!admit_listing (links, job))
         return;
     job->refs++;
     job->log_time = links_log_time (links);
@@ -84,7 +85,7 @@ void reads_request_totals (links_t *links, job_t *job, uint32_t worker)
     if (job->env->body_case == DFS__ENVELOPE__BODY_ADMIN &&
         job->env->admin->action == DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE)
         mail->use.policy = job->env->admin->policy->id;
-    links->n_asked++;
+    links->n_lookups++;
     storage_push (links->storage, &mail->head);
 }
 
@@ -101,37 +102,39 @@ void reads_submit_linearizable (links_t *links, job_t *job)
         return;
     }
     job->refs++;
-    links->n_asked++;
-    list_push (&links->reads->fresh, &job->node);
+    links->n_lookups++;
+    list_push (&links->reads->collected, &job->node);
 }
 
 void reads_flush (links_t *links)
 {
     reads_t *self = links->reads;
 
-    if (list_empty (&self->fresh))
+    if (list_empty (&self->collected))
         return;
     read_batch_t *batch = memory_zalloc (sizeof *batch);
-    batch->cookie = ++self->last;
-    batch->asked = links->now;
-    list_move_all (&batch->jobs, &self->fresh);
+    batch->cookie = ++self->last_cookie;
+    batch->requested_at = links->now;
+    list_move_all (&batch->jobs, &self->collected);
     list_push (&self->batches, &batch->node);
     journal_read_point (links->journal, batch->cookie);
 }
 
-/* Another broker may lead by now: the client asks the others, and this one again. */
+/* Another broker may be the leader by now. This error makes the client try the other
+ * brokers, and then this broker again. */
 static void refuse_unconfirmed (links_t *links, job_t *job)
 {
     job_refuse (job, DFS_ENOTLEADER, "the leader cannot reach a quorum of brokers");
     reply_send (links, job);
 }
 
-/* Ends a batch: its reads go to storage, or are refused with CODE. */
-static void end (links_t *links, read_batch_t *batch, int code)
+/* Frees BATCH. Its reads go to the storage thread if CODE is DFS_OK, and are refused
+ * otherwise. */
+static void finish_batch (links_t *links, read_batch_t *batch, int code)
 {
     LIST_EACH (job_t, job, &batch->jobs, node) {
         list_remove (&job->node);
-        links->n_asked--;
+        links->n_lookups--;
         if (code == DFS_OK) {
             if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
                 job->env->body_case == DFS__ENVELOPE__BODY_HISTORY)
@@ -141,7 +144,7 @@ static void end (links_t *links, read_batch_t *batch, int code)
             reply_error (links, job, reply_not_leader (links, job), job->err.text);
         else if (code == DFS_EAGAIN)
             reply_error (links, job, code,
-                          "the broker is behind in applying the metadata log");
+                         "the broker is behind in applying the metadata log");
         else
             refuse_unconfirmed (links, job);
         job_release (job);
@@ -158,7 +161,7 @@ void reads_confirmed (links_t *links, const mail_journal_t *mail)
         batch->confirmed = true;
         batch->index = mail->index;
         if (mail->code < 0 || links->log_index >= mail->index)
-            end (links, batch, mail->code);
+            finish_batch (links, batch, mail->code);
     }
 }
 
@@ -166,19 +169,19 @@ void reads_applied (links_t *links)
 {
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node)
         if (batch->confirmed && links->log_index >= batch->index)
-            end (links, batch, DFS_OK);
+            finish_batch (links, batch, DFS_OK);
 }
 
 void reads_tick (links_t *links)
 {
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node)
-        if (links->now - batch->asked >= PATIENCE)
-            end (links, batch, batch->confirmed ? DFS_EAGAIN : DFS_EUNAVAIL);
+        if (links->now - batch->requested_at >= CONFIRM_TIMEOUT)
+            finish_batch (links, batch, batch->confirmed ? DFS_EAGAIN : DFS_EUNAVAIL);
 }
 
 void reads_step_down (links_t *links)
 {
     reads_flush (links);
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node)
-        end (links, batch, DFS_ENOTLEADER);
+        finish_batch (links, batch, DFS_ENOTLEADER);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is asked of the storage thread for clients. Reads must see every change
- * acknowledged before they were asked: where there are several brokers, a majority of
- * them has to confirm that this one still leads, once for all that came in one wake.
- * Reactor thread. */
+/* Submits read requests to the storage thread. A linearizable read must see every
+ * change that was acknowledged before the read arrived. If the cluster has several
+ * brokers, a quorum must therefore confirm that this broker is still the leader. One
+ * confirmation covers all reads of one wakeup. Only the reactor thread uses this
+ * module. */
 #ifndef BROKER_LINKS_CLIENTS_READS_H
 #define BROKER_LINKS_CLIENTS_READS_H
 
@@ -13,26 +14,28 @@ typedef struct reads reads_t;
 reads_t *reads_new (void);
 void reads_destroy (reads_t **self_p);
 
-/* Sends JOB to storage; it comes back to frontend_lookup_done. A listing may be refused at
- * once instead. */
+/* Sends JOB to the storage thread without a confirmation, and takes a new reference to
+ * it. A client's job returns through frontend_lookup_done. A listing is refused
+ * immediately if too many are in flight. */
 void reads_submit (links_t *links, job_t *job);
-/* JOB, whose reference is taken, goes on when storage has told the totals (of WORKER as
- * well, if not 0). */
+/* Requests the totals for JOB, which continues in frontend_totals_done. If WORKER is
+ * not 0, the storage thread also checks whether that worker can be removed. Takes over
+ * the caller's reference to JOB. */
 void reads_request_totals (links_t *links, job_t *job, uint32_t worker);
-/* What an administrator asked for goes on with its next round: as reads_request_totals. */
+/* Starts the next round of an Admin request by calling reads_request_totals. */
 void reads_next_round (links_t *links, job_t *job);
-/* JOB goes to storage when that is confirmed and applied, or is refused (a reference is
- * taken). */
+/* Sends JOB to the storage thread once the leadership is confirmed and the confirmed
+ * index is applied, or refuses JOB. Takes a new reference to JOB. */
 void reads_submit_linearizable (links_t *links, job_t *job);
-/* Asks for what was collected. */
+/* Requests one confirmation for the reads of this wakeup. */
 void reads_flush (links_t *links);
-/* The journal's answer. */
+/* Handles the journal's reply to a request for confirmation. */
 void reads_confirmed (links_t *links, const mail_journal_t *mail);
-/* More entries are applied. */
+/* Submits the confirmed reads whose index has now been applied. */
 void reads_applied (links_t *links);
-/* Refuses what has waited too long: no majority answers. */
+/* Refuses the reads that have waited too long for a quorum or for their index. */
 void reads_tick (links_t *links);
-/* This broker does not lead any more. */
+/* Refuses all waiting reads after this broker has lost the leadership. */
 void reads_step_down (links_t *links);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the hash comparison. The newest index on which a majority agrees decides
+ * the verdict. */
 #include "broker/links/health/hash_votes.h"
 
 #include <string.h>
@@ -9,19 +11,19 @@ static bool same (const uint8_t a[16], const uint8_t b[16])
 }
 
 void hash_votes_add (hash_votes_t *self, uint64_t index, const uint8_t own[16],
-                     const uint8_t said[16])
+                     const uint8_t logged[16])
 {
-    hash_vote_t *word = &self->own[self->n_own++ % HASH_VOTES_KEPT];
+    hash_vote_t *vote = &self->own[self->n_own++ % HASH_VOTES_KEPT];
 
-    word->index = index;
-    memcpy (word->hash, own, sizeof word->hash);
-    if (!same (own, said))
-        self->doubted = index;
+    vote->index = index;
+    memcpy (vote->hash, own, sizeof vote->hash);
+    if (!same (own, logged))
+        self->mismatch_index = index;
 }
 
-/* How many of OTHERS say HASH after INDEX. */
-static size_t count (const hash_vote_t *others, size_t n, uint64_t index,
-                     const uint8_t hash[16])
+/* Returns how many of OTHERS report HASH for INDEX. */
+static size_t count_votes (const hash_vote_t *others, size_t n, uint64_t index,
+                           const uint8_t hash[16])
 {
     size_t sum = 0;
 
@@ -31,7 +33,7 @@ static size_t count (const hash_vote_t *others, size_t n, uint64_t index,
 }
 
 enum hash_verdict hash_votes_verdict (hash_votes_t *self, const hash_vote_t *others,
-                                    size_t n)
+                                      size_t n)
 {
     size_t majority = (n + 1) / 2 + 1;
     size_t kept = self->n_own < HASH_VOTES_KEPT ? self->n_own : HASH_VOTES_KEPT;
@@ -39,25 +41,25 @@ enum hash_verdict hash_votes_verdict (hash_votes_t *self, const hash_vote_t *oth
     for (size_t back = 1; back <= kept; back++) {
         const hash_vote_t *own = &self->own[(self->n_own - back) % HASH_VOTES_KEPT];
 
-        if (1 + count (others, n, own->index, own->hash) >= majority) {
-            if (own->index >= self->doubted)
-                self->doubted = 0;
+        if (1 + count_votes (others, n, own->index, own->hash) >= majority) {
+            if (own->index >= self->mismatch_index)
+                self->mismatch_index = 0;
             break;
         }
         for (size_t i = 0; i < n; i++) {
             if (others[i].index == own->index &&
-                count (others, n, own->index, others[i].hash) >= majority)
+                count_votes (others, n, own->index, others[i].hash) >= majority)
                 return HASH_DIVERGED;
         }
     }
-    return self->doubted ? HASH_SUSPECT : HASH_OK;
+    return self->mismatch_index ? HASH_SUSPECT : HASH_OK;
 }
 
-bool hash_votes_differs (const hash_votes_t *self, const hash_vote_t *word)
+bool hash_votes_differs (const hash_votes_t *self, const hash_vote_t *vote)
 {
-    for (size_t i = 0; word->index && i < HASH_VOTES_KEPT; i++) {
-        if (self->own[i].index == word->index)
-            return !same (self->own[i].hash, word->hash);
+    for (size_t i = 0; vote->index && i < HASH_VOTES_KEPT; i++) {
+        if (self->own[i].index == vote->index)
+            return !same (self->own[i].hash, vote->hash);
     }
     return false;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which broker's state machine is not like the others': what each says its hash was
- * after an entry that all have applied. Pure; one thread. */
+/* Decides whether this broker's namespace has diverged, by comparing the state hashes
+ * that the brokers report for the same log index. The module performs no I/O and has no
+ * lock, so only one thread may use an instance. */
 #ifndef BROKER_LINKS_HEALTH_HASH_VOTES_H
 #define BROKER_LINKS_HEALTH_HASH_VOTES_H
 
@@ -8,33 +9,34 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define HASH_VOTES_KEPT 32 /* of this broker, kept for others that come later */
+#define HASH_VOTES_KEPT 32 /* own hashes, kept for comparison with slower brokers */
 
 typedef struct hash_vote {
-    uint64_t index; /* 0: none */
+    uint64_t index; /* 0: no vote */
     uint8_t hash[16];
 } hash_vote_t;
 
 typedef struct hash_votes {
-    hash_vote_t own[HASH_VOTES_KEPT]; /* by number modulo HASH_VOTES_KEPT */
+    hash_vote_t own[HASH_VOTES_KEPT]; /* ring buffer, indexed by n_own */
     size_t n_own;
-    uint64_t doubted; /* the log said another hash after this; 0: nothing like that */
+    uint64_t mismatch_index; /* index of an unresolved mismatch with the log, or 0 */
 } hash_votes_t;
 
 enum hash_verdict {
     HASH_OK,
-    HASH_SUSPECT, /* not like the log, and no majority has spoken */
-    HASH_DIVERGED,   /* a majority agrees on something else */
+    HASH_SUSPECT,  /* differs from the log, and no majority has decided */
+    HASH_DIVERGED, /* a majority agrees on a different hash */
 };
 
-/* An entry said that the hash after INDEX is SAID; here it is OWN. */
+/* Records this broker's hash OWN after the entry INDEX. LOGGED is the hash that the log
+ * records for that index. */
 void hash_votes_add (hash_votes_t *self, uint64_t index, const uint8_t own[16],
-                     const uint8_t said[16]);
-/* What the N other voters said last (index 0: nothing) makes of this broker, which is
- * one voter more. */
+                     const uint8_t logged[16]);
+/* Judges this broker's namespace against the latest votes of the N other voters. This
+ * broker counts as one more voter, and a vote with index 0 is an abstention. */
 enum hash_verdict hash_votes_verdict (hash_votes_t *self, const hash_vote_t *others,
-                                    size_t n);
-/* True when WORD is not what this broker had after the same entry. */
-bool hash_votes_differs (const hash_votes_t *self, const hash_vote_t *word);
+                                      size_t n);
+/* Returns true if this broker had a different hash than VOTE after the same entry. */
+bool hash_votes_differs (const hash_votes_t *self, const hash_vote_t *vote);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements stall detection by polling the storage thread's progress. */
 #include "broker/links/health/stall.h"
 
 #include <inttypes.h>
@@ -6,31 +7,34 @@
 
 #include "broker/links/health/state_check.h"
 
-/* A commit of the namespace writes much more than one of the log, so it may take
- * longer. Looks are counted, not time: a process that was stopped finds everything
- * old. */
-#define LOOKS 10
-#define REST  (5 * SEC) /* between questions for totals while the log stands still */
+/* A namespace commit writes much more than a log append, so it may take longer. The
+ * limit counts ticks instead of time, because after a suspension of the process every
+ * task would look old. */
+#define STALL_TICKS 10
+/* interval between requests for totals on an idle log */
+#define IDLE_REFRESH (5 * SEC)
 
-static void look_for_room (links_t *links)
+static void check_space (links_t *links)
 {
     bool full = storage_room (links->storage) != STORAGE_ROOM;
 
-    if (full == links->full)
+    if (full == links->disk_full)
         return;
-    links->full = full;
+    links->disk_full = full;
     state_check_publish (links);
 }
 
-/* What will be answered should it hang. Each question wakes two threads. */
-static void ask_totals (links_t *links)
+/* Refreshes the cached totals. Each request wakes two threads, so requests are rare
+ * while the log is idle. */
+static void request_totals (links_t *links)
 {
     stall_t *self = links->stall;
 
-    if (links->log_index == self->asked_index && links->now < self->asked_at + REST)
+    if (links->log_index == self->requested_index &&
+        links->now < self->requested_at + IDLE_REFRESH)
         return;
-    self->asked_index = links->log_index;
-    self->asked_at = links->now;
+    self->requested_index = links->log_index;
+    self->requested_at = links->now;
     storage_push (links->storage, mail_new (MAIL_TOTALS, sizeof (mail_totals_t)));
 }
 
@@ -38,22 +42,23 @@ void stall_tick (links_t *links)
 {
     stall_t *self = links->stall;
 
-    look_for_room (links);
-    uint64_t since = storage_busy_since (links->storage);
+    check_space (links);
+    uint64_t busy_since = storage_busy_since (links->storage);
 
-    self->looks = since && since == self->since ? self->looks + 1 : 0;
-    self->since = since;
-    bool hangs = self->looks >= LOOKS;
-    if (!hangs)
-        ask_totals (links);
-    if (hangs == links->hangs)
+    self->stuck_ticks =
+        busy_since && busy_since == self->busy_since ? self->stuck_ticks + 1 : 0;
+    self->busy_since = busy_since;
+    bool stalled = self->stuck_ticks >= STALL_TICKS;
+    if (!stalled)
+        request_totals (links);
+    if (stalled == links->stalled)
         return;
-    links->hangs = hangs;
-    if (hangs)
+    links->stalled = stalled;
+    if (stalled)
         log_error ("namespace_hangs",
                    "index=%" PRIu64 " seconds=%" PRIu64
                    " err=\"the metadata disk is not responding\"",
-                   links->log_index, (uint64_t)((links->now - since) / SEC));
+                   links->log_index, (uint64_t)((links->now - busy_since) / SEC));
     else
         log_info ("namespace_goes_on", "index=%" PRIu64, links->log_index);
     state_check_publish (links);
@@ -64,10 +69,10 @@ void stall_cache_totals (links_t *links, mail_totals_t *mail)
     stall_t *self = links->stall;
 
     free (self->last.workers);
-    self->told_at = links->now;
+    self->cached_at = links->now;
     self->last = *mail;
     self->last.job = NULL;
-    self->last.disks = NULL; /* what workers hold is told only as it is now */
+    self->last.disks = NULL; /* replica totals are reported only when current */
     self->last.n_disks = 0;
     mail->workers = NULL;
 }
@@ -77,15 +82,15 @@ char *stall_note (const links_t *links)
     const stall_t *self = links->stall;
     const char *name = links->config.broker->name;
 
-    if (!links->hangs)
+    if (!links->stalled)
         return NULL;
-    if (self->told_at == 0)
+    if (self->cached_at == 0)
         return links_printf (links,
-                            "the metadata database of broker %s is not responding, so "
-                            "its statistics are unavailable",
-                            name);
+                             "the metadata database of broker %s is not responding, so "
+                             "its statistics are unavailable",
+                             name);
     return links_printf (links,
-                        "the metadata database of broker %s is not responding, so its "
-                        "statistics are %" PRIu64 " s old",
-                        name, (uint64_t)((links->now - self->told_at) / SEC));
+                         "the metadata database of broker %s is not responding, so its "
+                         "statistics are %" PRIu64 " s old",
+                         name, (uint64_t)((links->now - self->cached_at) / SEC));
 }

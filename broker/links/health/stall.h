@@ -1,27 +1,31 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A storage thread that does not go on, because the disk of the namespace hangs, or has
- * no room for more: the journal is told, which hands the lead on, and what would wait
- * for it is refused.
- * Reactor thread only. */
+/* Detects that the storage thread cannot make progress, because the metadata disk hangs
+ * or is full. The module reports this to the journal, which transfers the leadership,
+ * and the reactor refuses requests that would wait for the disk. The module also caches
+ * the totals, so that status requests succeed during a stall. Only the reactor thread
+ * uses it. */
 #ifndef BROKER_LINKS_HEALTH_STALL_H
 #define BROKER_LINKS_HEALTH_STALL_H
 
 #include "broker/links/context.h"
 
 typedef struct stall {
-    uint64_t since;     /* it was at that thing when last looked at; 0: at none */
-    unsigned looks;     /* in a row that found it there */
-    uint64_t told_at;   /* monotonic: when LAST was; 0: never */
-    mail_totals_t last; /* what the storage thread told */
-    uint64_t asked_at;  /* it was asked for that, when the log was */
-    uint64_t asked_index;
+    /* start of the storage thread's task at the last tick; 0: idle */
+    uint64_t busy_since;
+    unsigned stuck_ticks;  /* consecutive ticks that found the same task */
+    uint64_t cached_at;    /* monotonic time at which `last` arrived; 0: never */
+    mail_totals_t last;    /* latest totals from the storage thread */
+    uint64_t requested_at; /* time and log index of the last request for totals */
+    uint64_t requested_index;
 } stall_t;
 
-/* Once a second. */
+/* Checks the storage thread and refreshes the cached totals. The reactor calls this
+ * function once a second. */
 void stall_tick (links_t *links);
-/* What is answered while it hangs is what was known last: takes what MAIL owns. */
+/* Caches the totals in MAIL for use during a stall, and takes ownership of its list of
+ * workers. */
 void stall_cache_totals (links_t *links, mail_totals_t *mail);
-/* A note for status; NULL: all is well. */
+/* Returns a status note about a stall, or NULL if the storage thread is responsive. */
 char *stall_note (const links_t *links);
 
 #endif

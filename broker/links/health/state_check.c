@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the comparison of namespace hashes and clocks. The decisions are made in
+ * hash_votes.c and timekeeper.c. */
 #include "broker/links/health/state_check.h"
 
 #include <inttypes.h>
@@ -7,7 +9,7 @@
 #include "broker/links/proposals/pending.h"
 #include "common/hash/digest.h"
 
-#define TELL_EVERY (2 * SEC)
+#define HASH_INTERVAL (2 * SEC)
 
 /* --- the namespace --- */
 
@@ -16,22 +18,25 @@ void state_check_publish (links_t *links)
     state_check_t *self = links->check;
     journal_word_t word = {.level = (uint8_t)links->level,
                            .unfit = links->unfit,
-                           .hangs = links->hangs,
-                           .full = links->full};
+                           .hangs = links->stalled,
+                           .full = links->disk_full};
 
     if (self->votes.n_own > 0) {
-        const hash_vote_t *own = &self->votes.own[(self->votes.n_own - 1) % HASH_VOTES_KEPT];
+        const hash_vote_t *own =
+            &self->votes.own[(self->votes.n_own - 1) % HASH_VOTES_KEPT];
         word.index = own->index;
         memcpy (word.hash, own->hash, sizeof word.hash);
     }
     journal_say (links->journal, &word);
 }
 
-/* A broker alone has nobody who would know better: it goes on, and says so. */
-static void decide (links_t *links)
+/* A single broker has no better replica to defer to, so it keeps serving and only
+ * reports the problem. */
+static void update_fitness (links_t *links)
 {
     state_check_t *self = links->check;
-    bool unfit = links->voters > 1 && (links->altered || self->odd || self->doubt);
+    bool unfit =
+        links->voters > 1 && (links->corrupt || self->diverged || self->suspect);
 
     if (unfit == links->unfit)
         return;
@@ -39,10 +44,10 @@ static void decide (links_t *links)
     if (unfit)
         log_error ("namespace_differs",
                    "index=%" PRIu64 " why=\"%s\" err=\"this broker will not lead or "
-                                    "serve requests: replace it\"",
+                   "serve requests: replace it\"",
                    links->log_index,
-                   links->altered ? "metadata records are corrupt on disk"
-                   : self->odd
+                   links->corrupt ? "metadata records are corrupt on disk"
+                   : self->diverged
                        ? "the metadata differs from that of a majority of the brokers"
                        : "the metadata does not match the hash recorded in the log");
     else
@@ -78,27 +83,29 @@ void state_check_disk_result (links_t *links, const mail_checked_t *mail)
 
     if (mail->replaced) {
         memset (&self->votes, 0, sizeof self->votes);
-        links->altered = self->odd = self->doubt = false;
+        links->corrupt = self->diverged = self->suspect = false;
     } else if (mail->altered) {
-        if (!links->altered)
+        if (!links->corrupt)
             log_error ("namespace_altered",
                        "err=\"metadata records are corrupt on disk: stop the broker "
                        "and run 'dfs-broker --fsck' for details\"");
-        links->altered = true;
+        links->corrupt = true;
     }
-    decide (links);
+    update_fitness (links);
 }
 
-/* A hash of what nobody has changed since the last is no news. */
-static void tell (links_t *links)
+/* Proposes the current hash, unless the namespace has not changed since the last hash
+ * entry. */
+static void propose_hash (links_t *links)
 {
     state_check_t *self = links->check;
     const pending_t *pending = links->pending;
 
-    if (!links_is_serving (links) || links->voters < 2 || pending->telling_hash ||
-        self->index <= pending->told_hash || links->now - self->told_at < TELL_EVERY)
+    if (!links_is_serving (links) || links->voters < 2 || pending->hash_in_flight ||
+        self->index <= pending->last_hash_entry ||
+        links->now - self->proposed_at < HASH_INTERVAL)
         return;
-    self->told_at = links->now;
+    self->proposed_at = links->now;
     pending_propose_hash (links, self->index, self->hash);
 }
 
@@ -116,7 +123,7 @@ static void compare_clocks (links_t *links, const journal_stats_t *journal)
         if (m->part == JOURNAL_VOTER && !m->self && m->clock_known)
             offsets[n++] = m->clock_off_ns;
     }
-    /* The journal has just begun: nothing is known yet. */
+    /* There are no voters while the journal is still starting. */
     if (voters == 0 || !timekeeper_compare (&links->time, offsets, n, voters))
         return;
     if (links->time.ahead)
@@ -152,21 +159,21 @@ void state_check_tick (links_t *links)
         votes |= m->self;
         if (m->self)
             continue;
-        /* One that knows itself that it is wrong has no vote in this. */
+        /* A broker that knows that it is unfit has no vote. */
         others[n].index = m->word.unfit ? 0 : m->word.index;
         memcpy (others[n].hash, m->word.hash, sizeof others[n].hash);
         n++;
     }
     if (votes) {
         enum hash_verdict verdict = hash_votes_verdict (&self->votes, others, n);
-        self->odd |= verdict == HASH_DIVERGED;
-        self->doubt = verdict == HASH_SUSPECT;
-        decide (links);
+        self->diverged |= verdict == HASH_DIVERGED;
+        self->suspect = verdict == HASH_SUSPECT;
+        update_fitness (links);
     }
-    tell (links);
+    propose_hash (links);
 }
 
-/* --- what others see --- */
+/* --- status notes --- */
 
 char *state_check_broker_note (const links_t *links, const journal_member_t *m)
 {
@@ -174,7 +181,7 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
     hash_vote_t word = {.index = m->word.index};
 
     memcpy (word.hash, m->word.hash, sizeof word.hash);
-    if (m->self && links->altered && !links->unfit)
+    if (m->self && links->corrupt && !links->unfit)
         return links_printf (
             links,
             "the metadata of broker %s is corrupt on disk, so pruning and expiry are "
@@ -188,9 +195,9 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
             m->name);
     if (!m->self && hash_votes_differs (&self->votes, &word))
         return links_printf (links,
-                            "the metadata of broker %s differs from this broker's "
-                            "after log entry %" PRIu64,
-                            m->name, word.index);
+                             "the metadata of broker %s differs from this broker's "
+                             "after log entry %" PRIu64,
+                             m->name, word.index);
     return NULL;
 }
 
@@ -201,9 +208,9 @@ char *state_check_clock_note (const links_t *links)
     if (links->time.ahead == 0)
         return NULL;
     return links_printf (links,
-                        "the clock of broker %s is %lld s %s the other brokers: "
-                        "pruning and expiry are suspended until the clocks agree",
-                        links->config.broker->name,
-                        (long long)(ahead < 0 ? -ahead : ahead),
-                        ahead < 0 ? "behind" : "ahead of");
+                         "the clock of broker %s is %lld s %s the other brokers: "
+                         "pruning and expiry are suspended until the clocks agree",
+                         links->config.broker->name,
+                         (long long)(ahead < 0 ? -ahead : ahead),
+                         ahead < 0 ? "behind" : "ahead of");
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Whether the brokers agree: on what the namespace is, by the hash that the leader puts
- * into the log now and then, and on what time it is. One whose namespace is not that of
- * the others neither leads nor answers. Reactor thread. */
+/* Checks that the brokers agree on the namespace and on the time. The leader regularly
+ * writes its namespace hash into the log, and every broker compares it with its own. If
+ * there are several voters, a broker whose namespace is corrupt or differs is *unfit*:
+ * it neither leads nor serves requests. Only the reactor thread uses this module. */
 #ifndef BROKER_LINKS_HEALTH_STATE_CHECK_H
 #define BROKER_LINKS_HEALTH_STATE_CHECK_H
 
@@ -10,25 +11,29 @@
 
 typedef struct state_check {
     hash_votes_t votes;
-    uint8_t hash[16]; /* of the namespace after... */
-    uint64_t index;   /* ...this entry */
-    uint64_t told_at; /* monotonic: when the log was told a hash */
-    bool odd;         /* a majority has another namespace */
-    bool doubt;       /* the log says so, nobody else yet */
+    uint8_t hash[16];     /* hash of the namespace after `index` */
+    uint64_t index;       /* last applied entry */
+    uint64_t proposed_at; /* monotonic time of the last proposal of a hash */
+    bool diverged;        /* a majority has a different namespace */
+    bool suspect;         /* differs from the log, but no majority has confirmed that */
 } state_check_t;
 
-/* Tells the journal, for the others. */
+/* Passes this broker's latest hash, format level and health to the journal, which sends
+ * them to the other brokers. */
 void state_check_publish (links_t *links);
-/* A batch of entries was applied. */
+/* Records the hash after a batch of applied entries, and compares any hash that the
+ * batch carried. */
 void state_check_applied (links_t *links, const mail_applied_t *mail);
 void state_check_disk_result (links_t *links, const mail_checked_t *mail);
-/* What time it is for the others. */
+/* Compares this broker's clock with the clocks of the other voters. */
 void state_check_compare_clocks (links_t *links);
-/* Once a second: all that the others say. */
+/* Compares clocks and hashes with the other voters. On the leader, it also proposes the
+ * current hash when that is due. The reactor calls this function once a second. */
 void state_check_tick (links_t *links);
-/* Why broker M is not fit, for people; NULL when it is. */
+/* Returns a status note if the namespace of broker M is corrupt or differs, or NULL. */
 char *state_check_broker_note (const links_t *links, const journal_member_t *m);
-/* The same for time; of this broker. */
+/* Returns a status note if this broker's clock differs from the other clocks, or
+ * NULL. */
 char *state_check_clock_note (const links_t *links);
 
 #endif

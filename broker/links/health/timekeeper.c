@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the clock checks. The callers pass all clock readings, so tests can
+ * simulate any clock. */
 #include "broker/links/health/timekeeper.h"
 
 #include "common/units.h"
 
-#define JUMP   (5 * SEC) /* between two looks; clocks that are tuned move far less */
-#define BEHIND 8         /* an eighth of time is what log time gives back when ahead */
+#define JUMP         (5 * SEC) /* tolerance; NTP adjustments are far smaller */
+#define SLEW_DIVISOR 8         /* log time that is ahead runs slower by one eighth */
 
 void timekeeper_start (timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
     *self = (timekeeper_t){.wall = wall, .boot = boot};
 }
 
-static bool near (int64_t a, int64_t b)
+static bool within_tolerance (int64_t a, int64_t b)
 {
     return a - b > -(int64_t)JUMP && a - b < (int64_t)JUMP;
 }
@@ -21,7 +23,7 @@ static size_t count_near (const int64_t *offsets, size_t n, int64_t at)
     size_t sum = 0;
 
     for (size_t i = 0; i < n; i++)
-        sum += near (offsets[i], at);
+        sum += within_tolerance (offsets[i], at);
     return sum;
 }
 
@@ -29,55 +31,55 @@ bool timekeeper_compare (timekeeper_t *self, const int64_t *offsets, size_t n,
                          size_t voters)
 {
     size_t majority = voters / 2 + 1;
-    bool believed = self->ahead == 0;
+    bool trusted = self->ahead == 0;
     int64_t far = 0;
 
     self->ahead = self->shift = 0;
-    self->lonely = 1 + n < majority;
-    if (self->lonely || 1 + count_near (offsets, n, 0) >= majority)
-        return !believed;
+    self->no_quorum = 1 + n < majority;
+    if (self->no_quorum || 1 + count_near (offsets, n, 0) >= majority)
+        return !trusted;
     for (size_t i = 0; i < n; i++) {
-        if (!near (offsets[i], 0) && self->shift == 0 &&
+        if (!within_tolerance (offsets[i], 0) && self->shift == 0 &&
             count_near (offsets, n, offsets[i]) >= majority)
             self->shift = offsets[i];
-        if (!near (offsets[i], 0))
+        if (!within_tolerance (offsets[i], 0))
             far = offsets[i];
     }
     self->ahead = self->shift ? -self->shift : -far;
-    return believed;
+    return trusted;
 }
 
 bool timekeeper_untrusted (const timekeeper_t *self)
 {
-    return self->off || self->ahead || self->lonely;
+    return self->jump || self->ahead || self->no_quorum;
 }
 
 bool timekeeper_check_jump (timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
-    int64_t off = (int64_t)(wall - self->wall) - (int64_t)(boot - self->boot);
-    bool believed = self->off == 0;
-    bool good = off > -(int64_t)JUMP && off < (int64_t)JUMP;
+    int64_t jump = (int64_t)(wall - self->wall) - (int64_t)(boot - self->boot);
+    bool trusted = self->jump == 0;
+    bool good = jump > -(int64_t)JUMP && jump < (int64_t)JUMP;
 
-    self->off = good ? 0 : off;
+    self->jump = good ? 0 : jump;
     if (good) {
         self->wall = wall;
         self->boot = boot;
     }
-    return believed != good;
+    return trusted != good;
 }
 
 bool timekeeper_confirmed (const timekeeper_t *self)
 {
-    return !self->lonely && (self->ahead == 0 || self->shift != 0);
+    return !self->no_quorum && (self->ahead == 0 || self->shift != 0);
 }
 
 uint64_t timekeeper_now (const timekeeper_t *self, uint64_t wall, uint64_t boot)
 {
-    return self->off == 0 ? wall + (uint64_t)self->shift
-                          : self->wall + (boot - self->boot);
+    return self->jump == 0 ? wall + (uint64_t)self->shift
+                           : self->wall + (boot - self->boot);
 }
 
 uint64_t timekeeper_log_time (uint64_t now, uint64_t last, uint64_t elapsed)
 {
-    return now > last ? now : last + elapsed - elapsed / BEHIND;
+    return now > last ? now : last + elapsed - elapsed / SLEW_DIVISOR;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Maintains the allowed keys in the ZAP handler, which has one domain for each
+ * socket. */
 #include "broker/links/membership/keyring.h"
 
 #include <inttypes.h>
@@ -8,7 +10,6 @@
 
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/seed.h"
-#include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
@@ -21,13 +22,13 @@ typedef struct ring {
 } ring_t;
 
 struct keyring {
-    ring_t workers, files; /* of the keys directory */
-    /* All that are there could be read. What cannot be may be on its way: until it is
-     * there nobody is shut out. */
-    bool whole;
-    ring_t front;   /* of the log: all that users have... */
-    ring_t senders; /* ...and those of their machines */
-    uint64_t told;  /* term in which workers heard of them; 0: not yet */
+    ring_t workers, files; /* worker and user keys from the keys directory */
+    /* Every existing key file was readable. An unreadable file may be in the middle of
+     * an update, so no key from that directory is revoked while this is false. */
+    bool complete;
+    ring_t front;            /* all keys of the users in the log */
+    ring_t senders;          /* the valid machine keys among them */
+    uint64_t published_term; /* term in which workers got `senders`; 0: not yet */
 };
 
 static void add (ring_t *self, const void *key, Dfs__Role role, const char *name)
@@ -54,11 +55,11 @@ void keyring_destroy (keyring_t **self_p)
     *self_p = NULL;
 }
 
-/* --- what the log says --- */
+/* --- users in the log --- */
 
-static bool log_says (const links_t *links)
+static bool users_in_log (const links_t *links)
 {
-    return links->roster->directory->seeded && links->level >= 2;
+    return links->registry->directory->seeded && links->level >= 2;
 }
 
 static bool is_key (const ProtobufCBinaryData *have, const uint8_t *key)
@@ -67,11 +68,11 @@ static bool is_key (const ProtobufCBinaryData *have, const uint8_t *key)
 }
 
 enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
-                              const uint8_t *key)
+                                    const uint8_t *key)
 {
     if (!links->config.cluster->secure)
         return KEYRING_VALID;
-    if (!log_says (links))
+    if (!users_in_log (links))
         return zap_lookup (links->config.zap, "front", key, NULL, 0) ? KEYRING_VALID
                                                                      : KEYRING_UNKNOWN;
     bool machine = user->has_key && is_key (&user->key, key), invited = false;
@@ -83,51 +84,53 @@ enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
     if (!machine && !invited)
         return KEYRING_UNKNOWN;
     const Dfs__User *owner =
-        user->owner ? registry_user_by_id (links->roster, user->owner) : NULL;
+        user->owner ? registry_user_by_id (links->registry, user->owner) : NULL;
     if (user->disabled || (owner && owner->disabled))
         return KEYRING_DISABLED;
     return invited ? KEYRING_INVITED : KEYRING_VALID;
 }
 
-static void take_key (links_t *links, const Dfs__User *user,
-                      const ProtobufCBinaryData *key)
+static void add_user_key (links_t *links, const Dfs__User *user,
+                          const ProtobufCBinaryData *key)
 {
     if (key->len != 32)
         return;
-    /* Who is disabled, or only invited, is told so at the hello. */
+    /* Disabled and invited users may connect, so that the reply to their Hello can
+     * explain their status. */
     add (&links->keyring->front, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
     if (keyring_status (links, user, key->data) == KEYRING_VALID)
         add (&links->keyring->senders, key->data, DFS__ROLE__ROLE_CLIENT, user->name);
 }
 
-static void take_users (links_t *links)
+static void load_users (links_t *links)
 {
     keyring_t *self = links->keyring;
     ring_t before = self->senders;
-    const mail_directory_t *log = links->roster->directory;
+    const mail_directory_t *directory = links->registry->directory;
 
     self->front.n = 0;
     self->senders = (ring_t){0};
-    for (size_t i = 0; i < log->n_users; i++) {
-        const Dfs__User *user = log->users[i];
+    for (size_t i = 0; i < directory->n_users; i++) {
+        const Dfs__User *user = directory->users[i];
 
         if (user->has_key)
-            take_key (links, user, &user->key);
+            add_user_key (links, user, &user->key);
         for (size_t k = 0; k < user->n_keys; k++)
-            take_key (links, user, &user->keys[k]->key);
+            add_user_key (links, user, &user->keys[k]->key);
     }
     if (before.n != self->senders.n ||
         (before.n &&
          memcmp (before.keys, self->senders.keys, before.n * sizeof *before.keys) != 0))
-        self->told = 0;
+        self->published_term = 0;
     free (before.keys);
 }
 
-/* --- who gets in --- */
+/* --- allowing and revoking keys --- */
 
-/* DOMAIN lets in the keys of A and B (may be NULL): no others, when that is WHOLE. */
-static void let_in (const links_t *links, const char *domain, bool whole,
-                    const ring_t *a, const ring_t *b)
+/* Allows the keys of A and B in DOMAIN. B may be NULL. If COMPLETE is true, all other
+ * keys are revoked. */
+static void allow_keys (const links_t *links, const char *domain, bool complete,
+                        const ring_t *a, const ring_t *b)
 {
     const ring_t *rings[] = {a, b};
     zap_t *zap = links->config.zap;
@@ -137,33 +140,35 @@ static void let_in (const links_t *links, const char *domain, bool whole,
         for (size_t i = 0; rings[r] && i < rings[r]->n; i++)
             add (&all, rings[r]->keys[i].key, (Dfs__Role)rings[r]->keys[i].role,
                  rings[r]->keys[i].name);
-    if (whole)
+    if (complete)
         zap_replace (zap, domain, all.keys, all.n);
-    for (size_t i = 0; !whole && i < all.n; i++)
+    for (size_t i = 0; !complete && i < all.n; i++)
         zap_allow (zap, domain, all.keys[i].key, all.keys[i].role, all.keys[i].name);
     free (all.keys);
 }
 
-static void shut_out_users (links_t *links)
+static void revoke_sessions (links_t *links)
 {
     size_t n;
     void **all = map_all (links->clients->by_id, &n);
 
     for (size_t i = 0; i < n; i++) {
         session_t *session = all[i];
-        const Dfs__User *user = registry_user_by_id (links->roster, session->user);
-        enum keyring_status use =
+        const Dfs__User *user = registry_user_by_id (links->registry, session->user);
+        enum keyring_status status =
             user ? keyring_status (links, user, session->key) : KEYRING_UNKNOWN;
-        const Dfs__User *who = registry_user_by_id (links->roster, session->speaks);
+        const Dfs__User *target =
+            registry_user_by_id (links->registry, session->acts_for);
 
-        if (use == (session->invited ? KEYRING_INVITED : KEYRING_VALID) &&
-            (!session->speaks ||
-             (who && registry_can_act_for (links->roster, user, who) &&
-              !registry_logged_out (who, session->login_id, session->login_expires))))
+        if (status == (session->invited ? KEYRING_INVITED : KEYRING_VALID) &&
+            (!session->acts_for ||
+             (target && registry_can_act_for (links->registry, user, target) &&
+              !registry_logged_out (target, session->login_id,
+                                    session->login_expires))))
             continue;
         log_info ("user_shut_out", "user=%u session=%016" PRIx64, session->user,
                   session->id);
-        if (session->conn) { /* it hears why when it says hello again */
+        if (session->conn) { /* the client learns the reason at its next Hello */
             endless_end (links->front.endless, session->conn->fd);
             session->conn->session = NULL;
         }
@@ -172,7 +177,7 @@ static void shut_out_users (links_t *links)
     free (all);
 }
 
-static void shut_out_workers (links_t *links)
+static void revoke_workers (links_t *links)
 {
     size_t n;
     void **all = map_all (links->back.by_number, &n);
@@ -196,15 +201,15 @@ void keyring_update_users (links_t *links)
 
     if (!links->config.cluster->secure)
         return;
-    if (log_says (links)) {
-        take_users (links);
-        let_in (links, "front", true, &self->front, NULL);
-        let_in (links, "announce", self->whole, &self->workers, &self->senders);
+    if (users_in_log (links)) {
+        load_users (links);
+        allow_keys (links, "front", true, &self->front, NULL);
+        allow_keys (links, "announce", self->complete, &self->workers, &self->senders);
     } else {
-        let_in (links, "front", self->whole, &self->files, NULL);
-        let_in (links, "announce", self->whole, &self->workers, &self->files);
+        allow_keys (links, "front", self->complete, &self->files, NULL);
+        allow_keys (links, "announce", self->complete, &self->workers, &self->files);
     }
-    shut_out_users (links);
+    revoke_sessions (links);
 }
 
 void keyring_send_to_worker (links_t *links, uint32_t worker)
@@ -212,7 +217,7 @@ void keyring_send_to_worker (links_t *links, uint32_t worker)
     const ring_t *senders = &links->keyring->senders;
     Dfs__Access access = DFS__ACCESS__INIT;
 
-    if (!log_says (links) || !links->leads || !senders->keys)
+    if (!users_in_log (links) || !links->leads || !senders->keys)
         return;
     access.keys.len = senders->n * sizeof senders->keys->key;
     access.keys.data = links_alloc (links, access.keys.len);
@@ -227,9 +232,10 @@ void keyring_send_to_worker (links_t *links, uint32_t worker)
 
 void keyring_publish (links_t *links)
 {
-    if (!log_says (links) || !links->leads || links->keyring->told == links->term)
+    if (!users_in_log (links) || !links->leads ||
+        links->keyring->published_term == links->term)
         return;
-    links->keyring->told = links->term;
+    links->keyring->published_term = links->term;
     keyring_send_to_worker (links, 0);
 }
 
@@ -244,7 +250,7 @@ static void read_key (keyring_t *self, const cluster_t *cluster, const char *rol
     int rc = keys_load_public (cluster->keys_dir, role, name, &pair, &err);
     if (rc < 0) {
         log_warn ("key_missing", "role=%s name=%s err=\"%s\"", role, name, err.text);
-        self->whole &= rc == DFS_ENOENT;
+        self->complete &= rc == DFS_ENOENT;
         return;
     }
     add (as == DFS__ROLE__ROLE_WORKER ? &self->workers : &self->files, pair.public_key,
@@ -267,16 +273,16 @@ void keyring_reload (links_t *links)
     int n_users = seed_users (cluster, arena, &users, &err);
     if (n_users < 0)
         log_warn ("users_unreadable", "err=\"%s\"", err.text);
-    self->whole = n_users >= 0;
+    self->complete = n_users >= 0;
     self->workers.n = self->files.n = 0;
     for (size_t i = 0; i < cluster->n_workers; i++)
         read_key (self, cluster, "worker", cluster->workers[i].name,
                   DFS__ROLE__ROLE_WORKER);
     for (int i = 0; i < n_users; i++)
         read_key (self, cluster, "user", users[i], DFS__ROLE__ROLE_CLIENT);
-    let_in (links, "back", self->whole, &self->workers, NULL);
-    let_in (links, "pulse", self->whole, &self->workers, NULL);
+    allow_keys (links, "back", self->complete, &self->workers, NULL);
+    allow_keys (links, "pulse", self->complete, &self->workers, NULL);
     keyring_update_users (links);
-    shut_out_workers (links);
+    revoke_workers (links);
     arena_destroy (&arena);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which keys may connect to this broker's sockets: those of cluster.cfg's workers, and
- * of the users in the log. Until the cluster is at level 2 the users are those of the
- * keys directory. Reactor thread, and before it runs. */
+/* Decides which keys may connect to this broker's sockets: the keys of the workers in
+ * cluster.cfg, and the keys of the users in the log. Below format level 2, the users'
+ * keys come from the keys directory instead. The reactor thread uses this module, and
+ * so does links_new before that thread starts. */
 #ifndef BROKER_LINKS_MEMBERSHIP_KEYRING_H
 #define BROKER_LINKS_MEMBERSHIP_KEYRING_H
 
@@ -10,25 +11,28 @@
 typedef struct keyring keyring_t;
 
 void keyring_destroy (keyring_t **self_p);
-/* Reads the keys directory anew. Who came in by a key that is gone is known here no
- * more: what they send is refused, and so is their next hello. */
+/* Rereads the keys directory, and revokes the peers whose keys are gone. Their further
+ * messages are refused, and so is their next Hello. */
 void keyring_reload (links_t *links);
-/* The same when the log has other users. */
+/* Updates the allowed keys from the users in the registry, and ends the sessions that
+ * are no longer valid. */
 void keyring_update_users (links_t *links);
 
-/* When this broker leads, its workers have heard whose keys may send chunks. */
+/* On the leader, sends all workers the keys that may send chunks, if the keys or the
+ * term have changed. */
 void keyring_publish (links_t *links);
-/* WORKER, which was welcomed, hears it; 0: all do. */
+/* On the leader, sends these keys to WORKER, which must have received its Welcome. If
+ * WORKER is 0, all workers get them. */
 void keyring_send_to_worker (links_t *links, uint32_t worker);
 
 enum keyring_status {
-    KEYRING_UNKNOWN,      /* not a key of the user */
-    KEYRING_DISABLED,     /* the user is disabled */
-    KEYRING_INVITED, /* it may join, and nothing else */
+    KEYRING_UNKNOWN,  /* the key does not belong to the user */
+    KEYRING_DISABLED, /* the user or its owner is disabled */
+    KEYRING_INVITED,  /* an invitation token, which only allows joining */
     KEYRING_VALID,
 };
-/* What KEY (32 bytes) is good for in the hands of USER. */
+/* Returns the status of the 32-byte KEY when USER presents it. */
 enum keyring_status keyring_status (const links_t *links, const Dfs__User *user,
-                              const uint8_t *key);
+                                    const uint8_t *key);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the leader's maintenance. Periodic work is proposed only while no other
+ * internal change is in flight. */
 #include "broker/links/membership/maintenance.h"
 
 #include <stdio.h>
@@ -12,30 +14,30 @@
 #include "broker/links/proposals/pending.h"
 #include "common/clock.h"
 
-#define STEP_RECORDS    4096       /* of one step of a job, or of pruning */
-#define PRUNE_REST      (10 * SEC) /* between looks at what is kept longer than the rest */
-#define SESSION_LIFE    (600 * SEC) /* without a change */
-#define SEED_ARENA      (16 * 1024 * 1024)
-#define SNAPSHOTS_EVERY (10 * SEC)   /* looks for those whose time is over */
-#define SILENCE         (3600 * SEC) /* of a log whose cluster was off */
-#define DAY             (24 * 3600 * SEC)
+#define STEP_RECORDS      4096        /* records in one job step or pruning step */
+#define PRUNE_PAUSE       (10 * SEC)  /* between rescans of long-lived history */
+#define SESSION_TIMEOUT   (600 * SEC) /* time without a change until expiry */
+#define SEED_ARENA        (16 * 1024 * 1024)
+#define SNAPSHOT_INTERVAL (10 * SEC)   /* between scans for expired snapshots */
+#define DOWNTIME_MIN      (3600 * SEC) /* a longer gap in the log means downtime */
+#define DAY               (24 * 3600 * SEC)
 
-/* At level 1 history is counted by the clock: what was there when the cluster stopped
- * stays for a day after it is back. Each broker looks at what it finds when it starts:
- * a later leader sees a log that goes on. */
-static void rest_from_pruning (links_t *links)
+/* At format level 1, retention is measured by the wall clock. After downtime, the
+ * history is therefore kept for one more day. Every broker checks this at its own
+ * startup, because a later leader would see only an active log. */
+static void delay_pruning (links_t *links)
 {
-    uint64_t last = links->roster->directory->time_ns;
+    uint64_t last = links->registry->directory->time_ns;
 
-    if (links->level < 2 && last && clock_wall () > last + SILENCE)
-        links->roster->prune_at = links->now + DAY;
+    if (links->level < 2 && last && clock_wall () > last + DOWNTIME_MIN)
+        links->registry->prune_at = links->now + DAY;
 }
 
-static void tell_role (links_t *links, bool leads)
+static void report_role (links_t *links, bool leads)
 {
-    registry_t *self = links->roster;
+    registry_t *self = links->registry;
 
-    /* Who follows hears of the incarnation later, with the first entry. */
+    /* A follower learns the incarnation later, with the first entry. */
     if (self->term == links->term && self->leads == leads &&
         self->incarnation == links->incarnation)
         return;
@@ -43,7 +45,7 @@ static void tell_role (links_t *links, bool leads)
     self->incarnation = links->incarnation;
     self->leads = leads;
     links->leads = leads && self->directory->seeded;
-    self->led_at = links->now;
+    self->leader_since = links->now;
     event_t event = {.type = EVENT_ROLE,
                      .u.role = {.leader = leads,
                                 .incarnation = links->incarnation,
@@ -53,15 +55,16 @@ static void tell_role (links_t *links, bool leads)
 
 void maintenance_role_changed (links_t *links)
 {
-    if (links->role != JOURNAL_LEADER || links->roster->leads)
-        tell_role (links, false);
+    if (links->role != JOURNAL_LEADER || links->registry->leads)
+        report_role (links, false);
     registry_refresh (links);
-    links->roster->role_at = links->roster->asked;
+    links->registry->role_request = links->registry->last_request;
 }
 
-/* --- the log is brought up to the config --- */
+/* --- entries from the configuration --- */
 
-/* A worker that was removed stays away; another one, by its key, may have its name. */
+/* A removed worker is not added again, but a worker with a different key may reuse its
+ * name. */
 static bool was_removed (const registry_t *self, const Dfs__Member *member)
 {
     for (size_t i = 0; i < self->directory->n_members; i++) {
@@ -103,14 +106,14 @@ static uint32_t next_member_id (const registry_t *self)
 static void propose_members (links_t *links, arena_t *arena)
 {
     const cluster_t *cluster = links->config.cluster;
-    uint32_t id = next_member_id (links->roster);
+    uint32_t id = next_member_id (links->registry);
 
     for (size_t i = 0; i < cluster->n_workers; i++) {
         const cluster_node_t *node = &cluster->workers[i];
         Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
         dfs_error_t err;
 
-        if (registry_worker (links->roster, node->name))
+        if (registry_worker (links->registry, node->name))
             continue;
         set.member = seed_member (cluster, node, DFS__MEMBER_ROLE__MEMBER_WORKER, id,
                                   arena, &err);
@@ -118,7 +121,7 @@ static void propose_members (links_t *links, arena_t *arena)
             log_warn ("member_not_added", "name=%s err=\"%s\"", node->name, err.text);
             continue;
         }
-        if (was_removed (links->roster, set.member))
+        if (was_removed (links->registry, set.member))
             continue;
         id++;
         log_info ("member_added", "name=%s id=%u", node->name, set.member->id);
@@ -136,32 +139,32 @@ static void propose_user (links_t *links, Dfs__User *user)
     pending_propose_internal (links, &set.base, NULL, false);
 }
 
-/* Users of the keys directory that the log lacks. AGAIN: also those whose key is
- * another one there, or none. */
-static void propose_users (links_t *links, arena_t *arena, bool again)
+/* Proposes the users of the keys directory that the log lacks. With UPDATE_KEYS, it
+ * also updates the users whose key file has changed or is gone. */
+static void propose_users (links_t *links, arena_t *arena, bool update_keys)
 {
     const cluster_t *cluster = links->config.cluster;
-    const mail_directory_t *log = links->roster->directory;
+    const mail_directory_t *directory = links->registry->directory;
     uint32_t id = 0;
     char **names;
     dfs_error_t err;
 
     int n = seed_users (cluster, arena, &names, &err);
-    for (size_t i = 0; i < log->n_users; i++) {
-        Dfs__User user = *log->users[i];
-        bool there = false;
+    for (size_t i = 0; i < directory->n_users; i++) {
+        Dfs__User user = *directory->users[i];
+        bool has_file = false;
         for (int k = 0; k < n; k++)
-            there |= strcmp (names[k], user.name) == 0;
+            has_file |= strcmp (names[k], user.name) == 0;
         if (user.id > id)
             id = user.id;
-        if (again && n >= 0 && !there && user.has_key) {
+        if (update_keys && n >= 0 && !has_file && user.has_key) {
             user.has_key = 0;
             propose_user (links, &user);
         }
     }
     for (int i = 0; i < n; i++) {
-        const Dfs__User *old = registry_user (links->roster, names[i]);
-        if (old && !again)
+        const Dfs__User *old = registry_user (links->registry, names[i]);
+        if (old && !update_keys)
             continue;
         Dfs__User *user =
             seed_user (cluster, names[i], old ? old->id : id + 1, arena, &err);
@@ -183,9 +186,9 @@ void maintenance_import_users (links_t *links)
     arena_destroy (&arena);
 }
 
-/* --- the core hears who is there --- */
+/* --- reports to the core --- */
 
-static void tell_member (links_t *links, const Dfs__Member *m)
+static void report_member (links_t *links, const Dfs__Member *m)
 {
     event_t event = {.type = EVENT_MEMBER};
     core_member_t *out = &event.u.member;
@@ -203,9 +206,9 @@ static void tell_member (links_t *links, const Dfs__Member *m)
     links_step (links, &event);
 }
 
-static void tell_core (links_t *links)
+static void report_directory (links_t *links)
 {
-    const mail_directory_t *d = links->roster->directory;
+    const mail_directory_t *d = links->registry->directory;
 
     for (size_t i = 0; i < d->n_policies; i++) {
         const Dfs__Policy *p = d->policies[i];
@@ -217,20 +220,20 @@ static void tell_core (links_t *links)
     }
     for (size_t i = 0; i < d->n_members; i++) {
         if (d->members[i]->role == DFS__MEMBER_ROLE__MEMBER_WORKER)
-            tell_member (links, d->members[i]);
+            report_member (links, d->members[i]);
     }
 }
 
 void maintenance_directory_received (links_t *links, mail_directory_t *mail)
 {
-    registry_t *self = links->roster;
+    registry_t *self = links->registry;
 
-    bool first = !self->told;
-    self->told = true;
+    bool first = !self->refreshed;
+    self->refreshed = true;
     registry_replace (self, mail);
     links->leads = self->leads && mail->seeded;
     if (mail->asked)
-        self->answered = mail->asked;
+        self->last_reply = mail->asked;
     links->incarnation = mail->incarnation;
     links->bounds = mail->bounds;
     if (mail->level != links->level) {
@@ -240,44 +243,45 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
     }
     keyring_update_users (links);
     if (first)
-        rest_from_pruning (links);
+        delay_pruning (links);
     if (mail->index > links->log_index)
         links->log_index = mail->index;
     links_advance_log_time (links, mail->time_ns);
-    bool current = links->role == JOURNAL_LEADER && self->answered >= self->role_at;
+    bool current =
+        links->role == JOURNAL_LEADER && self->last_reply >= self->role_request;
     if (!mail->seeded) {
-        if (current && links->pending->own_members == 0)
+        if (current && links->pending->internal_members == 0)
             propose_seed (links);
         return;
     }
-    tell_core (links);
-    tell_role (links, current);
+    report_directory (links);
+    report_role (links, current);
     keyring_publish (links);
     registry_reply_to_waiters (links, mail->index);
-    if (current && links->pending->own_members == 0) {
+    if (current && links->pending->internal_members == 0) {
         arena_t *arena = arena_new (SEED_ARENA);
         propose_members (links, arena);
-        if (links->level < 2) /* from then on the log alone says who there is */
+        if (links->level < 2) /* from level 2 on, only the log defines the users */
             propose_users (links, arena, false);
         arena_destroy (&arena);
         maintenance_rescue_admin (links);
     }
 }
 
-/* --- housekeeping of the log --- */
+/* --- periodic entries --- */
 
 void maintenance_scan (links_t *links)
 {
-    registry_t *self = links->roster;
+    registry_t *self = links->registry;
 
-    if (links->pending->members_lost && !links->stopping) {
-        links->pending->members_lost = false;
-        registry_refresh (links); /* what it still lacks is proposed again */
+    if (links->pending->members_dropped && !links->stopping) {
+        links->pending->members_dropped = false;
+        registry_refresh (links); /* the missing records are then proposed again */
     }
-    if (self->chores || !links->leads || links->stopping)
+    if (self->scan_in_flight || !links->leads || links->stopping)
         return;
     mail_chores_t *mail = mail_new (MAIL_CHORES, sizeof *mail);
-    mail->idle_before = links_log_time (links) - SESSION_LIFE;
+    mail->idle_before = links_log_time (links) - SESSION_TIMEOUT;
     mail->idle_from = self->idle_from;
     mail->prune_now =
         links->level >= 2 || links->now >= self->prune_at ? links_log_time (links) : 0;
@@ -287,33 +291,34 @@ void maintenance_scan (links_t *links)
     mail->now = links_log_time (links);
     mail->snapshots = links->now >= self->snapshots_at;
     if (mail->snapshots)
-        self->snapshots_at = links->now + SNAPSHOTS_EVERY;
-    self->chores = true;
+        self->snapshots_at = links->now + SNAPSHOT_INTERVAL;
+    self->scan_in_flight = true;
     storage_push (links->storage, &mail->head);
 }
 
-/* Locks are held by sessions that are heard, so that others need not wait for a machine
- * that is gone. One that is not known here was silent for longer, or since before this
- * broker led. */
+/* Releases the locks of silent sessions, so that other clients do not wait for a
+ * machine that is gone. A session that is unknown here has either exceeded its grace
+ * period or been silent since this broker became the leader. */
 static void free_locks (links_t *links, const mail_chores_t *mail)
 {
-    registry_t *self = links->roster;
-    uint64_t silent[CHORES_SESSIONS];
+    registry_t *self = links->registry;
+    uint64_t expired[CHORES_SESSIONS];
     Dfs__OpSessionExpire expire = DFS__OP_SESSION_EXPIRE__INIT;
 
     self->lock_from = mail->lock_at;
     for (size_t i = 0; i < mail->n_lockers; i++) {
         const session_t *session = clients_get (links->clients, mail->lockers[i]);
-        uint64_t heard = session ? session->heard : 0;
+        uint64_t last_seen = session ? session->last_seen : 0;
 
-        if (links_time_since (links, heard > self->led_at ? heard : self->led_at) >=
-            SESSION_GRACE_NS)
-            silent[expire.n_sessions++] = mail->lockers[i];
+        if (links_time_since (links, last_seen > self->leader_since
+                                         ? last_seen
+                                         : self->leader_since) >= SESSION_GRACE_NS)
+            expired[expire.n_sessions++] = mail->lockers[i];
     }
     if (expire.n_sessions == 0)
         return;
     log_info ("locks_freed", "sessions=%zu", expire.n_sessions);
-    expire.sessions = silent;
+    expire.sessions = expired;
     expire.has_locks = expire.locks = true;
     pending_propose_internal (links, &expire.base, NULL, false);
 }
@@ -323,10 +328,10 @@ static void expire (links_t *links, const mail_chores_t *mail)
     Dfs__OpSessionExpire expired = DFS__OP_SESSION_EXPIRE__INIT;
     uint64_t ids[CHORES_SESSIONS];
 
-    /* Clients of the leader before may have wanted nothing of this one yet. */
-    if (links->now - links->roster->led_at < SESSION_LIFE)
+    /* Clients of the previous leader may not have contacted this broker yet. */
+    if (links->now - links->registry->leader_since < SESSION_TIMEOUT)
         return;
-    /* One that still holds its connection is not gone, only quiet. */
+    /* A session that is still known here is only idle. */
     for (size_t i = 0; i < mail->n_sessions; i++) {
         if (!clients_get (links->clients, mail->sessions[i]))
             ids[expired.n_sessions++] = mail->sessions[i];
@@ -337,8 +342,9 @@ static void expire (links_t *links, const mail_chores_t *mail)
     pending_propose_internal (links, &expired.base, NULL, false);
 }
 
-/* Late or not: it is that moment. */
-static void keep_boundary (links_t *links, const namespace_boundary_t *boundary)
+/* Proposes a scheduled snapshot. The snapshot is of the boundary's point in time, even
+ * if the proposal is late. */
+static void propose_snapshot (links_t *links, const namespace_boundary_t *boundary)
 {
     Dfs__OpSnapshot snapshot = DFS__OP_SNAPSHOT__INIT;
     uint32_t policy = boundary->policy;
@@ -353,15 +359,15 @@ static void keep_boundary (links_t *links, const namespace_boundary_t *boundary)
 
 void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
 {
-    registry_t *self = links->roster;
+    registry_t *self = links->registry;
 
-    self->chores = false;
-    self->idle_from = mail->idle_from; /* connected ones hold up no others */
+    self->scan_in_flight = false;
+    self->idle_from = mail->idle_from; /* so that live sessions do not block the scan */
     if (self->prune_from.len > 0 && mail->at.len == 0)
-        self->prune_at = links->now + PRUNE_REST;
+        self->prune_at = links->now + PRUNE_PAUSE;
     self->prune_from = mail->at;
     self->history_space = mail->room;
-    if (!links_is_serving (links) || links->pending->own > 0)
+    if (!links_is_serving (links) || links->pending->internal > 0)
         return;
     free_locks (links, mail);
     if (mail->job) {
@@ -371,18 +377,18 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
         step.max_records = STEP_RECORDS;
         pending_propose_internal (links, &step.base, NULL, false);
     }
-    /* What is expired or pruned does not come back: not by a clock that is wrong. */
+    /* Expiry and pruning are irreversible, so they must not rely on a wrong clock. */
     if (links_expiry_suspended (links))
         return;
     expire (links, mail);
     if (mail->boundary.index)
-        keep_boundary (links, &mail->boundary);
+        propose_snapshot (links, &mail->boundary);
     if (mail->snapshot[0]) {
         Dfs__OpSnapshotRemove remove = DFS__OP_SNAPSHOT_REMOVE__INIT;
 
         remove.name = (char *)(uintptr_t)mail->snapshot;
         pending_propose_internal (links, &remove.base, NULL, false);
-        self->snapshots_at = links->now; /* there may be others */
+        self->snapshots_at = links->now; /* more snapshots may have expired */
     }
     if (mail->prune) {
         Dfs__OpPrune prune = DFS__OP_PRUNE__INIT;

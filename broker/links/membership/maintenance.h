@@ -1,26 +1,31 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Upkeep of the log by the leader: it is brought up to what cluster.cfg and the keys
- * directory say (the seed of a new cluster, workers and users added later), and kept in
- * order (jobs, silent sessions, pruning). The core hears who is there. Reactor thread.
- */
+/* Proposes the log entries that the leader writes on its own initiative. Some entries
+ * bring the namespace up to date with cluster.cfg and the keys directory: the seed of a
+ * new cluster, and workers and users that were added later. The others are periodic:
+ * steps of long jobs, session expiry, scheduled snapshots and pruning.
+ *
+ * On every broker, the module also reports members, policies and role changes to the
+ * core. It runs on the reactor thread. */
 #ifndef BROKER_LINKS_MEMBERSHIP_MAINTENANCE_H
 #define BROKER_LINKS_MEMBERSHIP_MAINTENANCE_H
 
 #include "broker/links/context.h"
 
-/* Takes what storage found. Asks the log for what is missing when this broker leads. */
+/* Takes ownership of a new directory and installs it in the registry. The leader then
+ * proposes the missing seed, workers and users. */
 void maintenance_directory_received (links_t *links, mail_directory_t *mail);
-/* The role or the term changed. */
+/* Handles a change of the role or the term. */
 void maintenance_role_changed (links_t *links);
-/* Asks storage what there is to do, and does it. */
+/* maintenance_scan asks the storage thread for periodic work, unless a scan is in
+ * flight. maintenance_scan_done proposes the entries for that work. */
 void maintenance_scan (links_t *links);
 void maintenance_scan_done (links_t *links, const mail_chores_t *mail);
-/* Whom the keys directory lets in is in the log from here on, with the key that is
- * there now: before the cluster comes to level 2. */
+/* Proposes entries that make the users and keys in the log match the keys directory.
+ * This must precede the raise to format level 2, after which only the log counts. */
 void maintenance_import_users (links_t *links);
-/* When the last administrator's key is lost: whoever may write into the keys directory
- * of the broker that leads puts the public half of a new one there, as rescue-admin,
- * and this enters it. */
+/* Restores access after the last administrator's key is lost. Anyone who can write to
+ * the leader's keys directory can store a new public key there as rescue-admin, and
+ * this function proposes it as the key of the user `admin`. */
 void maintenance_rescue_admin (links_t *links);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Installs the rescue key for the user `admin`, on the reactor thread of the leader.
+ * The key file is deleted once the registry shows that the key is valid. */
 #include "broker/links/membership/maintenance.h"
 
 #include <stdio.h>
@@ -13,14 +15,14 @@
 
 static uint32_t next_id (const links_t *links)
 {
-    const mail_directory_t *log = links->roster->directory;
+    const mail_directory_t *directory = links->registry->directory;
 
-    return log->n_users ? log->users[log->n_users - 1]->id + 1 : 1;
+    return directory->n_users ? directory->users[directory->n_users - 1]->id + 1 : 1;
 }
 
-/* OLD, a group or a program, is called like the user that comes now. What is shared
- * with it stays so: that goes by its number. */
-static void make_way (links_t *links, const Dfs__User *old)
+/* Renames OLD, a group, program key or gateway that has the name `admin`. OLD keeps its
+ * permissions, because they refer to its ID. */
+static void rename_conflicting (links_t *links, const Dfs__User *old)
 {
     Dfs__OpUserSet set = DFS__OP_USER_SET__INIT;
     Dfs__User user = *old;
@@ -29,7 +31,7 @@ static void make_way (links_t *links, const Dfs__User *old)
 
     do
         snprintf (name, sizeof name, NAME "-%u", n++);
-    while (registry_user (links->roster, name));
+    while (registry_user (links->registry, name));
     user.name = name;
     set.user = &user;
     log_warn ("renamed", "id=%u from=%s to=%s", user.id, old->name, name);
@@ -39,7 +41,7 @@ static void make_way (links_t *links, const Dfs__User *old)
 void maintenance_rescue_admin (links_t *links)
 {
     const char *keys_dir = links->config.cluster->keys_dir;
-    const Dfs__User *old = registry_user (links->roster, NAME);
+    const Dfs__User *old = registry_user (links->registry, NAME);
     Dfs__User user = DFS__USER__INIT;
     Dfs__OpUserSet set = DFS__OP_USER_SET__INIT;
     char name[] = NAME;
@@ -48,13 +50,14 @@ void maintenance_rescue_admin (links_t *links)
     if (!links->config.cluster->secure || links->level < 2 ||
         keys_load_public (keys_dir, ROLE, NAME, &pair, NULL) < 0)
         return;
-    if (old && registry_is_admin (links->roster, old->id) &&
+    if (old && registry_is_admin (links->registry, old->id) &&
         keyring_status (links, old, pair.public_key) == KEYRING_VALID) {
         keys_forget (keys_dir, ROLE, NAME);
         return;
     }
     if (old && (old->group || old->owner || old->gateway)) {
-        make_way (links, old); /* and then looks again */
+        /* the rescue continues with the next directory */
+        rename_conflicting (links, old);
         return;
     }
     user.id = old ? old->id : next_id (links);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each message of a client asks who is who, so none of it depends on how many there
- * are.
- */
+/* Indexes the directory in hash tables. Every client message needs a lookup, so its
+ * cost must not grow with the number of users and workers. */
 #include "broker/links/membership/registry.h"
 
 #include <stdlib.h>
@@ -41,30 +40,31 @@ static void add_member (registry_t *self, Dfs__Member *m)
     }
     map_put (self->workers, m->id, m);
     add_name (self->worker_names, m->name, m);
-    self->in_order[self->n_workers++] = m;
+    self->sorted_workers[self->n_workers++] = m;
 }
 
-static void forget_index (registry_t *self)
+static void destroy_indexes (registry_t *self)
 {
     map_destroy (&self->workers, NULL);
     map_destroy (&self->worker_names, NULL);
     map_destroy (&self->removed_names, NULL);
     map_destroy (&self->users, NULL);
     map_destroy (&self->user_names, NULL);
-    free (self->in_order);
+    free (self->sorted_workers);
 }
 
 void registry_replace (registry_t *self, mail_directory_t *mail)
 {
     mail_free (self->directory);
     self->directory = mail;
-    forget_index (self);
+    destroy_indexes (self);
     self->workers = map_new (0);
     self->worker_names = map_new_keyed (is_member);
     self->removed_names = map_new_keyed (is_member);
     self->users = map_new (0);
     self->user_names = map_new_keyed (is_user);
-    self->in_order = memory_zalloc ((mail->n_members + 1) * sizeof *self->in_order);
+    self->sorted_workers =
+        memory_zalloc ((mail->n_members + 1) * sizeof *self->sorted_workers);
     self->n_workers = 0;
     for (size_t i = 0; i < mail->n_members; i++)
         add_member (self, mail->members[i]);
@@ -91,7 +91,7 @@ void registry_destroy (registry_t **self_p)
         return;
     mail_free (self->directory);
     jobs_release (&self->waiters);
-    forget_index (self);
+    destroy_indexes (self);
     free (self);
     *self_p = NULL;
 }
@@ -100,19 +100,19 @@ void registry_refresh (links_t *links)
 {
     mail_directory_t *mail = mail_new (MAIL_DIRECTORY, sizeof *mail);
 
-    mail->asked = ++links->roster->asked;
+    mail->asked = ++links->registry->last_request;
     storage_push (links->storage, &mail->head);
 }
 
 void registry_reply_at (links_t *links, job_t *job, uint64_t index)
 {
     job->index = index;
-    list_push (&links->roster->waiters, &job->node);
+    list_push (&links->registry->waiters, &job->node);
 }
 
 void registry_reply_to_waiters (links_t *links, uint64_t index)
 {
-    LIST_EACH (job_t, job, &links->roster->waiters, node) {
+    LIST_EACH (job_t, job, &links->registry->waiters, node) {
         if (job->index > index)
             continue;
         list_remove (&job->node);
@@ -121,7 +121,7 @@ void registry_reply_to_waiters (links_t *links, uint64_t index)
     }
 }
 
-/* --- questions --- */
+/* --- lookups --- */
 
 const Dfs__Member *registry_worker (const registry_t *self, const char *name)
 {
@@ -187,13 +187,14 @@ bool registry_must_send_chunks (const registry_t *self, uint32_t user)
 }
 
 bool registry_can_act_for (const registry_t *self, const Dfs__User *gateway,
-                    const Dfs__User *who)
+                           const Dfs__User *target)
 {
-    const Dfs__User *owner = who->owner ? registry_user_by_id (self, who->owner) : who;
+    const Dfs__User *owner =
+        target->owner ? registry_user_by_id (self, target->owner) : target;
 
     return (gateway->gateway || gateway->admin || gateway == owner) && owner &&
-           !owner->disabled && !who->disabled && !who->removed && !who->group &&
-           !who->gateway;
+           !owner->disabled && !target->disabled && !target->removed &&
+           !target->group && !target->gateway;
 }
 
 bool registry_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires)
@@ -206,15 +207,17 @@ bool registry_logged_out (const Dfs__User *user, uint64_t id, uint64_t expires)
 
 const Dfs__User *registry_user_by_access_key (const registry_t *self, const char *id)
 {
-    const mail_directory_t *log = self->directory;
+    const mail_directory_t *directory = self->directory;
 
-    for (size_t i = 0; i < log->n_users; i++)
-        if (log->users[i]->access && strcmp (log->users[i]->access, id) == 0)
-            return log->users[i];
+    for (size_t i = 0; i < directory->n_users; i++)
+        if (directory->users[i]->access &&
+            strcmp (directory->users[i]->access, id) == 0)
+            return directory->users[i];
     return NULL;
 }
 
-bool registry_permissions_revoked (const registry_t *self, uint32_t user, uint64_t since)
+bool registry_permissions_revoked (const registry_t *self, uint32_t user,
+                                   uint64_t since)
 {
     return since < self->directory->rights_lost && !registry_can_read_all (self, user);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Builds the seed, and the records of members and users that are added later. */
 #include "broker/links/membership/seed.h"
 
 #include <dirent.h>
@@ -124,7 +125,8 @@ static int seed_members (const cluster_t *cluster, Dfs__OpSeed *seed, arena_t *a
     return DFS_OK;
 }
 
-/* Gateways come as NAME, which is none of the administrators then. */
+/* Returns true if a gateway authenticates as NAME. Such a user is not an administrator,
+ * so the user `admin` never counts as a gateway. */
 static bool is_gateway (const cluster_t *cluster, const char *name)
 {
     for (size_t i = 0; i < cluster->n_gateways; i++)

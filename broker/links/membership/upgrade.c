@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the version checks. The versions of workers come from their Hello
+ * messages, and those of brokers from the journal. */
 #include "broker/links/membership/upgrade.h"
 
 #include <stdio.h>
@@ -8,51 +10,53 @@
 #include "common/memory.h"
 #include "msgs/level.h"
 
-#define REFUSED_NS (30 * SEC) /* a program that is too old says hello that often */
-#define SILENT_NS  (2 * SEC)  /* a broker that was not heard for so long is not there */
+/* an outdated worker repeats its Hello within this time */
+#define REFUSED_NS     (30 * SEC)
+#define UNREACHABLE_NS (2 * SEC) /* a broker is unreachable after this silence */
 
-typedef struct program {
-    uint32_t level; /* highest that it knows */
+typedef struct node {
+    uint32_t level; /* highest supported format level */
     char version[24];
-    uint64_t refused_at; /* monotonic; 0: it was not */
-} program_t;
+    uint64_t refused_at; /* monotonic; 0 if the last Hello passed the check */
+} node_version_t;
 
-/* --- what is heard --- */
+/* --- incoming messages --- */
 
-/* "dfs 0.2.0" */
-static void read_program (program_t *program, const Dfs__Hello *hello)
+/* Hello.software has the form "dfs 0.2.0". */
+static void parse_version (node_version_t *node, const Dfs__Hello *hello)
 {
     const char *version = hello->software ? strrchr (hello->software, ' ') : NULL;
 
-    program->level = hello->has_level ? hello->level : LEVEL_FIRST;
-    snprintf (program->version, sizeof program->version, "%.20s",
+    node->level = hello->has_level ? hello->level : LEVEL_FIRST;
+    snprintf (node->version, sizeof node->version, "%.20s",
               version ? version + 1 : "?");
 }
 
-int upgrade_check_worker (links_t *links, const Dfs__Member *member, const Dfs__Hello *hello,
-                   dfs_error_t *err)
+int upgrade_check_worker (links_t *links, const Dfs__Member *member,
+                          const Dfs__Hello *hello, dfs_error_t *err)
 {
-    program_t *program = map_get (links->programs, member->id);
+    node_version_t *node = map_get (links->worker_versions, member->id);
     uint32_t level = links->level;
 
-    if (!program) {
-        program = memory_zalloc (sizeof *program);
-        map_put (links->programs, member->id, program);
+    if (!node) {
+        node = memory_zalloc (sizeof *node);
+        map_put (links->worker_versions, member->id, node);
     }
-    read_program (program, hello);
-    program->refused_at = program->level < level ? links->now : 0;
-    if (program->level >= level)
+    parse_version (node, hello);
+    node->refused_at = node->level < level ? links->now : 0;
+    if (node->level >= level)
         return DFS_OK;
     return fail (err, DFS_EVERSION,
                  "the cluster is at format level %u, but %s (dfs %s) supports only up "
                  "to level %u: install dfs %s or later",
-                 level, member->name, program->version, program->level,
+                 level, member->name, node->version, node->level,
                  level_version (level));
 }
 
-int upgrade_check_request (const links_t *links, const Dfs__Envelope *env, dfs_error_t *err)
+int upgrade_check_request (const links_t *links, const Dfs__Envelope *env,
+                           dfs_error_t *err)
 {
-    /* Of several changes each is looked at when it is proposed. */
+    /* Each request in a Change message is checked separately when it is proposed. */
     return env->body_case == DFS__ENVELOPE__BODY_CHANGE
                ? DFS_OK
                : level_check (links->level, &env->base, err);
@@ -65,24 +69,24 @@ uint32_t upgrade_initial_level (const links_t *links)
 
     journal_stats (links->journal, &journal);
     for (size_t i = 0; i < journal.n_members; i++) {
-        uint32_t its = journal.members[i].level;
-        if (its && its < level)
-            level = its;
+        uint32_t supported = journal.members[i].level;
+        if (supported && supported < level)
+            level = supported;
     }
     return level;
 }
 
-/* --- who knows what --- */
+/* --- supported levels --- */
 
-/* Those who keep the cluster from a level. */
-typedef struct missing {
-    uint32_t level; /* the one that is looked at */
+/* The nodes that prevent a raise of the format level. */
+typedef struct blockers {
+    uint32_t level; /* the target level */
     size_t n;
     char text[400];
-} missing_t;
+} blockers_t;
 
-static void miss (missing_t *self, const char *name, const char *why,
-                  const char *version)
+static void add_blocker (blockers_t *self, const char *name, const char *why,
+                         const char *version)
 {
     size_t at = strlen (self->text);
 
@@ -91,14 +95,15 @@ static void miss (missing_t *self, const char *name, const char *why,
               self->n > 1 ? ", " : "", name, why, version);
 }
 
-/* The first release tells no version, a later one tells none while its log is empty. */
+/* The first release reports no version. A later release reports none while its log is
+ * empty. */
 static const char *version_of (const journal_member_t *m)
 {
     return m->level == LEVEL_FIRST && !m->version[0] ? level_version (LEVEL_FIRST)
                                                      : m->version;
 }
 
-static void look_at_brokers (const links_t *links, missing_t *out)
+static void check_brokers (const links_t *links, blockers_t *out)
 {
     journal_stats_t journal;
 
@@ -106,36 +111,37 @@ static void look_at_brokers (const links_t *links, missing_t *out)
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
 
-        if (!m->self && (m->heard_ns > SILENT_NS || m->level == 0))
-            miss (out, m->name, "is unreachable", "");
+        if (!m->self && (m->heard_ns > UNREACHABLE_NS || m->level == 0))
+            add_blocker (out, m->name, "is unreachable", "");
         else if (!m->self && m->level < out->level)
-            miss (out, m->name, "runs ",
-                  m->version[0] ? m->version : level_version (m->level));
+            add_blocker (out, m->name, "runs ",
+                         m->version[0] ? m->version : level_version (m->level));
     }
 }
 
-static void look_at_workers (links_t *links, missing_t *out)
+static void check_workers (links_t *links, blockers_t *out)
 {
     const Dfs__Member *m;
 
-    for (size_t i = 0; (m = links->roster->in_order[i]); i++) {
-        const program_t *program = map_get (links->programs, m->id);
+    for (size_t i = 0; (m = links->registry->sorted_workers[i]); i++) {
+        const node_version_t *node = map_get (links->worker_versions, m->id);
 
-        if (program && program->level < out->level)
-            miss (out, m->name, "runs ", program->version);
-        else if (!program || !map_get (links->workers, m->id))
-            miss (out, m->name, "is unreachable", "");
+        if (node && node->level < out->level)
+            add_blocker (out, m->name, "runs ", node->version);
+        else if (!node || !map_get (links->workers, m->id))
+            add_blocker (out, m->name, "is unreachable", "");
     }
 }
 
-static missing_t who_lacks (links_t *links, uint32_t level)
+static blockers_t find_blockers (links_t *links, uint32_t level)
 {
-    missing_t out = {.level = level};
+    blockers_t out = {.level = level};
 
     if (level > LEVEL_MAX)
-        miss (&out, links->config.broker->name, "runs ", level_version (LEVEL_MAX));
-    look_at_brokers (links, &out);
-    look_at_workers (links, &out);
+        add_blocker (&out, links->config.broker->name, "runs ",
+                     level_version (LEVEL_MAX));
+    check_brokers (links, &out);
+    check_workers (links, &out);
     return out;
 }
 
@@ -150,7 +156,7 @@ void upgrade_fill_status (links_t *links, Dfs__ClusterStatusReply *out)
     out->level = out->level_next = links->level;
     if (links->leads)
         while (out->level_next < LEVEL_MAX &&
-               who_lacks (links, out->level_next + 1).n == 0)
+               find_blockers (links, out->level_next + 1).n == 0)
             out->level_next++;
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
@@ -164,37 +170,36 @@ void upgrade_fill_status (links_t *links, Dfs__ClusterStatusReply *out)
     }
     for (size_t i = 0; i < out->n_workers; i++) {
         Dfs__WorkerStatus *w = out->workers[i];
-        program_t *program = map_get (links->programs, w->id);
-        w->has_level = program != NULL;
-        w->level = program ? program->level : 0;
-        w->version = program ? program->version : NULL;
+        node_version_t *node = map_get (links->worker_versions, w->id);
+        w->has_level = node != NULL;
+        w->level = node ? node->level : 0;
+        w->version = node ? node->version : NULL;
     }
 }
 
 char *upgrade_note (const links_t *links, const Dfs__WorkerStatus *w)
 {
-    const program_t *program = map_get (links->programs, w->id);
+    const node_version_t *node = map_get (links->worker_versions, w->id);
 
-    if (!program || !program->refused_at ||
-        links->now - program->refused_at > REFUSED_NS)
+    if (!node || !node->refused_at || links->now - node->refused_at > REFUSED_NS)
         return NULL;
     return links_printf (
         links,
         "%s runs dfs %s, which is too old for format level %u: install dfs %s or later",
-        w->name, program->version, links->level, level_version (links->level));
+        w->name, node->version, links->level, level_version (links->level));
 }
 
 int upgrade_check_level (links_t *links, uint32_t level, dfs_error_t *err)
 {
-    missing_t missing = who_lacks (links, level);
+    blockers_t blockers = find_blockers (links, level);
 
-    if (missing.n == 0)
+    if (blockers.n == 0)
         return DFS_OK;
     if (level > LEVEL_MAX)
         return fail (err, DFS_EVERSION,
                      "format level %u needs a later release of dfs: %s", level,
-                     missing.text);
+                     blockers.text);
     return fail (err, DFS_EVERSION,
                  "format level %u needs dfs %s or later on every node: %s", level,
-                 level_version (level), missing.text);
+                 level_version (level), blockers.text);
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Creates changes, packs them into log entries, and completes them when the entries are
+ * applied. */
 #include "broker/links/proposals/pending_private.h"
 
 #include <assert.h>
@@ -12,8 +14,8 @@
 #include "common/rng.h"
 #include "msgs/level.h"
 
-#define BYTES_MAX   (128 * 1024 * 1024) /* of entries in flight, and as much before */
-#define HELD_FACTOR 8                   /* what a packed message may be unpacked */
+#define BYTES_MAX   (128 * 1024 * 1024) /* limit of the requests that await a check */
+#define HELD_FACTOR 8                   /* estimated ratio of unpacked to packed size */
 
 pending_t *pending_new (void)
 {
@@ -31,12 +33,12 @@ void change_free (pending_change_t *change)
     free (change);
 }
 
-static void drop_change (void *entry)
+static void destroy_change (void *entry)
 {
     pending_change_t *change = entry;
 
     job_release (change->job);
-    job_release (change->asker);
+    job_release (change->requester);
     change_free (change);
 }
 
@@ -46,7 +48,7 @@ void pending_destroy (pending_t **self_p)
 
     if (!self)
         return;
-    map_destroy (&self->by_cookie, drop_change);
+    map_destroy (&self->by_cookie, destroy_change);
     map_destroy (&self->by_request, NULL);
     free (self->bytes);
     free (self->batch);
@@ -54,7 +56,7 @@ void pending_destroy (pending_t **self_p)
     *self_p = NULL;
 }
 
-/* Sessions are random numbers: two requests that meet in one value do not occur. */
+/* Session IDs are random, so two requests in flight do not collide in practice. */
 static uint64_t request_id (uint64_t session, uint64_t request)
 {
     return session ^ request * 0x9e3779b97f4a7c15ULL;
@@ -69,15 +71,15 @@ void change_unregister (pending_t *self, const pending_change_t *change)
         map_remove (self->by_request, id);
 }
 
-/* --- on the way in --- */
+/* --- proposing --- */
 
-/* The admin who asked for CHANGE hears what became of it. */
-static void answer_asker (links_t *links, pending_change_t *change, int code,
-                          const char *text, uint64_t index)
+/* Reports the outcome of CHANGE to the administrator who requested it, if any. */
+static void reply_to_requester (links_t *links, pending_change_t *change, int code,
+                                const char *text, uint64_t index)
 {
-    job_t *job = change->asker;
+    job_t *job = change->requester;
 
-    change->asker = NULL;
+    change->requester = NULL;
     if (job && code == DFS_OK && job->round > 0)
         reads_next_round (links, job);
     else if (job && code == DFS_OK)
@@ -88,7 +90,7 @@ static void answer_asker (links_t *links, pending_change_t *change, int code,
     }
 }
 
-static void tell_proposed (links_t *links, const pending_change_t *change, int code)
+static void report_proposed (links_t *links, const pending_change_t *change, int code)
 {
     event_t event = {.type = EVENT_PROPOSED,
                      .u.proposed = {.token = change->token, .code = code}};
@@ -96,22 +98,23 @@ static void tell_proposed (links_t *links, const pending_change_t *change, int c
     links_step (links, &event);
 }
 
-static void own_refused (links_t *links, const pending_change_t *change, int code,
-                         const char *why, uint64_t index)
+static void internal_refused (links_t *links, const pending_change_t *change, int code,
+                              const char *why, uint64_t index)
 {
     log_warn ("own_change_refused", "code=%s err=\"%s\"", dfs_error_name (code), why);
-    /* Else it is asked for again, or somebody else was first. */
+    /* Only a seed that was refused when applied is fatal. A seed that never reached the
+     * log is proposed again, and DFS_EEXIST means that another seed came first. */
     if (!change->seed || index == 0 || code == DFS_EEXIST)
         return;
-    links_fatal (
-        links,
-        links_printf (links, "cannot initialize the cluster from cluster.cfg: %s", why));
+    links_fatal (links,
+                 links_printf (
+                     links, "cannot initialize the cluster from cluster.cfg: %s", why));
 }
 
-/* Tells whoever wanted CHANGE that it has come to RESULT by the entry INDEX (0: by
- * none), and forgets it. RESULT must live until results_send. */
-static void decide (links_t *links, pending_change_t *change, Dfs__OpResult *result,
-                    uint64_t index)
+/* Reports RESULT to the originator of CHANGE, and frees the change. INDEX is the index
+ * of its entry, or 0 if it has none. RESULT must stay valid until results_send. */
+static void complete (links_t *links, pending_change_t *change, Dfs__OpResult *result,
+                      uint64_t index)
 {
     pending_t *self = links->pending;
     int code = result->has_code ? result->code : DFS_OK;
@@ -119,16 +122,17 @@ static void decide (links_t *links, pending_change_t *change, Dfs__OpResult *res
     if (change->session) {
         results_add (links, change, result);
     } else if (change->token) {
-        tell_proposed (links, change, code);
+        report_proposed (links, change, code);
     } else if (change->hash_index) {
-        self->telling_hash = false;
-        self->told_hash = index > 0 ? index : self->told_hash;
+        self->hash_in_flight = false;
+        self->last_hash_entry = index > 0 ? index : self->last_hash_entry;
     } else {
-        self->own--;
-        self->own_members -= change->member;
+        self->internal--;
+        self->internal_members -= change->member;
         if (code < 0)
-            own_refused (links, change, code, result->text ? result->text : "", index);
-        answer_asker (links, change, code, result->text, index);
+            internal_refused (links, change, code, result->text ? result->text : "",
+                              index);
+        reply_to_requester (links, change, code, result->text, index);
     }
     change_unregister (self, change);
     self->in_flight -= change->growth;
@@ -143,14 +147,14 @@ void change_refuse_missing (links_t *links, pending_change_t *change, int code,
     ProtobufCBinaryData *keys = memory_zalloc ((n + 1) * sizeof *keys);
     copykey_t *named = change->keys;
 
-    change->keys = NULL; /* they stay until it is told */
+    change->keys = NULL; /* the keys must outlive results_send */
     for (size_t i = 0; i < n; i++)
         keys[i] = (ProtobufCBinaryData){32, named[missing[i]].digest};
     message_set (&result, code, code);
     result.text = (char *)(uintptr_t)text;
     result.missing = keys;
     result.n_missing = n;
-    decide (links, change, &result, 0);
+    complete (links, change, &result, 0);
     results_send (links);
     free (keys);
     free (named);
@@ -162,7 +166,7 @@ void change_refuse (links_t *links, pending_change_t *change, int code,
     change_refuse_missing (links, change, code, text, NULL, 0);
 }
 
-static uint8_t *room (pending_t *self, size_t len)
+static uint8_t *reserve_bytes (pending_t *self, size_t len)
 {
     if (self->n_bytes + len > self->cap_bytes) {
         self->cap_bytes = 2 * (self->n_bytes + len);
@@ -223,7 +227,7 @@ void change_propose (links_t *links, pending_change_t *change)
     }
     change->growth = growth;
     self->in_flight += growth;
-    uint8_t *at = room (self, len);
+    uint8_t *at = reserve_bytes (self, len);
     dfs__entry__pack (&entry, at);
     ARRAY_ROOM (self->batch, self->cap_batch, self->n_batch);
     journal_proposal_t *p = &self->batch[self->n_batch++];
@@ -239,8 +243,8 @@ static pending_change_t *new_change (pending_t *self)
 {
     pending_change_t *change = memory_zalloc (sizeof *change);
 
-    change->cookie = ++self->last;
-    change->copies = UINT32_MAX;
+    change->cookie = ++self->last_cookie;
+    change->durable_replicas = UINT32_MAX;
     map_put (self->by_cookie, change->cookie, change);
     return change;
 }
@@ -251,8 +255,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     const Dfs__Op *op = request->op;
     uint32_t policy = 0;
 
-    /* Sent again while it is in flight: its one answer is for both. To look at it anew
-     * could refuse what is about to be done. */
+    /* A request that is repeated while in flight shares the original's reply. A second
+     * check could refuse a change that is about to be applied. */
     uint64_t id = request_id (session->id, request->request);
     if (map_get (links->pending->by_request, id))
         return;
@@ -260,7 +264,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     map_put (links->pending->by_request, id, change);
     change->session = session->id;
     change->user = session->user;
-    change->program = session->speaks != session->user ? session->speaks : 0;
+    change->program = session->acts_for != session->user ? session->acts_for : 0;
     change->request = request->request;
     change->seq = job->env->seq;
     change->done_below = done_below;
@@ -270,14 +274,14 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     job->refs++;
     change_collect_chunks (change, op, &policy);
     if (change->n_keys > 0)
-        change->held = HELD_FACTOR * dfs__op__get_packed_size (op);
-    links->pending->held += change->held;
+        change->held_bytes = HELD_FACTOR * dfs__op__get_packed_size (op);
+    links->pending->held_bytes += change->held_bytes;
     if (map_count (links->pending->by_cookie) > CHANGES_MAX ||
-        links->pending->held > BYTES_MAX)
+        links->pending->held_bytes > BYTES_MAX)
         change_refuse (links, change, DFS_EAGAIN,
                        "too many metadata changes are in flight: try again");
     else if (change->n_keys > 0) {
-        change->replicas = registry_replicas (links->roster, policy);
+        change->replicas = registry_replicas (links->registry, policy);
         change_request_check (links, change, policy, DFS_OK);
     } else
         change_propose (links, change);
@@ -294,34 +298,35 @@ void pending_refuse (links_t *links, session_t *session, job_t *job, uint64_t re
     change_refuse (links, change, err->code, err->text);
 }
 
-/* What is proposed at once, and has no request. */
+/* Proposes an operation that has no client request and needs no check. */
 static void propose_now (links_t *links, pending_change_t *change,
                          const ProtobufCMessage *message)
 {
     Dfs__Op op = DFS__OP__INIT;
 
     op.op_case = (Dfs__Op__OpCase)envelope_case (op.base.descriptor, message);
-    op.commit = (void *)(uintptr_t)message; /* any of them, which are pointers */
+    op.commit = (void *)(uintptr_t)message; /* all members of the union are pointers */
     change->op = &op;
     change_propose (links, change);
 }
 
-int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t *cause, bool answer)
+int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t *cause,
+                              bool answer)
 {
     pending_change_t *change = new_change (links->pending);
     const ProtobufCMessageDescriptor *kind = op->descriptor;
 
-    links->pending->own++;
-    change->own = true;
+    links->pending->internal++;
+    change->internal = true;
     change->user = cause ? cause->user : 0;
     change->seed = kind == &dfs__op_seed__descriptor;
     change->member = change->seed || kind == &dfs__op_member_set__descriptor ||
                      kind == &dfs__op_user_set__descriptor ||
                      kind == &dfs__op_policy_set__descriptor ||
                      kind == &dfs__op_policy_remove__descriptor;
-    links->pending->own_members += change->member;
+    links->pending->internal_members += change->member;
     if (answer) {
-        change->asker = cause;
+        change->requester = cause;
         cause->refs++;
     }
     change->directory = kind != &dfs__op_job_step__descriptor &&
@@ -331,7 +336,8 @@ int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t 
     return DFS_OK;
 }
 
-void pending_propose_for_core (links_t *links, const ProtobufCMessage *op, uint64_t token)
+void pending_propose_for_core (links_t *links, const ProtobufCMessage *op,
+                               uint64_t token)
 {
     pending_change_t *change = new_change (links->pending);
 
@@ -339,23 +345,24 @@ void pending_propose_for_core (links_t *links, const ProtobufCMessage *op, uint6
     propose_now (links, change, op);
 }
 
-/* An entry needs an operation: nobody's session expires. */
+/* Every entry needs an operation, so this entry expires an empty list of sessions. */
 void pending_propose_hash (links_t *links, uint64_t index, const uint8_t hash[16])
 {
     pending_change_t *change = new_change (links->pending);
-    const Dfs__OpSessionExpire nobody = DFS__OP_SESSION_EXPIRE__INIT;
+    const Dfs__OpSessionExpire noop = DFS__OP_SESSION_EXPIRE__INIT;
 
-    links->pending->telling_hash = true;
+    links->pending->hash_in_flight = true;
     change->hash_index = index;
     memcpy (change->hash, hash, sizeof change->hash);
-    propose_now (links, change, &nobody.base);
+    propose_now (links, change, &noop.base);
 }
 
-/* --- on the way back --- */
+/* --- completion --- */
 
-/* It is decided: pins of its chunks may go, and so may an upload that ended. */
-static void tell_core (links_t *links, const pending_change_t *change,
-                       const Dfs__OpResult *result)
+/* Reports an applied change to the core, which can then release the pins of its chunks
+ * and any upload that has ended. */
+static void report_committed (links_t *links, const pending_change_t *change,
+                              const Dfs__OpResult *result)
 {
     bool done = !result->has_code || result->code == DFS_OK;
     event_t event = {.type = EVENT_COMMITTED,
@@ -364,10 +371,10 @@ static void tell_core (links_t *links, const pending_change_t *change,
                                      .n = change->n_keys,
                                      .upload = done ? change->upload : 0}};
 
-    /* Pages that were staged may stand under another policy now. */
+    /* Staged pages may now be under another policy. */
     event.u.committed.policy =
         done && (change->policy ||
-                 (change->upload && (links->roster->directory->n_policies > 1)));
+                 (change->upload && (links->registry->directory->n_policies > 1)));
     if (change->n_keys > 0 || event.u.committed.upload || event.u.committed.policy)
         links_step (links, &event);
 }
@@ -376,7 +383,7 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
 {
     pending_t *self = links->pending;
     static char few_text[] = "stored with fewer replicas than its policy requires";
-    bool chores = false;
+    bool more_work = false;
     bool directory = false;
 
     for (size_t i = 0; i < mail->n; i++) {
@@ -385,21 +392,21 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
         if (!change)
             continue;
         bool refused = result->has_code && result->code < 0;
-        chores |= result->job;
+        more_work |= result->job;
         if (change->session) {
-            if (change->copies < change->replicas && !result->text)
+            if (change->durable_replicas < change->replicas && !result->text)
                 result->text = few_text;
-            tell_core (links, change, result);
-        } else if (change->own) {
-            /* What was refused changed nothing: to ask for it again at once would have
-             * it refused again, for ever. */
-            chores |= !refused;
+            report_committed (links, change, result);
+        } else if (change->internal) {
+            /* A refused change altered nothing. An immediate retry would be refused
+             * again, in an endless loop. */
+            more_work |= !refused;
             directory |= change->directory && (!refused || result->code == DFS_EEXIST);
         }
-        decide (links, change, result, mail->rows[i].index);
+        complete (links, change, result, mail->rows[i].index);
     }
     results_send (links);
     if (directory)
         registry_refresh (links);
-    return chores;
+    return more_work;
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunks that a change of a client names: the core says whether they are there. */
+/* Extracts the chunks that a client's change refers to, so that the core can check that
+ * they are durable. This code runs on the reactor thread. */
 #include <string.h>
 
 #include "broker/links/proposals/pending_private.h"
 #include "common/memory.h"
 
-/* Room for N chunks that the change names. */
-static void expect_keys (pending_change_t *change, size_t n)
+/* Allocates space for N chunk keys and their lengths. */
+static void alloc_keys (pending_change_t *change, size_t n)
 {
     change->keys = memory_zalloc (n * sizeof *change->keys);
     change->lengths = memory_zalloc (n * sizeof *change->lengths);
@@ -27,18 +28,19 @@ static void collect_keys (pending_change_t *change, Dfs__Extent *const *extents,
     }
 }
 
-static void of_write (pending_change_t *change, const Dfs__OpWrite *write)
+static void collect_write_keys (pending_change_t *change, const Dfs__OpWrite *write)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < write->n_ranges; i++)
         n += write->ranges[i]->n_extents;
-    expect_keys (change, n);
+    alloc_keys (change, n);
     for (size_t i = 0; i < write->n_ranges; i++)
         collect_keys (change, write->ranges[i]->extents, write->ranges[i]->n_extents);
 }
 
-void change_collect_chunks (pending_change_t *change, const Dfs__Op *op, uint32_t *policy)
+void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
+                            uint32_t *policy)
 {
     const Dfs__OpCommit *commit = op->commit;
 
@@ -46,17 +48,17 @@ void change_collect_chunks (pending_change_t *change, const Dfs__Op *op, uint32_
     case DFS__OP__OP_COMMIT:
         *policy = commit->placed_policy ? commit->placed_policy : commit->policy;
         change->upload = commit->upload;
-        expect_keys (change, commit->n_extents);
+        alloc_keys (change, commit->n_extents);
         collect_keys (change, commit->extents, commit->n_extents);
         return;
     case DFS__OP__OP_STAGE:
         *policy = op->stage->policy;
-        expect_keys (change, op->stage->n_extents);
+        alloc_keys (change, op->stage->n_extents);
         collect_keys (change, op->stage->extents, op->stage->n_extents);
         return;
     case DFS__OP__OP_WRITE:
         *policy = op->write->placed_policy;
-        of_write (change, op->write);
+        collect_write_keys (change, op->write);
         return;
     case DFS__OP__OP_SETATTR:
         change->policy = op->setattr->has_policy;

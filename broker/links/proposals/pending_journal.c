@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Changes and the journal: what it takes, what it drops, the end of the leadership,
- * what was decided before. */
+/* Exchanges changes with the journal and the storage thread. It submits batches,
+ * requests the check before a proposal, and handles dropped proposals and the loss of
+ * leadership. This code runs on the reactor thread. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending_private.h"
 
-#define PIECE_MAX (16 * 1024 * 1024) /* of entries proposed at once */
+#define BATCH_BYTES_MAX (16 * 1024 * 1024) /* for one journal_propose call */
 
-/* Removals are taken for longer than what grows: they give room back. */
-static bool removes (const Dfs__Op *op)
+/* Removals free space, so they are still accepted when the disk is nearly full. */
+static bool is_removal (const Dfs__Op *op)
 {
     switch (op->op_case) {
     case DFS__OP__OP_UNLINK:
@@ -29,20 +30,21 @@ int change_check_space (const links_t *links, const Dfs__Op *op)
 {
     enum storage_room room = storage_room (links->storage);
 
-    if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && removes (op)))
+    if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && is_removal (op)))
         return DFS_OK;
     return links_other_voter_healthy (links) ? DFS_EAGAIN : DFS_ENOSPC;
 }
 
-/* The journal did not take CHANGE, or will not commit it. What the client hears must
- * not be final when the change may be committed yet, or was already under an earlier
- * try: nothing, when this process cannot go on; else that it asks again. */
-static void not_taken (links_t *links, pending_change_t *change, int code,
-                       const char *text)
+/* Handles a change that the journal rejected or dropped. The client must not get a
+ * final error, because the change may still commit, or an earlier attempt may have
+ * committed. The client is asked to retry, or gets no reply if this process cannot
+ * continue. */
+static void handle_rejected (links_t *links, pending_change_t *change, int code,
+                             const char *text)
 {
-    links->pending->members_lost |= change->member;
+    links->pending->members_dropped |= change->member;
     if (error_full (code) && links_other_voter_healthy (links))
-        code = DFS_EAGAIN; /* it leads soon */
+        code = DFS_EAGAIN; /* the healthy broker will take over soon */
     switch (code) {
     case DFS_EAGAIN:
     case DFS_ENOTLEADER:
@@ -77,12 +79,12 @@ void pending_flush (links_t *links)
         size_t n = 0, len = 0;
 
         while (first + n < self->n_batch &&
-               (n == 0 || len + self->batch[first + n].len <= PIECE_MAX))
+               (n == 0 || len + self->batch[first + n].len <= BATCH_BYTES_MAX))
             len += self->batch[first + n++].len;
         int rc = journal_propose (links->journal, self->batch + first, n, &err);
         for (size_t i = first; rc < 0 && i < first + n; i++) {
             pending_change_t *change = map_get (self->by_cookie, self->batch[i].cookie);
-            not_taken (links, change, rc, err.text);
+            handle_rejected (links, change, rc, err.text);
         }
         first += n;
     }
@@ -96,8 +98,8 @@ void pending_dropped (links_t *links, const mail_dropped_t *mail)
         pending_change_t *change =
             map_get (links->pending->by_cookie, mail->cookies[i]);
         if (change)
-            not_taken (links, change, mail->code,
-                       "the change was not committed to the metadata log");
+            handle_rejected (links, change, mail->code,
+                             "the change was not committed to the metadata log");
     }
 }
 
@@ -118,14 +120,14 @@ void pending_step_down (links_t *links)
 
 void change_release_request (links_t *links, pending_change_t *change)
 {
-    links->pending->held -= change->held;
-    change->held = 0;
+    links->pending->held_bytes -= change->held_bytes;
+    change->held_bytes = 0;
     job_release (change->job);
     change->job = NULL;
 }
 
-void change_request_check (links_t *links, const pending_change_t *change, uint32_t policy,
-                 int code)
+void change_request_check (links_t *links, const pending_change_t *change,
+                           uint32_t policy, int code)
 {
     mail_change_t *mail = mail_change_new ();
     core_commit_t *commit = &mail->commit;
@@ -135,7 +137,7 @@ void change_request_check (links_t *links, const pending_change_t *change, uint3
     mail->request = change->request;
     commit->session = change->session;
     commit->policy = policy;
-    commit->prove = registry_must_send_chunks (links->roster, change->user);
+    commit->prove = registry_must_send_chunks (links->registry, change->user);
     commit->code = code;
     commit->n = n;
     commit->missing = arena_need (mail->arena, n * sizeof *commit->missing);
@@ -161,7 +163,7 @@ void pending_checked (links_t *links, const mail_change_t *mail)
         change_release_request (links, change);
         change_free (change);
     } else if (commit->code == DFS_OK) {
-        change->copies = commit->copies;
+        change->durable_replicas = commit->copies;
         change_propose (links, change);
     } else {
         if (error_full (commit->code))

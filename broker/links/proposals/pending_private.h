@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of pending, shared by pending.c (changes on their way) and results.c (what
- * their sessions are told). */
+/* The state of one change in flight, and the functions that the files of this folder
+ * share. Only the reactor thread uses them. */
 #ifndef BROKER_LINKS_PROPOSALS_PENDING_PRIVATE_H
 #define BROKER_LINKS_PROPOSALS_PENDING_PRIVATE_H
 
@@ -8,61 +8,68 @@
 
 typedef struct pending_change {
     uint64_t cookie;
-    uint64_t session; /* 0: the broker's own */
+    uint64_t session; /* 0 unless a client sent the change */
     uint64_t request;
-    uint64_t seq; /* of the envelope that asked */
+    uint64_t seq; /* seq of the request's envelope */
     uint64_t done_below;
     uint32_t user;
-    uint32_t program;  /* or person for whom USER asks; 0: for itself */
-    job_t *job;        /* until it is proposed: holds OP */
-    const Dfs__Op *op; /* likewise; NULL afterwards */
-    copykey_t *keys;   /* chunks that the entry names */
+    uint32_t program;  /* program key or user for whom `user` acts, or 0 */
+    job_t *job;        /* owns `op`; released when the change is proposed */
+    const Dfs__Op *op; /* NULL once the change is proposed */
+    copykey_t *keys;   /* chunks that the entry refers to */
     size_t n_keys;
-    uint64_t *lengths; /* that it says they have */
-    uint64_t upload;   /* staged upload that ends with it, 0: none */
-    uint32_t replicas; /* that it should have */
-    uint32_t copies;   /* fewest durable copies of any chunk, as the core knew */
-    uint64_t token;    /* of the core, which wanted it; 0: nobody's */
-    bool own;          /* of the broker, and nobody above */
-    bool seed;         /* is the cluster's first */
-    bool directory;    /* its asker is answered by the next directory */
-    bool member;       /* changes members, users or policies */
-    bool policy;       /* gives files another policy */
-    bool attr;         /* its client wants the attributes afterwards */
-    job_t *asker;      /* of an admin's request that became an op of the broker's own */
-    size_t held;       /* bytes that it keeps while the core is asked */
-    uint64_t growth;   /* that its entry may be, once proposed */
-    uint64_t hash_index; /* it tells this state hash; 0: none */
+    uint64_t *lengths;         /* lengths that the entry claims for these chunks */
+    uint64_t upload;           /* staged upload that this change ends, or 0 */
+    uint32_t replicas;         /* replicas that the policy requires */
+    uint32_t durable_replicas; /* minimum over all chunks, at the core's check */
+    uint64_t token;            /* nonzero if the core requested the change */
+    bool internal;             /* requested by neither a client nor the core */
+    bool seed;                 /* initializes the cluster */
+    bool directory;            /* the registry must be refreshed afterward */
+    bool member;               /* changes members, users or policies */
+    bool policy;               /* assigns another policy to files */
+    bool attr;                 /* the client wants the resulting attributes */
+    job_t *requester;          /* admin request that awaits this internal change */
+    size_t held_bytes;         /* memory held during the core's check */
+    uint64_t growth;           /* maximum namespace growth; set when proposed */
+    uint64_t hash_index;       /* entry after which `hash` was taken, or 0 */
     uint8_t hash[16];
 } pending_change_t;
 
-/* Notes which chunks and upload OP names; *POLICY: what they were placed under. */
-void change_collect_chunks (pending_change_t *change, const Dfs__Op *op, uint32_t *policy);
+/* Records in CHANGE the chunks and the upload that OP refers to. Sets *POLICY to the
+ * policy under which the chunks were placed. */
+void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
+                            uint32_t *policy);
 void change_free (pending_change_t *change);
-/* CHANGE is decided: neither its cookie nor its request is in flight any more. */
+/* Removes a finished change from the tables of cookies and requests. */
 void change_unregister (pending_t *self, const pending_change_t *change);
-/* May a client's OP be done, as far as the disk has room? DFS_ENOSPC; DFS_EAGAIN when
- * another broker is about to lead. */
+/* Checks that the metadata disk has space for a client's OP. If not, returns DFS_EAGAIN
+ * when a healthy broker is about to take over, and DFS_ENOSPC otherwise. */
 int change_check_space (const links_t *links, const Dfs__Op *op);
-/* CHANGE needs the message no more that it came in. */
+/* Releases the message in which CHANGE arrived. */
 void change_release_request (links_t *links, pending_change_t *change);
-/* Asks storage whether CHANGE may be proposed. Its chunks were placed under POLICY.
- * With a CODE it may not, and is refused unless it was decided before. */
-void change_request_check (links_t *links, const pending_change_t *change, uint32_t policy,
-                 int code);
-/* It may, as far as its chunks and the log go. */
+/* Asks the storage thread whether CHANGE may be proposed. Its chunks were placed under
+ * POLICY. If CODE is an error, the change is refused with CODE unless an earlier
+ * attempt already has a result. */
+void change_request_check (links_t *links, const pending_change_t *change,
+                           uint32_t policy, int code);
+/* Packs CHANGE into the current batch. Its chunks must have passed the core's check.
+ * The change may still be refused for its size, for its format level, or for lack of
+ * space. */
 void change_propose (links_t *links, pending_change_t *change);
-/* CHANGE will not be proposed, or was dropped: tells the client and forgets it. */
+/* Reports the error CODE to the originator of CHANGE, and frees the change. */
 void change_refuse (links_t *links, pending_change_t *change, int code,
                     const char *text);
-/* The same for want of the N chunks that are at the places MISSING in its keys. */
+/* Works like change_refuse, and lists N missing chunks. MISSING holds their indexes in
+ * CHANGE->keys. */
 void change_refuse_missing (links_t *links, pending_change_t *change, int code,
                             const char *text, const uint32_t *missing, size_t n);
 
-/* Adds a result for the session of CHANGE; RESULT must live until results_send. */
+/* Queues RESULT for the session of CHANGE. RESULT must stay valid until
+ * results_send. */
 void results_add (links_t *links, const pending_change_t *change,
                   Dfs__OpResult *result);
-/* Sends what was added. */
+/* Sends all queued results. */
 void results_send (links_t *links);
 
 #endif

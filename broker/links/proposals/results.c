@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Results of changes: those of one batch go to a session in one message. */
+/* Sends the results of changes to clients, on the reactor thread. The results of one
+ * batch go to each session in one message, unless they exceed its limits. */
 #include <string.h>
 
 #include "broker/links/proposals/pending_private.h"
 #include "broker/links/transport/reply.h"
 
-#define RESULT_ROOM (900 * 1024) /* packed results in one message */
+#define RESULT_BYTES_MAX (900 * 1024) /* packed results in one message */
 
-/* Sends what SESSION has waiting. */
+/* Sends the queued results of SESSION. */
 static void send_results (links_t *links, session_t *session)
 {
     Dfs__Envelope env;
@@ -17,16 +18,16 @@ static void send_results (links_t *links, session_t *session)
 
     dfs__changed__init (&changed);
     changed.results = list;
-    for (size_t i = 0; i < session->n_changed; i++) {
+    for (size_t i = 0; i < session->n_results; i++) {
         dfs__change_result__init (&rows[i]);
-        rows[i].request = session->changed[i].request;
-        rows[i].result = session->changed[i].result;
+        rows[i].request = session->results[i].request;
+        rows[i].result = session->results[i].result;
         list[changed.n_results++] = &rows[i];
     }
-    session->n_changed = 0;
-    session->changed_bytes = 0;
+    session->n_results = 0;
+    session->results_bytes = 0;
     dfs__envelope__init (&env);
-    message_set (&env, seq, session->changed_seq);
+    message_set (&env, seq, session->results_seq);
     envelope_put (&env, &changed.base);
     reply_to_session (links, session, &env);
 }
@@ -39,27 +40,27 @@ void results_add (links_t *links, const pending_change_t *change, Dfs__OpResult 
                    (result->attr ? dfs__attr__get_packed_size (result->attr) : 0);
 
     if (!session || !session->conn)
-        return; /* it asks again under the same number when it is back */
-    if (session->n_changed == SESSION_RESULTS ||
-        session->changed_bytes + bytes > RESULT_ROOM)
+        return; /* the client repeats the request after it reconnects */
+    if (session->n_results == SESSION_RESULTS ||
+        session->results_bytes + bytes > RESULT_BYTES_MAX)
         send_results (links, session);
-    if (list_empty (&session->touched))
-        list_push (&links->pending->touched, &session->touched);
-    if (session->n_changed == 0)
-        session->changed_seq = change->seq;
-    else if (session->changed_seq != change->seq)
-        session->changed_seq = 0;
-    session->changed[session->n_changed].request = change->request;
-    session->changed[session->n_changed].result = result;
-    session->n_changed++;
-    session->changed_bytes += bytes;
+    if (list_empty (&session->results_node))
+        list_push (&links->pending->to_reply, &session->results_node);
+    if (session->n_results == 0)
+        session->results_seq = change->seq;
+    else if (session->results_seq != change->seq)
+        session->results_seq = 0;
+    session->results[session->n_results].request = change->request;
+    session->results[session->n_results].result = result;
+    session->n_results++;
+    session->results_bytes += bytes;
 }
 
 void results_send (links_t *links)
 {
-    LIST_EACH (session_t, session, &links->pending->touched, touched) {
-        list_remove (&session->touched);
-        if (session->n_changed)
+    LIST_EACH (session_t, session, &links->pending->to_reply, results_node) {
+        list_remove (&session->results_node);
+        if (session->n_results)
             send_results (links, session);
     }
 }

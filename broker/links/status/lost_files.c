@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the scan for lost files as an internal recursive List request. */
 #include "broker/links/status/lost_files.h"
 
 #include <assert.h>
@@ -8,27 +9,27 @@
 #include "broker/links/health/stall.h"
 #include "common/memory.h"
 
-#define PAGE_FILES 4096
-#define REST_LEAST (5 * SEC)  /* between two looks */
-#define REST_SHARE 5          /* times as long as a look takes */
-#define LOOK_AGAIN (60 * SEC) /* files come and go */
+#define PAGE_FILES      4096
+#define PAUSE_MIN       (5 * SEC) /* minimum pause between scans */
+#define PAUSE_FACTOR    5         /* additional pause, as a multiple of the scan time */
+#define RESCAN_INTERVAL (60 * SEC) /* files change even if the lost chunks do not */
 
-/* What a look through all files found, or has found so far. */
+/* The complete or partial result of a scan. */
 typedef struct lost_tally {
     uint64_t files;
     ProtobufCBinaryData paths[LOST_PATHS]; /* owned */
     size_t n_paths;
 } lost_tally_t;
 
-struct lost {
-    bool asked;       /* a page is on its way */
-    bool looking;     /* it is of a look that goes on */
-    uint64_t began;   /* monotonic */
-    uint64_t next;    /* not before */
-    uint64_t changes; /* of the lost chunks, when the last one began */
-    bool whole;       /* SHOWN is of a look that came to its end */
+struct lost_files {
+    bool page_in_flight;
+    bool scanning;
+    uint64_t began;   /* monotonic start of the last scan */
+    uint64_t next;    /* earliest start of the next scan */
+    uint64_t changes; /* the core's lost_changes when the last scan began */
+    bool complete;    /* `shown` holds the result of a finished scan */
     lost_tally_t shown;
-    lost_tally_t now; /* of the look under way */
+    lost_tally_t current; /* result of the running scan so far */
 };
 
 static void clear (lost_tally_t *tally)
@@ -48,34 +49,35 @@ void lost_files_destroy (lost_files_t **self_p)
     if (!*self_p)
         return;
     clear (&(*self_p)->shown);
-    clear (&(*self_p)->now);
+    clear (&(*self_p)->current);
     free (*self_p);
     *self_p = NULL;
 }
 
-static void ask (links_t *links, const Dfs__Listing *page)
+static void request_page (links_t *links, const Dfs__Listing *page)
 {
     static uint8_t root[] = "/";
     job_t *job = job_new ();
-    Dfs__List *ask = message_new (job->arena, list);
+    Dfs__List *list_request = message_new (job->arena, list);
 
     job->env = message_new (job->arena, envelope);
-    envelope_put (job->env, &ask->base);
+    envelope_put (job->env, &list_request->base);
     envelope_answer (&job->answer, job->env);
-    ask->path = (ProtobufCBinaryData){.len = 1, .data = root};
-    ask->has_recursive = ask->recursive = true;
-    ask->has_brief = ask->brief = true;
-    ask->has_lost = ask->lost = true;
-    message_set (ask, limit, PAGE_FILES);
+    list_request->path = (ProtobufCBinaryData){.len = 1, .data = root};
+    list_request->has_recursive = list_request->recursive = true;
+    list_request->has_brief = list_request->brief = true;
+    list_request->has_lost = list_request->lost = true;
+    message_set (list_request, limit, PAGE_FILES);
     if (page) {
-        ask->has_cursor = page->cursor.len > 0;
-        ask->cursor.len = page->cursor.len;
-        ask->cursor.data = arena_dup (job->arena, page->cursor.data, page->cursor.len);
-        assert (ask->cursor.data);
-        message_tell (ask, part, page->part);
-        message_tell (ask, part_lost, page->part_lost);
+        list_request->has_cursor = page->cursor.len > 0;
+        list_request->cursor.len = page->cursor.len;
+        list_request->cursor.data =
+            arena_dup (job->arena, page->cursor.data, page->cursor.len);
+        assert (list_request->cursor.data);
+        message_tell (list_request, part, page->part);
+        message_tell (list_request, part_lost, page->part_lost);
     }
-    links->lost_files->asked = true;
+    links->lost_files->page_in_flight = true;
     storage_push (links->storage, &job->head);
 }
 
@@ -85,22 +87,22 @@ void lost_files_tick (links_t *links)
     const core_status_t *core = &links->stall->last.core;
 
     if (!links->leads || core->lost == 0) {
-        self->looking = false;
+        self->scanning = false;
         self->next = 0;
-        self->whole = false;
+        self->complete = false;
         clear (&self->shown);
-        clear (&self->now);
+        clear (&self->current);
         return;
     }
-    if (self->asked || links->now < self->next ||
-        (self->whole && core->lost_changes == self->changes &&
-         links->now < self->began + LOOK_AGAIN))
+    if (self->page_in_flight || links->now < self->next ||
+        (self->complete && core->lost_changes == self->changes &&
+         links->now < self->began + RESCAN_INTERVAL))
         return;
-    self->looking = true;
+    self->scanning = true;
     self->began = links->now;
     self->changes = core->lost_changes;
-    clear (&self->now);
-    ask (links, NULL);
+    clear (&self->current);
+    request_page (links, NULL);
 }
 
 static void add (lost_tally_t *tally, const Dfs__Listing *page)
@@ -120,47 +122,47 @@ static void add (lost_tally_t *tally, const Dfs__Listing *page)
     }
 }
 
-static void take_page (links_t *links, const Dfs__Envelope *answer)
+static void handle_page (links_t *links, const Dfs__Envelope *answer)
 {
     lost_files_t *self = links->lost_files;
     const Dfs__Listing *page = answer->listing;
 
-    if (!self->looking)
-        return; /* nothing is lost any more */
+    if (!self->scanning)
+        return; /* no chunk is lost any more */
     if (answer->status) {
         log_warn ("files_lost", "code=%s", dfs_error_name (answer->status->code));
-        self->looking = false;
-        self->next = links->now + REST_LEAST;
+        self->scanning = false;
+        self->next = links->now + PAUSE_MIN;
         return;
     }
-    add (&self->now, page);
+    add (&self->current, page);
     if (page->has_cursor && (page->cursor.len > 0 || page->part > 0)) {
-        ask (links, page);
+        request_page (links, page);
         return;
     }
     clear (&self->shown);
-    self->shown = self->now;
-    memset (&self->now, 0, sizeof self->now);
-    self->whole = true;
-    self->looking = false;
-    self->next = links->now + REST_LEAST + REST_SHARE * (links->now - self->began);
+    self->shown = self->current;
+    memset (&self->current, 0, sizeof self->current);
+    self->complete = true;
+    self->scanning = false;
+    self->next = links->now + PAUSE_MIN + PAUSE_FACTOR * (links->now - self->began);
     log_warn ("files_lost", "files=%llu", (unsigned long long)self->shown.files);
 }
 
 void lost_files_page_done (links_t *links, job_t *job)
 {
-    links->lost_files->asked = false;
-    take_page (links, &job->answer);
+    links->lost_files->page_in_flight = false;
+    handle_page (links, &job->answer);
     job_release (job);
 }
 
 void lost_files_fill_status (links_t *links, Dfs__ClusterStatusReply *out)
 {
     lost_files_t *self = links->lost_files;
-    lost_tally_t *from = self->whole ? &self->shown : &self->now;
+    lost_tally_t *from = self->complete ? &self->shown : &self->current;
 
     message_set (out, files_lost, from->files);
-    message_set (out, files_lost_known, self->whole || out->chunks_lost == 0);
+    message_set (out, files_lost_known, self->complete || out->chunks_lost == 0);
     out->lost_paths = from->paths;
     out->n_lost_paths = from->n_paths;
 }

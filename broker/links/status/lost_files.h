@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which files need chunks that have no live copy: while there are such chunks the
- * leader looks through all files, page by page on the reader's thread, and again when
- * other chunks are lost. Reactor thread. */
+/* Finds the files that refer to lost chunks, which are chunks without a live replica.
+ * While such chunks exist, the leader scans all files page by page on the reader
+ * thread, and it repeats the scan when the set of lost chunks changes. At most one page
+ * is in flight. These functions run on the reactor thread. */
 #ifndef BROKER_LINKS_STATUS_LOST_FILES_H
 #define BROKER_LINKS_STATUS_LOST_FILES_H
 
 #include "broker/links/context.h"
 
-#define LOST_PATHS 20 /* named in a status */
+#define LOST_PATHS 20 /* paths listed in a status */
 
-typedef struct lost lost_files_t;
+typedef struct lost_files lost_files_t;
 
 lost_files_t *lost_files_new (void);
 void lost_files_destroy (lost_files_t **self_p);
 
-/* Once a second: begins to look, or forgets what was found. */
+/* Starts a scan if one is due, or discards the results if no chunk is lost. The reactor
+ * calls this function once a second. */
 void lost_files_tick (links_t *links);
-/* A page came back; gives up the reference to JOB. */
+/* Handles one page of the scan, and releases the reference to JOB. */
 void lost_files_page_done (links_t *links, job_t *job);
-/* Fills in what is known; borrowed by OUT until the next call of this module. */
+/* Adds the lost files to OUT. OUT borrows the paths until the next call to this
+ * module. */
 void lost_files_fill_status (links_t *links, Dfs__ClusterStatusReply *out);
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Fills in the workers, metrics and placement rules of the status reply. */
 #include "broker/links/status/status.h"
 
 #include <stdlib.h>
@@ -11,7 +12,8 @@
 #include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
-static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t *w)
+static Dfs__WorkerStatus *worker_status_of (links_t *self,
+                                            const core_worker_status_t *w)
 {
     Dfs__WorkerStatus *out = links_new_message (self, worker_status);
     const event_heartbeat_t *beat = &w->beat;
@@ -21,7 +23,7 @@ static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t 
     out->condition = links_strdup (self, worker_condition_name (w->condition));
     out->location = links_strdup (self, w->member.location);
     figures_write (&out->base, beat->figures, beat->n_figures);
-    out->chunks = beat->chunks; /* of a hello, if there was no heartbeat yet */
+    out->chunks = beat->chunks; /* from the Hello until the first heartbeat */
     out->bytes_used = beat->used;
     out->bytes_free = beat->capacity > beat->used ? beat->capacity - beat->used : 0;
     message_set (out, id, w->member.id);
@@ -36,9 +38,9 @@ static Dfs__WorkerStatus *one_worker (links_t *self, const core_worker_status_t 
     return out;
 }
 
-/* Of copies that it told of, up to what the last of them said. While the tables do not
- * answer nothing is known. */
-static void put_held (const mail_totals_t *mail, Dfs__WorkerStatus *w)
+/* Adds up the replicas that the worker has reported so far. Their number is unknown
+ * while the storage thread is stalled. */
+static void fill_replica_totals (const mail_totals_t *mail, Dfs__WorkerStatus *w)
 {
     w->has_bytes_live = true;
     w->has_copies = mail->disks != NULL;
@@ -49,22 +51,24 @@ static void put_held (const mail_totals_t *mail, Dfs__WorkerStatus *w)
         }
 }
 
-static void put_workers (links_t *self, const mail_totals_t *mail,
-                         Dfs__ClusterStatusReply *out)
+static void fill_workers (links_t *self, const mail_totals_t *mail,
+                          Dfs__ClusterStatusReply *out)
 {
     const core_worker_status_t *list = mail->workers;
 
     for (size_t i = 0; i < mail->n_workers; i++) {
-        put_held (mail, links_add (self, out, workers, one_worker (self, &list[i])));
+        fill_replica_totals (
+            mail, links_add (self, out, workers, worker_status_of (self, &list[i])));
         if (list[i].state != WORKER_DEAD)
             out->bytes_stored += list[i].beat.used;
     }
     out->has_bytes_stored = true;
 }
 
-/* Rules of failure domains that are not met, with a domain of that level. */
-static void put_unmet (links_t *self, const core_status_t *core,
-                       Dfs__ClusterStatusReply *out)
+/* Lists the failure domain levels at which the placement rule is not met, each with an
+ * example domain. */
+static void fill_unmet_rules (links_t *self, const core_status_t *core,
+                              Dfs__ClusterStatusReply *out)
 {
     for (size_t level = 0; level < CORE_DOMAIN_LEVELS; level++) {
         const char *at = out->n_workers > 0 ? out->workers[0]->location : "";
@@ -83,9 +87,9 @@ static void put_unmet (links_t *self, const core_status_t *core,
     }
 }
 
-/* Each figure goes into the field of its name. */
-static void put_figures (const links_t *self, const mail_totals_t *mail,
-                         Dfs__ClusterStatusReply *out)
+/* Writes each metric to the reply field that has the same name. */
+static void fill_metrics (const links_t *self, const mail_totals_t *mail,
+                          Dfs__ClusterStatusReply *out)
 {
     const core_status_t *core = &mail->core;
     const namespace_totals_t *totals = &mail->totals;
@@ -154,9 +158,9 @@ void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
     out->health = links_strdup (self, core_health_name (core->health));
     out->epoch = links_epoch (self);
     status_fill_brokers (self, mail, memory_resident (), out);
-    put_workers (self, mail, out);
-    put_figures (self, mail, out);
-    put_unmet (self, core, out);
+    fill_workers (self, mail, out);
+    fill_metrics (self, mail, out);
+    fill_unmet_rules (self, core, out);
     if (mail->hold.held)
         out->reclaim_why = reword (self->scratch, reword_holds, mail->hold.why);
     out->fill_farthest_worker = links_strdup (self, "");
@@ -164,12 +168,13 @@ void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
         if (out->workers[i]->id == core->fill_farthest_worker)
             out->fill_farthest_worker = out->workers[i]->name;
     lost_files_fill_status (self, out);
-    if (!registry_can_read_all (self->roster, job->user))
+    if (!registry_can_read_all (self->registry, job->user))
         out->n_lost_paths = 0;
     upgrade_fill_status (self, out);
     status_notes (self, mail, out);
-    out->policy = self->roster->directory->policy;
-    out->security = links_strdup (self, self->config.cluster->secure ? "curve" : "none");
+    out->policy = self->registry->directory->policy;
+    out->security =
+        links_strdup (self, self->config.cluster->secure ? "curve" : "none");
     reply_with (self, job, &out->base);
     job_release (job);
 }

@@ -1,28 +1,29 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the core, the tables and the journal know, for people: ClusterStatus. Reactor
- * thread. */
+/* Builds the reply to a ClusterStatus request from the state of the core, the namespace
+ * and the journal. The reply is built in the scratch arena, on the reactor thread. */
 #ifndef BROKER_LINKS_STATUS_STATUS_H
 #define BROKER_LINKS_STATUS_STATUS_H
 
 #include "broker/links/context.h"
 
-/* Answers JOB, whose reference is taken. MAIL says how things are; it may be of a while
- * ago. */
+/* Replies to JOB and releases the caller's reference to it. MAIL holds the totals,
+ * which may be cached. */
 void status_reply (links_t *self, job_t *job, const mail_totals_t *mail);
 
-/* TEXT is a line for people, if there is room; NULL: there is none. */
+/* Appends TEXT to the notes of OUT, unless TEXT is NULL or the list is full. */
 void status_add_note (links_t *self, Dfs__ClusterStatusReply *out, char *text);
 #define status_note(self, out, ...)                                                    \
     status_add_note (self, out, links_printf (self, __VA_ARGS__))
-/* Puts the notes of a status that is filled in but for them. */
+/* Adds the notes to a status that is otherwise complete. */
 void status_notes (links_t *self, const mail_totals_t *mail,
                    Dfs__ClusterStatusReply *out);
 
-/* status_brokers.c: how each broker does, as this one sees it. MEMORY: resident bytes of this
- * one. */
+/* Adds the state of each broker as this broker sees it. MEMORY is the resident size of
+ * this process in bytes. */
 void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t memory,
-                  Dfs__ClusterStatusReply *out);
-/* Notes about them; false when one that should be there is not. */
+                          Dfs__ClusterStatusReply *out);
+/* Adds the notes about brokers. Returns false if a broker is down, faulty or not a
+ * voter, or if there is no leader. */
 bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out);
 
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Fills in the brokers of the status reply and the notes about them, on the reactor
+ * thread. */
 #include "broker/links/status/status.h"
 
 #include <string.h>
 
 #include "broker/links/health/state_check.h"
 
-#define DOWN_NS (2 * SEC) /* not heard of for so long */
+#define DOWN_NS (2 * SEC) /* a broker is down after this silence */
 
 static char *endpoint (links_t *self, const char *name)
 {
@@ -21,7 +23,8 @@ static char *endpoint (links_t *self, const char *name)
     return links_printf (self, "%s:%u", node->host, port);
 }
 
-static Dfs__BrokerStatus *one_broker (links_t *self, const char *name, const char *role)
+static Dfs__BrokerStatus *new_broker_status (links_t *self, const char *name,
+                                             const char *role)
 {
     Dfs__BrokerStatus *b = links_new_message (self, broker_status);
 
@@ -38,19 +41,19 @@ static const char *role_of (const links_t *self, const journal_member_t *m)
 
     if (m->self)
         return self->role == JOURNAL_LEADER ? "leader" : "follower";
-    /* Followers of a leader need not hear each other; a new leader, and who asks for
-     * votes, hears of all that are there before long. */
+    /* Followers need not exchange messages, so their silence proves nothing. A leader
+     * or a candidate soon receives from every running broker. */
     if (m->heard_ns > DOWN_NS && self->now - self->role_at > DOWN_NS &&
         (self->role == JOURNAL_LEADER || !leader))
         return "down";
     return leader && strcmp (leader, m->name) == 0 ? "leader" : "follower";
 }
 
-static Dfs__BrokerStatus *one_member (links_t *self, const journal_stats_t *journal,
-                                      const journal_member_t *m,
-                                      const mail_totals_t *totals, uint64_t memory)
+static Dfs__BrokerStatus *member_status (links_t *self, const journal_stats_t *journal,
+                                         const journal_member_t *m,
+                                         const mail_totals_t *totals, uint64_t memory)
 {
-    Dfs__BrokerStatus *b = one_broker (
+    Dfs__BrokerStatus *b = new_broker_status (
         self, m->self ? self->config.broker->name : m->name, role_of (self, m));
 
     b->trouble = state_check_broker_note (self, m);
@@ -66,7 +69,7 @@ static Dfs__BrokerStatus *one_member (links_t *self, const journal_stats_t *jour
     return b;
 }
 
-/* One that cluster.cfg names and the journal does not know: it was never heard of. */
+/* Returns false for a broker that the journal has never had contact with. */
 static bool is_known (const links_t *self, const journal_stats_t *journal,
                       const char *name)
 {
@@ -76,7 +79,8 @@ static bool is_known (const links_t *self, const journal_stats_t *journal,
     return strcmp (self->config.broker->name, name) == 0;
 }
 
-/* The vote of a broker that has lost its data, and runs under this name anew. */
+/* Returns true if M is the old voter of a broker that has lost its data and now runs
+ * again under the same name. */
 static bool is_replaced (const journal_stats_t *journal, const journal_member_t *m)
 {
     for (size_t i = 0; i < journal->n_members; i++) {
@@ -90,7 +94,7 @@ static bool is_replaced (const journal_stats_t *journal, const journal_member_t 
 }
 
 void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t memory,
-                  Dfs__ClusterStatusReply *out)
+                          Dfs__ClusterStatusReply *out)
 {
     const cluster_t *cluster = self->config.cluster;
     journal_stats_t journal;
@@ -100,24 +104,25 @@ void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t m
         if (!is_replaced (&journal, &journal.members[i]))
             links_add (
                 self, out, brokers,
-                one_member (self, &journal, &journal.members[i], totals, memory));
+                member_status (self, &journal, &journal.members[i], totals, memory));
     for (size_t i = 0; i < cluster->n_brokers; i++)
         if (!is_known (self, &journal, cluster->brokers[i].name))
             links_add (self, out, brokers,
-                       one_broker (self, cluster->brokers[i].name, "down"));
+                       new_broker_status (self, cluster->brokers[i].name, "down"));
 }
 
-/* What brokers say of themselves. */
+/* Adds the faults that the brokers report about themselves. Returns false if there are
+ * any. */
 static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 {
     journal_stats_t journal;
-    bool well = true;
+    bool healthy = true;
 
     journal_stats (self->journal, &journal);
     if (journal.why[0]) {
         status_note (self, out, "broker %s: %s", self->config.broker->name,
                      journal.why);
-        well = false;
+        healthy = false;
     }
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
@@ -132,15 +137,15 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
                 ? "the metadata disk is full"
                 : "cannot install the copy of the metadata that it needs to catch up "
                   "(see its log file)");
-        well = false;
+        healthy = false;
     }
-    return well;
+    return healthy;
 }
 
 bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
 {
     size_t voters = self->voters, up = 0;
-    bool well = note_troubles (self, out);
+    bool healthy = note_troubles (self, out);
 
     for (size_t i = 0; i < out->n_brokers; i++) {
         const Dfs__BrokerStatus *b = out->brokers[i];
@@ -158,7 +163,7 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
             status_add_note (self, out, b->trouble);
         else
             continue;
-        well = false;
+        healthy = false;
     }
     if (!links_is_replicated (self))
         status_note (self, out,
@@ -181,7 +186,7 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
             self->config.broker->name, leader ? "; the leader is " : "",
             leader ? leader
                    : "; there is no leader, so the cluster accepts no changes");
-        well &= leader != NULL;
+        healthy &= leader != NULL;
     }
-    return well;
+    return healthy;
 }

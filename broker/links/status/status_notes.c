@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What status says in words: what ails, what is under way, and why. */
+/* Writes the notes of the status reply, which explain faults and running work in plain
+ * text. This code runs on the reactor thread. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,8 +11,8 @@
 #include "broker/links/status/status.h"
 #include "broker/links/workers/backend.h"
 
-#define STATUS_NOTES 64
-#define EVEN_SHOWN   600 /* s that the end of a rebalance is news */
+#define STATUS_NOTES           64
+#define REBALANCE_NOTE_SECONDS 600 /* how long a finished rebalance is shown */
 
 void status_add_note (links_t *self, Dfs__ClusterStatusReply *out, char *text)
 {
@@ -58,7 +59,7 @@ static const char *plural (uint64_t n)
     return n == 1 ? "" : "s";
 }
 
-/* Why chunks stay short of copies, or where they are. */
+/* Explains why chunks stay under-replicated or cannot be moved. */
 static void note_waiting (links_t *self, const core_status_t *core,
                           Dfs__ClusterStatusReply *out)
 {
@@ -116,7 +117,7 @@ static void note_balance (links_t *self, const core_status_t *core,
                      "mean disk usage of %.1f %%",
                      ago, out->fill_farthest_worker, farthest,
                      (double)core->fill_mean / 10);
-    else if (core->rebalance_even && ago < EVEN_SHOWN)
+    else if (core->rebalance_even && ago < REBALANCE_NOTE_SECONDS)
         status_note (self, out,
                      "rebalancing finished %" PRIu64 " s ago: %" PRIu64
                      " chunks moved, and every worker is within %.1f percentage points "
@@ -124,7 +125,7 @@ static void note_balance (links_t *self, const core_status_t *core,
                      ago, core->rebalance_moved, farthest);
 }
 
-/* This broker. */
+/* Adds the notes about this broker. */
 static void note_broker (links_t *self, const core_status_t *core,
                          Dfs__ClusterStatusReply *out)
 {
@@ -134,12 +135,12 @@ static void note_broker (links_t *self, const core_status_t *core,
     status_add_note (self, out, clock);
     if (clock)
         out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
-    if (self->time.off)
+    if (self->time.jump)
         status_note (
             self, out,
             "the clock of broker %s has jumped by %lld s: pruning and expiry are "
             "suspended until the clock is corrected or the broker is restarted",
-            self->config.broker->name, (long long)self->time.off / (long long)SEC);
+            self->config.broker->name, (long long)self->time.jump / (long long)SEC);
     if (self->leads && !core->knows)
         status_note (self, out,
                      "repair is waiting until every worker has reported its chunks");
@@ -149,13 +150,13 @@ static void note_broker (links_t *self, const core_status_t *core,
             "durability = memory: writes are acknowledged before they reach the disk");
 }
 
-/* Where the namespace is. */
-static void note_names (links_t *self, Dfs__ClusterStatusReply *out)
+/* Adds the notes about the redundancy of the metadata. */
+static void note_metadata (links_t *self, Dfs__ClusterStatusReply *out)
 {
-    uint32_t replicas = registry_replicas (self->roster, 0);
+    uint32_t replicas = registry_replicas (self->registry, 0);
 
-    /* What lies in it has as many copies as there are voters, whatever its policy
-     * became since. */
+    /* Inline data has one replica for each voter, even if its policy has since been
+     * changed to require more. */
     if (out->inline_bytes > 0 && self->voters > 0 && self->voters < replicas)
         status_note (
             self, out,
@@ -165,10 +166,10 @@ static void note_names (links_t *self, Dfs__ClusterStatusReply *out)
     status_add_note (self, out, backend_backup_warning (self));
 }
 
-/* What workers say of themselves, and whether there are enough. */
+/* Adds the faults that workers report, and warns if too few workers are up. */
 static void note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 {
-    uint32_t replicas = registry_replicas (self->roster, 0);
+    uint32_t replicas = registry_replicas (self->registry, 0);
     size_t usable = 0;
 
     for (size_t i = 0; i < out->n_workers; i++)
@@ -198,7 +199,7 @@ void status_notes (links_t *self, const mail_totals_t *mail,
         out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
     note_broker (self, core, out);
     note_troubles (self, out);
-    note_names (self, out);
+    note_metadata (self, out);
     if (core->repair_held)
         status_note (
             self, out,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the common parts of the Hello handshake. */
 #include "broker/links/transport/hello.h"
 
 #include <string.h>

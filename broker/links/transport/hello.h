@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the hellos of clients and workers have in common. Reactor thread. */
+/* The parts of the Hello handshake that clients and workers share. These functions run
+ * on the reactor thread. */
 #ifndef BROKER_LINKS_TRANSPORT_HELLO_H
 #define BROKER_LINKS_TRANSPORT_HELLO_H
 
 #include "broker/links/context.h"
 
-/* Checks cluster, version, name, and the key of the connection (DOMAIN says which it
- * may have). */
+/* Validates the name, cluster ID, protocol version and role in the Hello of JOB. With
+ * security, it also checks that the connection's key is registered for that name in the
+ * ZAP domain DOMAIN. */
 int hello_check (links_t *self, const job_t *job, Dfs__Role role, const char *domain,
                  dfs_error_t *err);
-/* Starts a Welcome in the scratch arena. */
+/* Creates a Welcome with the common fields in the scratch arena. */
 Dfs__Welcome *hello_welcome (links_t *self);
 
 #endif

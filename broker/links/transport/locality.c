@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the address and location helpers. IPv4 addresses are compared in their
+ * IPv4-mapped IPv6 form. */
 #include "broker/links/transport/locality.h"
 
 #include <stddef.h>
@@ -25,21 +27,22 @@ bool locality_peer_address (int fd, uint8_t out[16])
     return true;
 }
 
-void locality_common_prefix (char *place, const char *other)
+void locality_common_prefix (char *location, const char *other)
 {
     size_t end = 0, i = 0;
 
     for (;; i++) {
-        bool stop = place[i] == '/' || place[i] == 0;
+        bool stop = location[i] == '/' || location[i] == 0;
         if (stop && (other[i] == '/' || other[i] == 0))
             end = i;
-        if (place[i] == 0 || place[i] != other[i])
+        if (location[i] == 0 || location[i] != other[i])
             break;
     }
-    place[end] = 0;
+    location[end] = 0;
 }
 
-conn_t *locality_next_worker (const map_t *workers, const uint8_t address[16], size_t *pos)
+conn_t *locality_next_worker (const map_t *workers, const uint8_t address[16],
+                              size_t *pos)
 {
     conn_t *conn;
 

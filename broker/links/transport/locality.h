@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Where a client is: where the workers at its address are. */
+/* Helpers that infer the location of a client from the workers that have the same IP
+ * address. The functions keep no state, and the reactor thread calls them. */
 #ifndef BROKER_LINKS_TRANSPORT_LOCALITY_H
 #define BROKER_LINKS_TRANSPORT_LOCALITY_H
 
@@ -8,13 +9,15 @@
 
 #include "broker/links/transport/session.h"
 
-/* The other end of FD as an IPv6 address; false when it has none. */
+/* Stores the peer address of the socket FD in OUT, as an IPv6 address. Returns false if
+ * the socket has no IP peer. */
 bool locality_peer_address (int fd, uint8_t out[16]);
-/* Cuts the location PLACE to the components that it shares with OTHER. */
-void locality_common_prefix (char *place, const char *other);
+/* Truncates LOCATION to the leading components that it shares with OTHER. */
+void locality_common_prefix (char *location, const char *other);
 
-/* Those of WORKERS (conn_t) at ADDRESS, one after the other: *POS is 0 at first; NULL
- * at the end. */
-conn_t *locality_next_worker (const map_t *workers, const uint8_t address[16], size_t *pos);
+/* Returns the next conn_t in WORKERS that has ADDRESS, or NULL at the end. *POS must be
+ * 0 for the first call. */
+conn_t *locality_next_worker (const map_t *workers, const uint8_t address[16],
+                              size_t *pos);
 
 #endif

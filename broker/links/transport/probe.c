@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the port probes. The probe threads are detached, so prober_destroy waits
+ * until their count is zero. */
 #include "broker/links/transport/probe.h"
 
 #include <errno.h>
@@ -15,7 +17,7 @@
 #include "common/net/resolve.h"
 #include "common/units.h"
 
-#define ACTIVE_MAX 256 /* at once; more count as silent, and are tried again */
+#define ACTIVE_MAX 256 /* further probes report no response and are retried later */
 
 struct prober {
     mailbox_t *out;
@@ -24,9 +26,9 @@ struct prober {
     size_t active;
 };
 
-/* Begins to connect to HOST, which is numeric. Returns the socket, or -1; *ERROR is why
- * it is not connected yet. */
-static int begin (const char *host, uint32_t port, int *error)
+/* Starts a non-blocking connect to the numeric address HOST. Returns the socket or -1.
+ * If a socket is returned, *ERROR is the errno of the connect, or 0. */
+static int start_connect (const char *host, uint32_t port, int *error)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
                              .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
@@ -44,7 +46,7 @@ static int begin (const char *host, uint32_t port, int *error)
     return fd;
 }
 
-static int look (const mail_probe_t *mail)
+static int probe_port (const mail_probe_t *mail)
 {
     int wait_ms = (int)(mail->timeout_ns / MS), error;
     socklen_t len = sizeof error;
@@ -54,7 +56,8 @@ static int look (const mail_probe_t *mail)
     if (mail->port == 0 || mail->port > UINT16_MAX ||
         resolve_host (mail->host, numeric, sizeof numeric, wait_ms, &err) < 0)
         return PROBE_SILENT;
-    struct pollfd fd = {.fd = begin (numeric, mail->port, &error), .events = POLLOUT};
+    struct pollfd fd = {.fd = start_connect (numeric, mail->port, &error),
+                        .events = POLLOUT};
     if (fd.fd < 0)
         return PROBE_SILENT;
     if (error == EINPROGRESS && poll (&fd, 1, wait_ms) > 0)
@@ -65,7 +68,7 @@ static int look (const mail_probe_t *mail)
                                    : PROBE_SILENT;
 }
 
-static void end (mail_probe_t *mail, int outcome)
+static void finish (mail_probe_t *mail, int outcome)
 {
     prober_t *self = mail->prober;
 
@@ -79,7 +82,7 @@ static void end (mail_probe_t *mail, int outcome)
 
 static void *run (void *arg)
 {
-    end (arg, look (arg));
+    finish (arg, probe_port (arg));
     return NULL;
 }
 
@@ -115,10 +118,10 @@ void prober_push (prober_t *self, mail_probe_t *mail)
 
     mail->prober = self;
     pthread_mutex_lock (&self->lock);
-    bool many = ++self->active > ACTIVE_MAX;
+    bool too_many = ++self->active > ACTIVE_MAX;
     pthread_mutex_unlock (&self->lock);
-    if (many || pthread_create (&thread, NULL, run, mail) != 0)
-        end (mail, PROBE_SILENT);
+    if (too_many || pthread_create (&thread, NULL, run, mail) != 0)
+        finish (mail, PROBE_SILENT);
     else
         pthread_detach (thread);
 }

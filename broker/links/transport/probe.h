@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tries whether somebody listens on a worker's ingest port, by a plain TCP connect,
- * each time in a thread of its own (names are resolved there too). Answers by mail
- * (MAIL_PROBE). */
+/* Tests with a plain TCP connection whether a worker's ingest port is open. Each probe
+ * runs on its own thread, which also resolves the host name, so the reactor never
+ * blocks. Each probe returns its result as MAIL_PROBE. */
 #ifndef BROKER_LINKS_TRANSPORT_PROBE_H
 #define BROKER_LINKS_TRANSPORT_PROBE_H
 
@@ -10,10 +10,10 @@
 
 typedef struct prober prober_t;
 
-/* OUT (borrowed) gets the answers. */
+/* Creates a prober that pushes its results to the borrowed mailbox OUT. */
 prober_t *prober_new (mailbox_t *out);
 void prober_destroy (prober_t **self_p);
-/* Any thread; takes the mail. */
+/* Starts a probe and takes ownership of MAIL. Any thread may call this function. */
 void prober_push (prober_t *self, mail_probe_t *mail);
 
 #endif

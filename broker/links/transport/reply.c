@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements replies and notifications, and logs refused and slow requests. */
 #include "broker/links/transport/reply.h"
 
 #include <inttypes.h>
@@ -7,29 +8,22 @@
 
 #include "broker/links/transport/outbox.h"
 #include "common/clock.h"
-#include "config.h"
 
-/* What the file is not, or already is, is an answer; the rest is a refusal. */
+/* Errors below this exit status describe the file, such as "not found" or "exists", and
+ * are ordinary results. The other errors are refusals. */
 #define REFUSAL_STATUS 5
 
-void links_end_session (links_t *self, session_t *session)
-{
-    event_t event = {.type = EVENT_SESSION_GONE, .u.session = {.id = session->id}};
-
-    clients_remove (self->clients, &session);
-    links_step (self, &event);
-}
-
-static void lost (links_t *self, const link_t *link, const envelope_from_t *from,
-                  int code)
+static void log_send_failure (links_t *self, const link_t *link,
+                              const envelope_from_t *from, int code)
 {
     if (code == DFS_EAGAIN)
-        links_log_dropped (self, link->name, from, "the peer is not reading its replies");
+        links_log_dropped (self, link->name, from,
+                           "the peer is not reading its replies");
     else if (code != DFS_EUNAVAIL)
         links_log_dropped (self, link->name, from, dfs_error_name (code));
 }
 
-static int send_answer (job_t *job)
+static int send_job_reply (job_t *job)
 {
     conn_t *conn = link_by_route (job->link, &job->from.route);
 
@@ -37,8 +31,8 @@ static int send_answer (job_t *job)
                 : envelope_send (job->link->sock, &job->from.route, 0, &job->answer);
 }
 
-/* Answers carry the trace of their question. */
-static void note_answer (const job_t *job)
+/* Logs an error reply with the trace ID of its request. */
+static void log_refusal (const job_t *job)
 {
     const Dfs__Status *status = job->answer.status;
     char text[256];
@@ -53,28 +47,29 @@ static void note_answer (const job_t *job)
                    log_quote (text, sizeof text, status->text ? status->text : ""));
 }
 
-/* ANSWER goes to SESSION: tells (if wanted) how long it took, logs it when that was
- * long. */
-static void note_spent (links_t *self, session_t *session, Dfs__Envelope *answer)
+/* Measures the latency of the request that ANSWER replies to. A slow request is logged,
+ * and a traced session receives the time in the reply. */
+static void record_latency (links_t *self, session_t *session, Dfs__Envelope *answer)
 {
     if (!answer->has_seq || answer->seq == 0)
         return;
     for (size_t i = 0; i < SESSION_RECENT; i++) {
-        if (session->asked[i].seq != answer->seq)
+        if (session->recent[i].seq != answer->seq)
             continue;
         uint64_t now = clock_mono ();
-        uint64_t spent =
-            now > session->asked[i].came ? now - session->asked[i].came : 0;
+        uint64_t spent = now > session->recent[i].received_at
+                             ? now - session->recent[i].received_at
+                             : 0;
 
-        session->asked[i].seq = 0;
+        session->recent[i].seq = 0;
         if (log_is_slow (spent))
             log_warn ("slow", "req=%016" PRIx64 " kind=%s ms=%" PRIu64,
-                      session->asked[i].trace, session->asked[i].kind,
+                      session->recent[i].trace, session->recent[i].kind,
                       (uint64_t)(spent / MS));
         if (session->traced) {
             message_set (answer, spent_us, spent / 1000);
             answer->node = self->config.broker->name;
-            answer->kind = (char *)(uintptr_t)session->asked[i].kind;
+            answer->kind = (char *)(uintptr_t)session->recent[i].kind;
         }
         return;
     }
@@ -85,17 +80,17 @@ int reply_send (links_t *self, job_t *job)
     session_t *session =
         job->session ? clients_get (self->clients, job->session) : NULL;
 
-    note_answer (job);
+    log_refusal (job);
     if (session)
-        note_spent (self, session, &job->answer);
-    int rc = send_answer (job);
+        record_latency (self, session, &job->answer);
+    int rc = send_job_reply (job);
 
     if (rc == DFS_ETOOBIG) {
         job_refuse (job, DFS_ETOOBIG, "the reply is too large for one message");
-        rc = send_answer (job);
+        rc = send_job_reply (job);
     }
     if (rc < 0)
-        lost (self, job->link, &job->from, rc);
+        log_send_failure (self, job->link, &job->from, rc);
     return rc;
 }
 
@@ -125,14 +120,14 @@ void reply_to_session (links_t *self, session_t *session, Dfs__Envelope *env)
     if (!session->conn)
         return;
     message_set (env, session, session->id);
-    note_spent (self, session, env);
+    record_latency (self, session, env);
     int rc = outbox_send (&self->front, session->conn, env);
     if (rc < 0)
-        lost (self, &self->front, NULL, rc);
+        log_send_failure (self, &self->front, NULL, rc);
 }
 
 void reply_to_session_id (links_t *self, uint64_t id, uint64_t seq,
-                 const ProtobufCMessage *message)
+                          const ProtobufCMessage *message)
 {
     session_t *session = clients_get (self->clients, id);
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -151,7 +146,7 @@ int reply_not_leader (const links_t *self, job_t *job)
     if (self->unfit)
         return fail (&job->err, DFS_ENOTLEADER,
                      "the metadata of broker %s may be corrupt", name);
-    if (self->hangs)
+    if (self->stalled)
         return fail (&job->err, DFS_ENOTLEADER,
                      "the metadata disk of broker %s is not responding", name);
     if (!leader)
@@ -194,50 +189,4 @@ int reply_admin_done (links_t *self, job_t *job)
     static Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
     return reply_with (self, job, &reply.base);
-}
-
-/* --- what comes --- */
-
-/* JOB came with RC, and why. */
-static int take (links_t *self, job_t *job, int rc, link_find_f *find,
-                 link_check_f *check)
-{
-    conn_t *conn = link_by_route (job->link, &job->from.route);
-    const link_handler_entry_t *row = rc > 0 ? find (job->env->body_case) : NULL;
-
-    if (rc == DFS_EVERSION && conn && conn->session)
-        return fail (&job->err, rc,
-                     "broker %s runs dfs %s, which does not support this request: "
-                     "upgrade the broker to the client's version",
-                     self->config.broker->name, PACKAGE_VERSION);
-    if (rc < 0)
-        return DFS_EPROTO;
-    if (!row)
-        return fail (&job->err, DFS_EPROTO,
-                     "this type of message is not accepted on this port");
-    rc = check (self, conn, job, row);
-    return rc < 0 ? rc : row->handler (self, conn, job);
-}
-
-void dispatch_messages (links_t *self, link_t *link, link_find_f *find, link_check_f *check)
-{
-    int rc = 1;
-
-    for (int i = 0; rc != 0 && i < DRAIN_MAX; i++) {
-        job_t *job = job_new ();
-
-        job->link = link;
-        rc = envelope_recv (link->sock, true, false, job->arena, &job->from, &job->env,
-                            &job->err);
-        if (rc != 0) {
-            endless_heard (link->endless, job->from.fd);
-            arena_reset (self->scratch);
-            if (job->env)
-                envelope_answer (&job->answer, job->env);
-            int code = take (self, job, rc, find, check);
-            if (code < 0)
-                reply_error (self, job, code, job->err.text);
-        }
-        job_release (job);
-    }
 }

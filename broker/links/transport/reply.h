@@ -1,40 +1,34 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Messages of clients and workers go to their handlers, and what those say goes back;
- * what clients hear unasked. Reactor thread. */
+/* Sends replies to clients and workers, and notifications to client sessions. Sending
+ * never blocks: a message to a peer that has disconnected or does not read is dropped.
+ * These functions run on the reactor thread. */
 #ifndef BROKER_LINKS_TRANSPORT_REPLY_H
 #define BROKER_LINKS_TRANSPORT_REPLY_H
 
 #include "broker/links/context.h"
 
-/* May CONN (NULL: it has said no hello) send JOB? */
-typedef int (link_check_f) (links_t *self, conn_t *conn, job_t *job,
-                            const link_handler_entry_t *row);
-/* Tells what becomes of a kind of message; NULL: nobody sends that there. */
-typedef const link_handler_entry_t *(link_find_f)(Dfs__Envelope__BodyCase body);
-/* Takes what has come on LINK, a few messages at a time. */
-void dispatch_messages (links_t *self, link_t *link, link_find_f *find, link_check_f *check);
-
-/* Sends JOB->answer to where JOB came from; a peer that is gone (DFS_EUNAVAIL) or slow
- * loses it. */
+/* Sends JOB->answer to the sender of JOB. The reply is lost if the peer is too slow or
+ * has disconnected (DFS_EUNAVAIL). */
 int reply_send (links_t *self, job_t *job);
-/* Answers with MESSAGE; DFS_OK. */
+/* Replies with MESSAGE. Always returns DFS_OK, so that a handler can return the
+ * result. */
 int reply_with (links_t *self, job_t *job, const ProtobufCMessage *message);
-/* Answers with CODE. What no peer of ours sends (DFS_EPROTO) gets a line in the log,
- * and an answer only if it was a question. */
+/* Replies with the error CODE. A protocol violation (DFS_EPROTO) is also logged, and
+ * gets a reply only if the message was a request. */
 void reply_error (links_t *self, job_t *job, int code, const char *text);
-/* Fails for JOB because another broker leads, or nobody. */
+/* Sets JOB->err to the reason why this broker does not serve, and returns
+ * DFS_ENOTLEADER. The caller sends the reply. */
 int reply_not_leader (const links_t *self, job_t *job);
-/* Answers that what the admin asked for has happened; DFS_OK. */
+/* Replies that an administrator's request has succeeded. Always returns DFS_OK. */
 int reply_admin_done (links_t *self, job_t *job);
-/* Sends to a session's connection, if it has one. */
+/* Sends ENV to SESSION, unless the session is disconnected. */
 void reply_to_session (links_t *self, session_t *session, Dfs__Envelope *env);
-/* Sends MESSAGE to SESSION, if there is one, as an answer to the question SEQ if that
- * is not 0. */
+/* Sends MESSAGE to the session with the ID SESSION, if it exists. A nonzero SEQ makes
+ * the message the reply to that request. */
 void reply_to_session_id (links_t *self, uint64_t session, uint64_t seq,
-                 const ProtobufCMessage *message);
-/* Ends a session: its grace is over. */
-void links_end_session (links_t *self, session_t *session);
-/* This broker does not lead any more: every client is told, and its session ends. */
+                          const ProtobufCMessage *message);
+/* Notifies every client that this broker is no longer the leader, and removes all
+ * sessions. */
 void reply_end_all_sessions (links_t *self);
 
 #endif

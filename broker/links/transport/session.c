@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the tables of connections and sessions. */
 #include "broker/links/transport/session.h"
 
 #include <stdlib.h>
@@ -37,8 +38,8 @@ void link_clear (link_t *link)
     endless_destroy (&link->endless);
 }
 
-/* A ROUTER's own routing ids are a zero byte and 32 bits; a peer that chose one itself
- * is none of ours. */
+/* A routing ID that a ROUTER assigns is a zero byte followed by a 32-bit number.
+ * Returns false for any other ID, because dfs programs never choose their own. */
 static bool route_number (const route_t *route, uint64_t *number)
 {
     if (route->len != 5 || route->id[0] != 0)
@@ -61,8 +62,9 @@ conn_t *link_by_fd (const link_t *link, int fd)
     return map_get (link->by_fd, (uint64_t)fd);
 }
 
-/* Did ROUTE's connection come after that of CONN? A ROUTER counts them, in 32 bits. */
-static bool is_after (uint64_t route, const conn_t *conn)
+/* Returns true if ROUTE was assigned after the route of CONN. A ROUTER numbers its
+ * connections with a 32-bit counter, which may wrap. */
+static bool is_newer_route (uint64_t route, const conn_t *conn)
 {
     uint64_t other;
 
@@ -81,7 +83,7 @@ conn_t *link_register (link_t *link, const envelope_from_t *from)
     if (conn)
         return conn;
     const conn_t *same_fd = link_by_fd (link, from->fd);
-    if ((same_fd && !is_after (route, same_fd)) ||
+    if ((same_fd && !is_newer_route (route, same_fd)) ||
         map_count (link->by_number) >= CONNS_MAX)
         return NULL;
     conn = memory_zalloc (sizeof *conn);
@@ -126,7 +128,7 @@ void link_remove_conn (link_t *link, conn_t **conn_p)
     *conn_p = NULL;
 }
 
-static void drop_session (void *entry)
+static void free_session (void *entry)
 {
     session_t *session = entry;
 
@@ -149,7 +151,7 @@ void clients_destroy (clients_t **self_p)
 
     if (!self)
         return;
-    map_destroy (&self->by_id, drop_session);
+    map_destroy (&self->by_id, free_session);
     map_destroy (&self->senders, NULL);
     free (self);
     *self_p = NULL;
@@ -180,13 +182,13 @@ session_t *clients_add (clients_t *self, uint64_t id)
 void clients_remove (clients_t *self, session_t **session_p)
 {
     map_remove (self->by_id, (*session_p)->id);
-    drop_session (*session_p);
+    free_session (*session_p);
     *session_p = NULL;
 }
 
 void clients_clear (clients_t *self)
 {
-    map_destroy (&self->by_id, drop_session);
+    map_destroy (&self->by_id, free_session);
     self->by_id = map_new (rng_secret_u64 ());
 }
 
@@ -197,7 +199,7 @@ size_t clients_expired (const clients_t *self, uint64_t now, session_t **out,
     size_t pos = 0, n = 0;
 
     while (n < max && (session = map_next (self->by_id, &pos)))
-        if (!session->conn && now - session->gone_at >= SESSION_GRACE_NS)
+        if (!session->conn && now - session->disconnected_at >= SESSION_GRACE_NS)
             out[n++] = session;
     return n;
 }

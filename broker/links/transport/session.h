@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who is on the other side: connections of a ROUTER (known by its routing id, watched
- * by file descriptor) and clients' sessions, which outlive a connection for some
- * seconds. Reactor thread. */
+/* Tracks the peers of the reactor. A *link* is a listening socket. A *connection* is a
+ * peer of a ROUTER that has sent a Hello; messages identify it by routing ID, and
+ * monitor events by file descriptor. A *session* belongs to a client, and outlives the
+ * connection for a grace period so that the client can reconnect.
+ *
+ * Only the reactor thread uses this module. */
 #ifndef BROKER_LINKS_TRANSPORT_SESSION_H
 #define BROKER_LINKS_TRANSPORT_SESSION_H
 
@@ -16,43 +19,43 @@
 #include "msgs/transport/envelope.h"
 #include "msgs/transport/bad_peers.h"
 
-/* A client may come back that long. Then nobody waits for the locks that it has; it
- * counts them as lost before. */
+/* A client may reconnect within this period. Afterward its locks are released. The
+ * client considers them lost before that happens. */
 #define SESSION_GRACE_NS 30000000000ULL
 #define SESSION_RESULTS  64
-#define SESSION_RECENT    16
+#define SESSION_RECENT   16
 #define SESSIONS_MAX     65536
-#define CONNS_MAX        65536 /* of one ROUTER that said hello */
+#define CONNS_MAX        65536 /* connections of one ROUTER */
 
 typedef struct session session_t;
 
-/* A peer that said hello. */
+/* A peer that has sent a Hello. */
 typedef struct conn {
-    uint64_t number; /* never used again in this process */
+    uint64_t number; /* unique for the lifetime of the process */
     route_t route;
     int fd;
     bool has_key;
     uint8_t key[32];
-    session_t *session; /* client */
-    bool watches;       /* it hears what others change... */
-    bool missed;        /* ...and could not be told the last time */
-    /* what its queue could not take (outbox.h) */
-    list_t kept;
-    size_t n_kept;
-    size_t kept_bytes;
-    list_t blocked; /* in its link's list */
-    /* worker */
+    session_t *session; /* set only for clients */
+    bool watches;       /* subscribes to the change feed */
+    bool missed;        /* the last feed message could not be sent */
+    /* Messages that did not fit into the ZeroMQ queue (outbox.h). */
+    list_t queue;
+    size_t n_queued;
+    size_t queued_bytes;
+    list_t blocked; /* node in the link's `blocked` list */
+    /* The remaining fields are set only for workers. */
     uint32_t worker;
-    uint64_t sender; /* session id it sends chunks under */
+    uint64_t sender; /* session ID under which the worker sends chunks */
     uint64_t hello_seq;
-    uint64_t heard; /* when the core was last told of a sign of life */
+    uint64_t last_seen; /* when activity was last reported to the core */
     bool welcomed;
-    uint8_t address[16]; /* of its other end (locality.h); zeros: it has none */
+    uint8_t address[16]; /* peer address (locality.h); zeros if unknown */
     char name[CORE_NAME_MAX];
     char host[CORE_HOST_MAX];
 } conn_t;
 
-/* One ROUTER. */
+/* A listening socket and its connections. */
 typedef struct link {
     const char *name;
     void *sock;
@@ -62,78 +65,82 @@ typedef struct link {
     map_t *by_route;
     map_t *by_fd;
     map_t *by_number;
-    list_t blocked; /* those for whom something is kept */
+    list_t blocked; /* connections with queued messages */
 } link_t;
 
 struct session {
     uint64_t id;
-    uint64_t trace; /* of its running operation, 0: none told */
-    bool traced;    /* it wants to know where the time goes */
-    /* its latest questions, a ring */
+    uint64_t trace; /* trace ID of the current operation, or 0 */
+    bool traced;    /* the client wants timing information */
+    /* Ring buffer of the latest requests, for measuring their latency. */
     struct {
-        uint64_t seq; /* 0: answered */
-        uint64_t came;
+        uint64_t seq; /* 0 once the reply is sent */
+        uint64_t received_at;
         uint64_t trace;
-        const char *kind; /* static */
-    } asked[SESSION_RECENT];
-    size_t n_asked;
-    size_t n_listing; /* at storage */
+        const char *kind; /* static string */
+    } recent[SESSION_RECENT];
+    size_t n_recent;
+    size_t n_listing; /* listings in flight */
     uint32_t user;
-    uint32_t speaks; /* a gateway's: for whom; 0: for nobody */
-    uint64_t login_id, login_expires; /* the token of that user's web session, or 0 */
-    bool stale;      /* reads that may be old do */
-    bool invited;    /* it may only join */
-    uint32_t cipher; /* its best for sealed frames; 0: it knows none */
+    uint32_t acts_for;                /* user for whom a gateway acts, or 0 */
+    uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
+    bool stale;                       /* the client accepts stale reads */
+    bool invited;    /* uses an invitation token, so it may only join */
+    uint32_t cipher; /* best frame cipher of the client; 0: none */
     bool has_key;
     uint8_t key[32];
-    conn_t *conn; /* NULL: gone, may come back */
-    uint64_t gone_at;
-    uint64_t heard; /* monotonic: its last message */
-    /* results that wait to be sent together */
+    conn_t *conn; /* NULL while disconnected */
+    uint64_t disconnected_at;
+    uint64_t last_seen; /* monotonic time of the last message */
+    /* Results of changes that wait to be sent in one message. */
     struct {
         uint64_t request;
         Dfs__OpResult *result;
-    } changed[SESSION_RESULTS];
-    size_t n_changed;
-    size_t changed_bytes;
-    uint64_t changed_seq; /* of the Change they answer, 0: of several */
-    list_t touched;       /* in the list of sessions with such results */
-    list_t verifies;      /* Verify requests that wait for the workers */
+    } results[SESSION_RESULTS];
+    size_t n_results;
+    size_t results_bytes;
+    uint64_t results_seq; /* seq of their Change message; 0 if there are several */
+    list_t results_node;  /* node in the list of sessions with unsent results */
+    list_t verifies;      /* Verify requests that wait for workers */
 };
 
 typedef struct clients {
     map_t *by_id;
-    map_t *senders; /* session ids of workers → conn_t */
+    map_t *senders; /* session ID of a worker → conn_t */
 } clients_t;
 
 void link_init (link_t *link, const char *name);
-/* Closes nothing: the socket is its owner's. */
+/* Frees all connections. The caller closes the socket. */
 void link_clear (link_t *link);
-/* A connection that says hello: the one it had already, or a new one. NULL when there
- * are too many, when the routing id is not one that a ROUTER gave, or when it is gone:
- * its descriptor has a newer connection, which would be taken for it. */
+/* Returns the connection that sent a Hello, and creates it if necessary. Returns NULL
+ * if there are too many connections, or if the ROUTER did not assign the routing ID. It
+ * also returns NULL if a newer connection has the same file descriptor: the sender has
+ * then disconnected, and the two would be confused. */
 conn_t *link_register (link_t *link, const envelope_from_t *from);
-/* By the routing id of a message; NULL when it said no hello. */
+/* Returns the connection with this routing ID, or NULL if the peer has sent no
+ * Hello. */
 conn_t *link_by_route (const link_t *link, const route_t *route);
-/* The connection with that descriptor, or NULL. */
+/* Returns the connection with this file descriptor, or NULL. */
 conn_t *link_by_fd (const link_t *link, int fd);
-/* Reads what the socket's monitor tells: a connection that has ended, or NULL when that
- * is all. */
+/* Reads monitor events until one reports a closed connection, and returns that
+ * connection. Returns NULL when no events remain. */
 conn_t *link_next_closed (link_t *link, uint64_t now);
-/* Forgets and frees. */
+/* Removes a connection from LINK and frees it. */
 void link_remove_conn (link_t *link, conn_t **conn_p);
 
 clients_t *clients_new (void);
 void clients_destroy (clients_t **self_p);
 session_t *clients_get (const clients_t *self, uint64_t id);
-/* A session under ID (0: a new random one); NULL when there are too many. */
+/* Creates a session with ID, or with a random ID if ID is 0 or in use. Returns NULL if
+ * there are too many sessions. */
 session_t *clients_add (clients_t *self, uint64_t id);
 void clients_remove (clients_t *self, session_t **session_p);
-/* Ends all of them. */
+/* Removes all sessions. */
 void clients_clear (clients_t *self);
-/* There are as many as there may be. */
+/* Returns true if the number of sessions has reached its limit. */
 bool clients_full (const clients_t *self);
-/* Sessions whose grace ended at NOW into OUT, at most MAX; returns their number. */
+/* Stores up to MAX sessions whose grace period has ended at NOW in OUT, and returns
+ * their number. */
 size_t clients_expired (const clients_t *self, uint64_t now, session_t **out,
                         size_t max);
 

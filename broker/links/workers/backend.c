@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The workers' ROUTER: takes messages, finds who sent them, calls handlers; hellos. */
+/* Contains the table of handlers for worker messages, the functions that send orders,
+ * and the Hello handshake of workers. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
+#include "broker/links/transport/dispatch.h"
 #include "broker/links/transport/hello.h"
 #include "broker/links/transport/locality.h"
 #include "broker/links/transport/outbox.h"
@@ -13,7 +15,8 @@
 #include "common/rng.h"
 #include "msgs/check.h"
 
-#define HEARD_EVERY (250 * MS) /* how often the core is told of a sign of life */
+/* minimum interval between activity reports to the core */
+#define ALIVE_INTERVAL (250 * MS)
 
 void backend_disconnect (links_t *self, conn_t *conn)
 {
@@ -22,7 +25,7 @@ void backend_disconnect (links_t *self, conn_t *conn)
 
     if (map_get (self->workers, conn->worker) == conn)
         map_remove (self->workers, conn->worker);
-    /* The worker may have come again, under the same number. */
+    /* The worker may have reconnected with the same session ID. */
     if (map_get (self->clients->senders, conn->sender) == conn)
         map_remove (self->clients->senders, conn->sender);
     link_remove_conn (&self->back, &conn);
@@ -71,8 +74,9 @@ static void send_order (links_t *self, conn_t *conn, const ProtobufCMessage *ord
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Epoch epoch = DFS__EPOCH__INIT;
 
-    epoch.incarnation = self->acts ? self->acts->incarnation : self->incarnation;
-    epoch.term = self->acts ? self->acts->term : self->term;
+    epoch.incarnation =
+        self->running_actions ? self->running_actions->incarnation : self->incarnation;
+    epoch.term = self->running_actions ? self->running_actions->term : self->term;
     env.epoch = &epoch;
     message_tell (&env, trace, session ? session->trace : 0);
     message_tell (&env, traced, session && session->traced);
@@ -81,7 +85,7 @@ static void send_order (links_t *self, conn_t *conn, const ProtobufCMessage *ord
 }
 
 void backend_order (links_t *self, uint32_t worker, const ProtobufCMessage *order,
-                 const session_t *session)
+                    const session_t *session)
 {
     conn_t *conn = map_get (self->workers, worker);
 
@@ -99,43 +103,48 @@ void backend_order_all (links_t *self, const ProtobufCMessage *order)
             send_order (self, conn, order, NULL);
 }
 
-/* What workers may send, and who handles it. */
+/* The handler for each type of worker message. */
 static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_HELLO] = {backend_hello, LINK_PUBLIC, false},
     [DFS__ENVELOPE__BODY_PING] = {backend_ping, LINK_PUBLIC, false},
     [DFS__ENVELOPE__BODY_CHANGES] = {backend_changes, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_STREAM_READY] = {backend_stream_ready, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_STREAM_READY] = {backend_stream_ready, LINK_AUTHENTICATED,
+                                          false},
     [DFS__ENVELOPE__BODY_TRACED_STEPS] = {backend_traced, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_YIELDED] = {backend_yielded, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {backend_send_refused, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_SEND_REFUSED] = {backend_send_refused, LINK_AUTHENTICATED,
+                                          false},
     [DFS__ENVELOPE__BODY_BACKUP] = {backend_backup, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_CREDIT] = {backend_credit, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_REFUSED] = {backend_refused, LINK_AUTHENTICATED, false},
-    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {backend_order_result, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_ORDER_RESULT] = {backend_order_result, LINK_AUTHENTICATED,
+                                          false},
 };
 
-static const link_handler_entry_t *find_row (Dfs__Envelope__BodyCase body)
+static const link_handler_entry_t *find_handler (Dfs__Envelope__BodyCase body)
 {
     bool known = body < sizeof handlers / sizeof handlers[0];
 
     return known && handlers[body].handler ? &handlers[body] : NULL;
 }
 
-static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_entry_t *row)
+static int check_request (links_t *self, conn_t *conn, job_t *job,
+                          const link_handler_entry_t *row)
 {
     bool hello = job->env->body_case == DFS__ENVELOPE__BODY_HELLO;
 
-    /* A connection that was forgotten here is still one for the worker. */
+    /* The worker does not notice when this broker removes its connection, so it may
+     * keep sending. */
     if (!hello && (!conn || !conn->worker))
         return fail (
             &job->err, DFS_ESTALE,
             "the worker is not registered on this connection: send Hello first");
-    if (row->right == LINK_PUBLIC)
+    if (row->access == LINK_PUBLIC)
         return DFS_OK;
-    if (self->now - conn->heard >= HEARD_EVERY) {
+    if (self->now - conn->last_seen >= ALIVE_INTERVAL) {
         event_t event = {.type = EVENT_WORKER_HEARD,
                          .u.worker = {.id = conn->worker, .conn = conn->number}};
-        conn->heard = self->now;
+        conn->last_seen = self->now;
         links_step (self, &event);
     }
     return DFS_OK;
@@ -143,7 +152,7 @@ static int check (links_t *self, conn_t *conn, job_t *job, const link_handler_en
 
 void backend_receive (links_t *self)
 {
-    dispatch_messages (self, &self->back, find_row, check);
+    dispatch_messages (self, &self->back, find_handler, check_request);
 }
 
 /* --- hello --- */
@@ -163,8 +172,8 @@ int backend_parse_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *e
     return DFS_OK;
 }
 
-static int take_stores (links_t *self, const Dfs__Hello *hello, core_store_t **out,
-                        dfs_error_t *err)
+static int parse_stores (links_t *self, const Dfs__Hello *hello, core_store_t **out,
+                         dfs_error_t *err)
 {
     int rc = DFS_OK;
 
@@ -177,12 +186,12 @@ static int take_stores (links_t *self, const Dfs__Hello *hello, core_store_t **o
     return rc;
 }
 
-/* The log does not name that worker yet, but this broker is about to enter it. */
-static bool is_to_come (const links_t *self, const char *name)
+/* Returns true if the log lacks this worker, but this broker is about to add it. */
+static bool registration_pending (const links_t *self, const char *name)
 {
-    return !self->roster->directory->seeded ||
+    return !self->registry->directory->seeded ||
            (self->leads && cluster_worker (self->config.cluster, name) &&
-            !registry_worker_removed (self->roster, name));
+            !registry_worker_removed (self->registry, name));
 }
 
 static int check_worker (links_t *self, const job_t *job, const Dfs__Member **member,
@@ -203,8 +212,8 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
                    hello->sealed_port);
     if (rc < 0)
         return rc;
-    *member = registry_worker (self->roster, hello->name);
-    if (!*member && is_to_come (self, hello->name))
+    *member = registry_worker (self->registry, hello->name);
+    if (!*member && registration_pending (self, hello->name))
         return fail (err, DFS_EUNAVAIL,
                      "worker %s is not registered in the metadata yet", hello->name);
     if (!*member)
@@ -216,19 +225,19 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
     return upgrade_check_worker (self, *member, hello, err);
 }
 
-static void keep_facts (links_t *self, conn_t *conn, const job_t *job,
-                        const Dfs__Member *member)
+static void register_worker (links_t *self, conn_t *conn, const job_t *job,
+                             const Dfs__Member *member)
 {
     const Dfs__Hello *hello = job->env->hello;
 
     conn->worker = member->id;
     conn->hello_seq = job->env->seq;
-    conn->heard = self->now;
+    conn->last_seen = self->now;
     strncpy (conn->name, member->name, sizeof conn->name - 1);
     strncpy (conn->host, hello->host ? hello->host : member->host,
              sizeof conn->host - 1);
-    /* The same at every broker, so that credits for what it sends are told to it
-     * whoever leads. */
+    /* The session ID is the same on every broker, so the credits for the chunks that
+     * the worker sends reach it under any leader. */
     if (conn->sender == 0 && hello->has_incarnation)
         conn->sender = hello->incarnation;
     while (conn->sender == 0 || clients_get (self->clients, conn->sender))
@@ -246,10 +255,10 @@ int backend_hello (links_t *self, conn_t *conn, job_t *job)
 
     int rc = check_worker (self, job, &member, &job->err);
     if (rc == DFS_OK)
-        rc = take_stores (self, hello, &stores, &job->err);
+        rc = parse_stores (self, hello, &stores, &job->err);
     if (rc == DFS_OK) {
-        /* The monitor has told by now if this descriptor had another connection before.
-         */
+        /* If an earlier connection had this file descriptor, the monitor has reported
+         * its end by now. */
         backend_reap_closed (self);
         conn = link_register (&self->back, &job->from);
         if (!conn || (conn->worker && conn->worker != member->id))
@@ -258,12 +267,12 @@ int backend_hello (links_t *self, conn_t *conn, job_t *job)
                 "the connection of this Hello is closed or belongs to another worker");
     }
     if (rc < 0) {
-        /* DFS_EUNAVAIL: it comes again when the members are known. */
+        /* After DFS_EUNAVAIL, the worker retries until it is registered. */
         if (rc != DFS_EUNAVAIL && rc != DFS_EPROTO)
             links_log_dropped (self, "back", &job->from, job->err.text);
         return rc;
     }
-    keep_facts (self, conn, job, member);
+    register_worker (self, conn, job, member);
     event_t event = {.type = EVENT_WORKER_HELLO,
                      .u.hello = {.worker = member->id,
                                  .conn = conn->number,
@@ -274,7 +283,8 @@ int backend_hello (links_t *self, conn_t *conn, job_t *job)
                                  .stores = stores,
                                  .n_stores = hello->n_stores}};
     if (hello->host)
-        strcpy (event.u.hello.host, hello->host); /* both fit: check_worker */
+        /* check_worker checked both lengths */
+        strcpy (event.u.hello.host, hello->host);
     if (hello->location)
         strcpy (event.u.hello.location, hello->location);
     links_step (self, &event);

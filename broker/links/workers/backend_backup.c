@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names that lie on workers, too: some of them keep a backup of the namespace. */
+/* Serves the metadata backup to workers, on the reactor thread. Only the leader serves
+ * it, and only to the BACKUP_WORKERS workers that it chooses. */
 #include <string.h>
 
 #include "broker/links/clients/reads.h"
@@ -7,11 +8,11 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 
-#define KEEPERS 3
-#define LATE_NS (60 * SEC)
+#define BACKUP_WORKERS 3
+#define LATE_NS        (60 * SEC)
 
-/* The first part of a location is what fails as a whole. */
-static bool together (const Dfs__Member *a, const Dfs__Member *b)
+/* Returns true if A and B are in the same top-level failure domain. */
+static bool same_domain (const Dfs__Member *a, const Dfs__Member *b)
 {
     const char *x = a->location ? a->location : a->host;
     const char *y = b->location ? b->location : b->host;
@@ -20,17 +21,19 @@ static bool together (const Dfs__Member *a, const Dfs__Member *b)
     return strcspn (y, "/") == n && strncmp (x, y, n) == 0;
 }
 
-/* Those that are there, in order of their ids: first one of each place, then any. */
-static bool is_keeper (links_t *self, uint32_t worker)
+/* Chooses among the connected workers in ID order: first one worker from each failure
+ * domain, then any others. */
+static bool is_backup_worker (links_t *self, uint32_t worker)
 {
-    const Dfs__Member *chosen[KEEPERS], *m;
+    const Dfs__Member *chosen[BACKUP_WORKERS], *m;
     size_t n = 0;
 
     for (int round = 0; round < 2; round++)
-        for (size_t i = 0; n < KEEPERS && (m = self->roster->in_order[i]); i++) {
+        for (size_t i = 0;
+             n < BACKUP_WORKERS && (m = self->registry->sorted_workers[i]); i++) {
             bool taken = !map_get (self->workers, m->id);
             for (size_t k = 0; k < n && !taken; k++)
-                taken = chosen[k] == m || (round == 0 && together (chosen[k], m));
+                taken = chosen[k] == m || (round == 0 && same_domain (chosen[k], m));
             if (!taken)
                 chosen[n++] = m;
         }
@@ -53,14 +56,14 @@ static int refuse (links_t *self, job_t *job, int code)
 
 int backend_backup (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Backup *ask = job->env->backup;
+    const Dfs__Backup *request = job->env->backup;
 
     if (!links_is_serving (self))
         return refuse (self, job, DFS_ENOTLEADER);
-    if (!is_keeper (self, conn->worker))
+    if (!is_backup_worker (self, conn->worker))
         return refuse (self, job, DFS_EEXIST);
-    if (ask->after)
-        self->names_kept = self->now;
+    if (request->after)
+        self->backup_confirmed_at = self->now;
     job->worker = conn->worker;
     reads_submit (self, job);
     return DFS_OK;
@@ -68,7 +71,7 @@ int backend_backup (links_t *self, conn_t *conn, job_t *job)
 
 void backend_backup_done (links_t *self, job_t *job)
 {
-    self->n_asked--;
+    self->n_lookups--;
     if (job->answer.status && job->answer.status->code < 0)
         refuse (self, job, job->answer.status->code);
     else
@@ -78,15 +81,15 @@ void backend_backup_done (links_t *self, job_t *job)
 
 char *backend_backup_warning (const links_t *self)
 {
-    if (!self->leads || !self->roster->in_order[0])
+    if (!self->leads || !self->registry->sorted_workers[0])
         return NULL;
-    if (self->names_kept < self->role_at || !self->names_kept)
+    if (self->backup_confirmed_at < self->role_at || !self->backup_confirmed_at)
         return links_printf (self,
-                            "no worker has confirmed a copy of the metadata yet: if "
-                            "all brokers are lost now, the metadata may be lost");
-    if (self->now < self->names_kept + LATE_NS)
+                             "no worker has confirmed a copy of the metadata yet: if "
+                             "all brokers are lost now, the metadata may be lost");
+    if (self->now < self->backup_confirmed_at + LATE_NS)
         return NULL;
     return links_printf (self,
-                        "no worker has updated its copy of the metadata for a minute: "
-                        "if all brokers are lost now, the later changes are lost");
+                         "no worker has updated its copy of the metadata for a minute: "
+                         "if all brokers are lost now, the later changes are lost");
 }

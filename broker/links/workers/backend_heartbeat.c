@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Heartbeats: load and capacity of workers, and whether they are expected back. */
+/* Receives the heartbeats of workers and passes them to the core, on the reactor
+ * thread. A heartbeat reports load and capacity, and whether a stopping worker expects
+ * to return. */
 #include <string.h>
 
 #include "broker/links/membership/registry.h"
 #include "broker/links/workers/backend.h"
 #include "msgs/check.h"
 
-/* Of the key that the log has for WORKER? */
-static bool believed (const links_t *self, uint32_t worker, const envelope_from_t *from)
+/* Returns true if WORKER is registered, and the sender has its key or security is
+ * off. */
+static bool key_matches (const links_t *self, uint32_t worker,
+                         const envelope_from_t *from)
 {
-    const Dfs__Member *member = registry_worker_by_id (self->roster, worker);
+    const Dfs__Member *member = registry_worker_by_id (self->registry, worker);
 
     return member && (!from->has_key ||
                       (member->has_key && member->key.len == sizeof from->key &&
@@ -52,26 +56,26 @@ void backend_receive_heartbeats (links_t *self)
         dfs_error_t err;
 
         arena_reset (self->scratch);
-        int rc = envelope_recv (self->pulse.sock, false, true, self->scratch, &from,
-                                &env, &err);
+        int rc = envelope_recv (self->heartbeats.sock, false, true, self->scratch,
+                                &from, &env, &err);
         if (rc == 0)
             return;
-        endless_heard (self->pulse.endless, from.fd);
+        endless_heard (self->heartbeats.endless, from.fd);
         if (rc < 0 || env->body_case != DFS__ENVELOPE__BODY_HEARTBEAT) {
             links_log_dropped (self, "pulse", &from,
-                        rc < 0 ? err.text : "the message is not a heartbeat");
+                               rc < 0 ? err.text : "the message is not a heartbeat");
             continue;
         }
-        /* A worker may be heard here before its hello was, or after its connection
-         * ended: only that it is to come back counts then. */
+        /* A heartbeat can arrive before the worker's Hello or after its connection has
+         * closed. It then counts only if it announces that the worker will return. */
         const Dfs__Heartbeat *beat = env->heartbeat;
         bool connected = map_get (self->workers, beat->worker);
         if (!connected && beat->away_ns == 0)
             continue;
-        if (believed (self, beat->worker, &from))
+        if (key_matches (self, beat->worker, &from))
             heartbeat (self, beat);
         else
             links_log_dropped (self, "pulse", &from,
-                        "the heartbeat names a worker other than its sender");
+                               "the heartbeat names a worker other than its sender");
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What workers report: changes of their stores and results of orders for the core; word
- * of streams, credits and refusals that goes on to whoever it concerns, once it was
- * checked and says which worker its connection proved. */
+/* Handles the reports of workers, on the reactor thread. Replica changes and the
+ * results of orders go to the core. Messages about streams, credits and refusals are
+ * relayed to the client or worker concerned. A relayed message is validated first, and
+ * names the worker that its connection authenticated. */
 #include <string.h>
 
 #include "broker/links/transport/reply.h"
@@ -13,16 +14,16 @@
 #define STEPS_MAX    16
 #define TEXT_MAX     500
 
-static void shorten (char *text)
+static void truncate_text (char *text)
 {
     if (text && strlen (text) > TEXT_MAX)
         text[TEXT_MAX] = 0;
 }
 
-/* --- for the core --- */
+/* --- reports for the core --- */
 
-static int take_changes (links_t *self, const Dfs__Changes *in, event_changes_t *out,
-                         dfs_error_t *err)
+static int parse_changes (links_t *self, const Dfs__Changes *in, event_changes_t *out,
+                          dfs_error_t *err)
 {
     core_change_t *items;
 
@@ -56,7 +57,7 @@ int backend_changes (links_t *self, conn_t *conn, job_t *job)
     const Dfs__Changes *in = job->env->changes;
     event_t event = {.type = EVENT_CHANGES};
     event_changes_t *out = &event.u.changes;
-    int rc = take_changes (self, in, out, &job->err);
+    int rc = parse_changes (self, in, out, &job->err);
 
     out->unreadable = rc < 0;
     out->worker = conn->worker;
@@ -125,7 +126,7 @@ int backend_order_result (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-/* --- for clients and for workers that send --- */
+/* --- relays to clients and to sending workers --- */
 
 int backend_stream_ready (links_t *self, conn_t *conn, job_t *job)
 {
@@ -162,7 +163,7 @@ int backend_send_refused (links_t *self, conn_t *conn, job_t *job)
             &job->err, DFS_EPROTO,
             "invalid SendRefused message: the number of pieces is out of range");
     for (size_t i = 0; i < in->n_pieces; i++)
-        shorten (in->pieces[i]->text);
+        truncate_text (in->pieces[i]->text);
     message_set (in, worker, conn->worker);
     reply_to_session_id (self, in->session, 0, &in->base);
     return DFS_OK;
@@ -175,7 +176,7 @@ int backend_traced (links_t *self, conn_t *conn, job_t *job)
 
     if (in->n_steps > STEPS_MAX)
         return fail (&job->err, DFS_EPROTO, "invalid Traced message: too many steps");
-    /* A later hop knows the number of the operation, not the client. */
+    /* A later worker in a chain knows the trace ID, but not the client's session. */
     for (size_t pos = 0; !session && job->env->has_trace;) {
         session_t *any = map_next (self->clients->by_id, &pos);
         if (!any)
@@ -212,14 +213,15 @@ int backend_credit (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-/* A client hears of it by the core (Durable with a code), which may know better; a
- * worker that sends on hears of it as it is. */
+/* A client learns of a refusal from the core, in a Durable message with an error code,
+ * because the core may know more. A sending worker gets the message directly. */
 int backend_refused (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Refused *in = job->env->refused;
     conn_t *sender = map_get (self->clients->senders, in->session);
-    /* One that sends on may say who did not take it: that is the lost target, not the
-     * sender. Of its own state nobody speaks but a worker itself. */
+    /* A forwarding worker may name the target that did not accept the chunk. That
+     * target only counts as unavailable, because a worker may report no state but its
+     * own. */
     bool other = !sender && in->worker && in->worker != conn->worker;
     event_t event = {.type = EVENT_REFUSED,
                      .u.refused = {.worker = other ? in->worker : conn->worker,
@@ -230,7 +232,7 @@ int backend_refused (links_t *self, conn_t *conn, job_t *job)
     if (check_copykey (in->key, &event.u.refused.key, &job->err) < 0)
         return job->err.code;
     links_step (self, &event);
-    shorten (in->text);
+    truncate_text (in->text);
     message_set (in, worker, conn->worker);
     if (sender)
         backend_notify (self, sender, &in->base);
