@@ -8,9 +8,8 @@
 
 #include "broker/core/cluster/members.h"
 
-#define CHANGES_INITIAL_PAGES                                                          \
-    1 /* inventory pages allowed before the first is stored                            \
-       */
+/* The inventory pages that a worker may send before the first one is stored. */
+#define CHANGES_INITIAL_PAGES 1
 
 extern const core_part_t changes_part;
 /* Starts STORE with an empty inventory, because the location table does not know it. */

@@ -5,9 +5,7 @@
 #include "broker/core/cluster/members_private.h"
 
 #define STEADY_AFTER (10 * SEC)
-#define STEADY_BEATS                                                                   \
-    10 /* heartbeat intervals between announcements in steady state                    \
-        */
+#define STEADY_BEATS 10 /* heartbeats between announcements in steady state */
 
 /* Here a failure domain is a complete location path. A domain has failed if all its
  * workers are dead, and the last one died after SINCE and in this term. */

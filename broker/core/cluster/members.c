@@ -13,8 +13,8 @@
 #define READ_BACKLOG_MIN (1 * MIB)  /* the read-ahead of a large file exceeds this */
 #define GAPS_MAX         8
 #define BEHIND_TIMEOUT   (60 * SEC) /* without a report that could be applied */
-#define SLOW_DISK_TIMEOUT                                                              \
-    (30 * SEC) /* a disk that is read-only for longer is not just slow */
+/* A disk that stays read-only for longer than this is not just slow. */
+#define SLOW_DISK_TIMEOUT (30 * SEC)
 
 void members_notify (core_t *core, worker_t *worker, int before)
 {
