@@ -4,9 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bytes.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
+#include "common/list.h"
 #include "common/log.h"
+#include "common/map.h"
+#include "common/rng.h"
 #include "common/units.h"
 #include "worker/flow/assemble.h"
 #include "worker/flow/hasher.h"
@@ -18,7 +22,6 @@
 #define CREDIT_STEP (4 * MIB)
 
 enum {
-    BUCKETS = 4096,
     ARRIVALS_MAX = 8192, /* with those refused, whose rest is still read */
     REFUSED_MAX = 1024,  /* of these, from one key */
     SENDERS = 1024,      /* slots of keys */
@@ -31,11 +34,15 @@ enum state {
     SKIPPING, /* not wanted, or refused: the rest is read and dropped */
 };
 
-typedef struct arrival {
-    struct arrival *next; /* in its bucket */
+typedef struct arrival_id {
     int fd;
     uint64_t session;
     copykey_t key;
+} arrival_id_t;
+
+typedef struct arrival {
+    list_t link; /* in `arrivals` */
+    arrival_id_t id;
     enum state state;
     bool refused;  /* counted in the slot of its sender */
     uint32_t slot; /* of its sender */
@@ -59,7 +66,9 @@ typedef struct arrival {
 
 struct assemble {
     assemble_config_t config;
-    arrival_t *buckets[BUCKETS];
+    list_t arrivals;
+    map_t *by_id;  /* the arrivals that are not whole */
+    uint64_t seed; /* secret, because senders choose the session and the key */
     size_t n;
     size_t appends;
     uint64_t bytes; /* of appends */
@@ -72,29 +81,33 @@ struct assemble {
 
 static hash_done_f hashed;
 
+static bool has_id (const void *arrival, const void *id)
+{
+    const arrival_id_t *a = &((const arrival_t *)arrival)->id, *b = id;
+    return a->fd == b->fd && a->session == b->session &&
+           copykey_cmp (&a->key, &b->key) == 0;
+}
+
 assemble_t *assemble_new (const assemble_config_t *config)
 {
     assemble_t *self = calloc (1, sizeof *self);
     assert (self);
     self->config = *config;
+    self->by_id = map_new_keyed (has_id);
+    self->seed = rng_secret_u64 ();
     self->hasher = hasher_new (digest_lanes (), hashed, self);
     self->digest = digest_new ();
     return self;
 }
 
-static size_t bucket_of (int fd, uint64_t session, const copykey_t *key)
+/* The digest is not verified yet, so every byte of the key enters the hash. */
+static uint64_t id_hash (const assemble_t *self, const arrival_id_t *id)
 {
-    return (copykey_hash (key) ^ session ^ ((uint64_t)fd << 5)) % BUCKETS;
-}
-
-static arrival_t **find (assemble_t *self, int fd, uint64_t session,
-                         const copykey_t *key)
-{
-    arrival_t **at = &self->buckets[bucket_of (fd, session, key)];
-    while (*at && !(!(*at)->whole && (*at)->fd == fd && (*at)->session == session &&
-                    copykey_cmp (&(*at)->key, key) == 0))
-        at = &(*at)->next;
-    return at;
+    uint64_t hash = map_hash (self->seed ^ id->session);
+    hash = map_hash (hash ^ (uint64_t)id->fd);
+    for (size_t at = 0; at < sizeof id->key.digest; at += 8)
+        hash = map_hash (hash ^ get_le64 (id->key.digest + at));
+    return map_hash (hash ^ ((uint64_t)id->key.domain << 32 | id->key.part));
 }
 
 static void untouch (assemble_t *self, arrival_t *arrival)
@@ -121,10 +134,11 @@ static void abort_append (assemble_t *self, arrival_t *arrival)
     hash_destroy (&arrival->hash);
 }
 
-static void forget (assemble_t *self, arrival_t **at)
+static void forget (assemble_t *self, arrival_t *arrival)
 {
-    arrival_t *arrival = *at;
-    *at = arrival->next;
+    if (!arrival->whole)
+        map_take (self->by_id, id_hash (self, &arrival->id), &arrival->id);
+    list_remove (&arrival->link);
     self->refused[arrival->slot] -= arrival->refused;
     untouch (self, arrival);
     abort_append (self, arrival);
@@ -137,9 +151,9 @@ void assemble_destroy (assemble_t **self_p)
     assemble_t *self = *self_p;
     if (!self)
         return;
-    for (size_t i = 0; i < BUCKETS; i++)
-        while (self->buckets[i])
-            forget (self, &self->buckets[i]);
+    LIST_EACH (arrival_t, arrival, &self->arrivals, link)
+        forget (self, arrival);
+    map_destroy (&self->by_id, NULL);
     hasher_destroy (&self->hasher);
     digest_destroy (&self->digest);
     free (self);
@@ -165,17 +179,14 @@ static arrival_t *add (assemble_t *self, const frame_t *frame, const sender_t *s
         return NULL;
     arrival_t *arrival = calloc (1, sizeof *arrival);
     assert (arrival);
-    arrival->fd = sender->fd;
+    arrival->id = (arrival_id_t){sender->fd, frame->session, frame->key};
     arrival->slot = slot;
-    arrival->session = frame->session;
-    arrival->key = frame->key;
     arrival->stored_len = frame->stored_len;
     arrival->trace = frame->trace;
     arrival->credit = frame->flags & FRAME_CREDIT;
     arrival->deadline = now + SILENCE_NS;
-    size_t bucket = bucket_of (arrival->fd, frame->session, &frame->key);
-    arrival->next = self->buckets[bucket];
-    self->buckets[bucket] = arrival;
+    map_add (self->by_id, id_hash (self, &arrival->id), arrival);
+    list_push (&self->arrivals, &arrival->link);
     self->n++;
     return arrival;
 }
@@ -279,16 +290,13 @@ static void hashed (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg)
 {
     assemble_t *self = arg;
     arrival_t *arrival = cookie;
-    const frame_t its = {
-        .session = arrival->session, .trace = arrival->trace, .key = arrival->key};
+    const frame_t its = {.session = arrival->id.session,
+                         .trace = arrival->trace,
+                         .key = arrival->id.key};
     dfs_error_t err = {0};
-    if (admit_sum (sum, &arrival->key, &err) < 0 || finish (self, arrival, &err) < 0)
+    if (admit_sum (sum, &arrival->id.key, &err) < 0 || finish (self, arrival, &err) < 0)
         refuse (self, &its, arrival->upload, &err);
-    arrival_t **at =
-        &self->buckets[bucket_of (arrival->fd, arrival->session, &arrival->key)];
-    while (*at != arrival)
-        at = &(*at)->next;
-    forget (self, at);
+    forget (self, arrival);
 }
 
 static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
@@ -312,6 +320,8 @@ static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
         forward_item_keep (arrival->settle->item, body, frame);
     arrival->position += frame->length;
     arrival->whole = arrival->hash && arrival->position == arrival->stored_len;
+    if (arrival->whole)
+        map_take (self->by_id, id_hash (self, &arrival->id), &arrival->id);
     if (arrival->position == arrival->stored_len)
         return arrival->whole ? DFS_OK : finish (self, arrival, err);
     if (frame->flags & FRAME_LAST)
@@ -323,8 +333,8 @@ static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
 static void send_credit (assemble_t *self, arrival_t *arrival)
 {
     if (arrival->position > arrival->credited)
-        notes_credit (self->config.notes, arrival->session, arrival->upload,
-                      &arrival->key, arrival->position);
+        notes_credit (self->config.notes, arrival->id.session, arrival->upload,
+                      &arrival->id.key, arrival->position);
     arrival->credited = arrival->position;
 }
 
@@ -385,11 +395,11 @@ void assemble_frame (assemble_t *self, const frame_t *frame, const sender_t *sen
                      zmq_msg_t *body, uint64_t now)
 {
     dfs_error_t err = {0};
-    arrival_t **at = find (self, sender->fd, frame->session, &frame->key);
-    arrival_t *arrival = *at;
+    const arrival_id_t id = {sender->fd, frame->session, frame->key};
+    arrival_t *arrival = map_find (self->by_id, id_hash (self, &id), &id);
     if (frame->offset == 0 && frame->grant_len) {
         if (arrival) /* sent again from the start */
-            forget (self, at);
+            forget (self, arrival);
         arrival = first_frame (self, frame, sender, body, now, &err);
         if (!arrival)
             return;
@@ -413,7 +423,7 @@ void assemble_frame (assemble_t *self, const frame_t *frame, const sender_t *sen
         if (arrival->credit)
             send_credit (self, arrival);
         if (!arrival->whole)
-            forget (self, find (self, sender->fd, frame->session, &frame->key));
+            forget (self, arrival);
     }
 }
 
@@ -424,31 +434,26 @@ uint64_t assemble_hash (assemble_t *self, uint64_t now)
 
 void assemble_lost (assemble_t *self, int fd, uint64_t now)
 {
-    for (size_t i = 0; i < BUCKETS; i++)
-        for (arrival_t *a = self->buckets[i]; a; a = a->next)
-            if (a->fd == fd && !a->lost) {
-                a->lost = true;
-                if (a->deadline > now + GRACE_NS)
-                    a->deadline = now + GRACE_NS;
-            }
+    LIST_EACH (arrival_t, a, &self->arrivals, link)
+        if (a->id.fd == fd && !a->lost) {
+            a->lost = true;
+            if (a->deadline > now + GRACE_NS)
+                a->deadline = now + GRACE_NS;
+        }
 }
 
 void assemble_expire (assemble_t *self, uint64_t now)
 {
-    for (size_t i = 0; i < BUCKETS; i++)
-        for (arrival_t **at = &self->buckets[i]; *at;) {
-            if ((*at)->deadline > now || (*at)->whole) {
-                at = &(*at)->next;
-                continue;
-            }
-            if ((*at)->state != SKIPPING) {
-                char chunk[COPYKEY_TEXT];
-                log_info ("chunk_aborted", "req=%016" PRIx64 " chunk=%s at=%" PRIu64,
-                          (*at)->trace, copykey_text (&(*at)->key, chunk),
-                          (*at)->position);
-            }
-            forget (self, at);
+    LIST_EACH (arrival_t, a, &self->arrivals, link) {
+        if (a->deadline > now || a->whole)
+            continue;
+        if (a->state != SKIPPING) {
+            char chunk[COPYKEY_TEXT];
+            log_info ("chunk_aborted", "req=%016" PRIx64 " chunk=%s at=%" PRIu64,
+                      a->trace, copykey_text (&a->id.key, chunk), a->position);
         }
+        forget (self, a);
+    }
 }
 
 size_t assemble_pending (const assemble_t *self)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/hash/digest.h"
+#include "common/map.h"
 #include "worker/store/disk/cache.h"
 
 #define MARKS 16384 /* blocks that were read once; one forgets another */
@@ -12,35 +13,37 @@
 #define MARK_TIME ((1ULL << 24) - 1)
 #define MARK_UNIT 4096
 
-typedef struct block {
+typedef struct block_id {
     uint64_t seq;
     uint32_t disk;
     uint32_t number;
+} block_id_t;
+
+typedef struct block {
+    block_id_t id;
     uint32_t len;
-    struct block *chain;         /* of its bucket */
     struct block *newer, *older; /* by use */
     uint8_t data[];
 } block_t;
+
+/* A block counts against the limit with its data, its header and its map pointer. */
+#define BLOCK_OVERHEAD (sizeof (block_t) + sizeof (block_t *))
 
 struct cache {
     _Atomic uint64_t limit;
     pthread_mutex_t lock;
     uint64_t bytes;
-    block_t **buckets;
-    size_t n_buckets; /* power of two */
+    map_t *blocks; /* by block_id_t */
     block_t *newest, *oldest;
     uint64_t *marks;
     uint64_t read; /* bytes that were not here */
     uint64_t hits, misses;
 };
 
-/* Empty buckets for as many blocks as there is room for. */
-static void size_buckets (cache_t *self)
+static bool has_id (const void *block, const void *id)
 {
-    for (self->n_buckets = 64; self->n_buckets * DIGEST_BLOCK < self->limit;)
-        self->n_buckets *= 2;
-    self->buckets = calloc (self->n_buckets, sizeof *self->buckets);
-    assert (self->buckets);
+    const block_id_t *a = &((const block_t *)block)->id, *b = id;
+    return a->seq == b->seq && a->number == b->number && a->disk == b->disk;
 }
 
 cache_t *cache_new (uint64_t limit)
@@ -49,7 +52,7 @@ cache_t *cache_new (uint64_t limit)
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     self->limit = limit;
-    size_buckets (self);
+    self->blocks = map_new_keyed (has_id);
     self->marks = calloc (MARKS, sizeof *self->marks);
     assert (self->marks);
     return self;
@@ -60,32 +63,17 @@ void cache_destroy (cache_t **self_p)
     cache_t *self = *self_p;
     if (!self)
         return;
-    while (self->newest) {
-        block_t *block = self->newest;
-        self->newest = block->older;
-        free (block);
-    }
+    map_destroy (&self->blocks, free);
     pthread_mutex_destroy (&self->lock);
-    free (self->buckets);
     free (self->marks);
     free (self);
     *self_p = NULL;
 }
 
-static uint64_t mix (uint32_t disk, uint64_t seq, uint32_t number)
+static uint64_t hash_of (const block_id_t *id)
 {
-    uint64_t x = seq * 0x9e3779b97f4a7c15ULL + number + ((uint64_t)disk << 32);
-    x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
-    x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
-    return x ^ (x >> 31);
-}
-
-static block_t **find (cache_t *self, uint32_t disk, uint64_t seq, uint32_t number)
-{
-    block_t **p = &self->buckets[mix (disk, seq, number) & (self->n_buckets - 1)];
-    while (*p && ((*p)->seq != seq || (*p)->number != number || (*p)->disk != disk))
-        p = &(*p)->chain;
-    return p;
+    return map_hash (id->seq * 0x9e3779b97f4a7c15ULL + id->number +
+                     ((uint64_t)id->disk << 32));
 }
 
 static void unlink_use (cache_t *self, block_t *block)
@@ -116,8 +104,8 @@ bool cache_get (cache_t *self, uint32_t disk, uint64_t seq, uint64_t offset, voi
     bool all = true;
     pthread_mutex_lock (&self->lock);
     for (size_t from = 0; all && from < len; from += DIGEST_BLOCK) {
-        uint32_t number = first + (uint32_t)(from / DIGEST_BLOCK);
-        block_t *block = *find (self, disk, seq, number);
+        const block_id_t id = {seq, disk, first + (uint32_t)(from / DIGEST_BLOCK)};
+        block_t *block = map_find (self->blocks, hash_of (&id), &id);
         all = block && block->len == block_len (len, from);
         if (!all)
             break;
@@ -146,10 +134,9 @@ static void make_room (cache_t *self)
 {
     while (self->bytes > self->limit) {
         block_t *block = self->oldest;
-        block_t **p = find (self, block->disk, block->seq, block->number);
-        *p = block->chain;
+        map_take (self->blocks, hash_of (&block->id), &block->id);
         unlink_use (self, block);
-        self->bytes -= sizeof *block + block->len;
+        self->bytes -= BLOCK_OVERHEAD + block->len;
         free (block);
     }
 }
@@ -157,18 +144,18 @@ static void make_room (cache_t *self)
 static void put_block (cache_t *self, uint32_t disk, uint64_t seq, uint32_t number,
                        const uint8_t *data, size_t len)
 {
-    block_t **p = find (self, disk, seq, number);
+    const block_id_t id = {seq, disk, number};
+    uint64_t hash = hash_of (&id);
     self->read += len;
-    if (*p || !marked (self, mix (disk, seq, number)))
+    if (map_find (self->blocks, hash, &id) || !marked (self, hash))
         return;
     block_t *block = malloc (sizeof *block + len);
     assert (block);
-    *block =
-        (block_t){.seq = seq, .disk = disk, .number = number, .len = (uint32_t)len};
+    *block = (block_t){.id = id, .len = (uint32_t)len};
     memcpy (block->data, data, len);
-    *p = block;
+    map_add (self->blocks, hash, block);
     make_newest (self, block);
-    self->bytes += sizeof *block + len;
+    self->bytes += BLOCK_OVERHEAD + len;
     make_room (self);
 }
 
@@ -177,24 +164,13 @@ void cache_resize (cache_t *self, uint64_t limit)
     pthread_mutex_lock (&self->lock);
     self->limit = limit;
     make_room (self);
-    block_t **old = self->buckets;
-    size_t n_old = self->n_buckets;
-    size_buckets (self);
-    for (size_t i = 0; i < n_old; i++)
-        for (block_t *block = old[i], *next; block; block = next) {
-            next = block->chain;
-            block_t **p = find (self, block->disk, block->seq, block->number);
-            block->chain = NULL;
-            *p = block;
-        }
-    free (old);
     pthread_mutex_unlock (&self->lock);
 }
 
 void cache_put (cache_t *self, uint32_t disk, uint64_t seq, uint64_t offset,
                 const void *data, size_t len)
 {
-    if (self->limit < DIGEST_BLOCK + sizeof (block_t))
+    if (self->limit < DIGEST_BLOCK + BLOCK_OVERHEAD)
         return;
     uint32_t first = (uint32_t)(offset / DIGEST_BLOCK);
     pthread_mutex_lock (&self->lock);

@@ -6,6 +6,7 @@
 #include "common/bytes.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
+#include "common/map.h"
 #include "worker/store/index/entry.h"
 #include "worker/store/records/record.h"
 
@@ -74,24 +75,25 @@ int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
     return 0;
 }
 
-typedef struct slot {
-    bool used;
+typedef struct item {
     copykey_t key;
     entry_t entry;
-} slot_t;
+} item_t;
 
 struct table {
-    size_t size; /* used slots */
-    size_t cap;  /* a power of two */
-    slot_t *slots;
+    map_t *items; /* owns each item_t */
 };
 
-#define TABLE_MIN 64
+static bool has_key (const void *item, const void *key)
+{
+    return copykey_cmp (&((const item_t *)item)->key, key) == 0;
+}
 
 entry_table_t *entry_table_new (void)
 {
     entry_table_t *self = calloc (1, sizeof *self);
     assert (self);
+    self->items = map_new_keyed (has_key);
     return self;
 }
 
@@ -99,92 +101,53 @@ void entry_table_destroy (entry_table_t **self_p)
 {
     if (!*self_p)
         return;
-    free ((*self_p)->slots);
+    map_destroy (&(*self_p)->items, free);
     free (*self_p);
     *self_p = NULL;
 }
 
 size_t entry_table_size (const entry_table_t *self)
 {
-    return self->size;
+    return map_count (self->items);
 }
 
 void entry_table_clear (entry_table_t *self)
 {
-    free (self->slots);
-    *self = (entry_table_t){0};
-}
-
-static slot_t *probe (const entry_table_t *self, const copykey_t *key)
-{
-    size_t mask = self->cap - 1;
-    size_t i = (size_t)copykey_hash (key) & mask;
-    while (self->slots[i].used && copykey_cmp (&self->slots[i].key, key) != 0)
-        i = (i + 1) & mask;
-    return &self->slots[i];
+    map_destroy (&self->items, free);
+    self->items = map_new_keyed (has_key);
 }
 
 entry_t *entry_table_get (const entry_table_t *self, const copykey_t *key)
 {
-    if (self->size == 0)
-        return NULL;
-    slot_t *slot = probe (self, key);
-    return slot->used ? &slot->entry : NULL;
-}
-
-static void grow (entry_table_t *self)
-{
-    slot_t *old = self->slots;
-    size_t old_cap = self->cap;
-    self->cap = old_cap ? 2 * old_cap : TABLE_MIN;
-    self->slots = calloc (self->cap, sizeof *self->slots);
-    assert (self->slots);
-    for (size_t i = 0; i < old_cap; i++)
-        if (old[i].used)
-            *probe (self, &old[i].key) = old[i];
-    free (old);
+    item_t *item = map_find (self->items, copykey_hash (key), key);
+    return item ? &item->entry : NULL;
 }
 
 void entry_table_put (entry_table_t *self, const copykey_t *key, const entry_t *entry)
 {
-    if (4 * (self->size + 1) > 3 * self->cap)
-        grow (self);
-    slot_t *slot = probe (self, key);
-    if (!slot->used) {
-        slot->used = true;
-        slot->key = *key;
-        self->size++;
+    uint64_t hash = copykey_hash (key);
+    item_t *item = map_find (self->items, hash, key);
+    if (!item) {
+        item = malloc (sizeof *item);
+        assert (item);
+        item->key = *key;
+        map_add (self->items, hash, item);
     }
-    slot->entry = *entry;
+    item->entry = *entry;
 }
 
 void entry_table_del (entry_table_t *self, const copykey_t *key)
 {
-    if (!entry_table_get (self, key))
-        return;
-    size_t mask = self->cap - 1;
-    size_t hole = (size_t)(probe (self, key) - self->slots);
-    /* Entries behind the hole that may not stay behind it move into it. */
-    for (size_t i = (hole + 1) & mask; self->slots[i].used; i = (i + 1) & mask) {
-        size_t home = (size_t)copykey_hash (&self->slots[i].key) & mask;
-        if (((i - home) & mask) >= ((i - hole) & mask)) {
-            self->slots[hole] = self->slots[i];
-            hole = i;
-        }
-    }
-    self->slots[hole].used = false;
-    self->size--;
+    free (map_take (self->items, copykey_hash (key), key));
 }
 
 bool entry_table_next (const entry_table_t *self, size_t *pos, copykey_t *key,
                        entry_t **entry)
 {
-    for (; *pos < self->cap; ++*pos)
-        if (self->slots[*pos].used) {
-            *key = self->slots[*pos].key;
-            *entry = &self->slots[*pos].entry;
-            ++*pos;
-            return true;
-        }
-    return false;
+    item_t *item = map_next (self->items, pos);
+    if (!item)
+        return false;
+    *key = item->key;
+    *entry = &item->entry;
+    return true;
 }

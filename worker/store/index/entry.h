@@ -55,7 +55,7 @@ entry_table_t *entry_table_new (void);
 void entry_table_destroy (entry_table_t **self_p);
 size_t entry_table_size (const entry_table_t *self);
 void entry_table_clear (entry_table_t *self);
-/* Returns borrowed, valid until the next put; NULL when absent. */
+/* Returns borrowed, valid until the key is deleted; NULL when absent. */
 entry_t *entry_table_get (const entry_table_t *self, const copykey_t *key);
 /* Adds or replaces. */
 void entry_table_put (entry_table_t *self, const copykey_t *key, const entry_t *entry);
