@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "client/lib/dfs.h"
 
+#include "client/lib/file/file.h"
+#include "client/lib/file/lock.h"
+#include "client/lib/get/get.h"
+#include "client/lib/put/put.h"
+#include "client/lib/route/routes.h"
 #include "config.h"
 
 #include <assert.h>
@@ -8,10 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/session/client.h"
-#include "client/lib/session/async.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/namespace/list.h"
+#include "client/lib/session/async.h"
+#include "client/lib/session/client.h"
 #include "client/lib/session/presence.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -136,15 +140,25 @@ static int connect_first (dfs_t *self, const dfs_options_t *options, dfs_error_t
     return rc;
 }
 
-static int start (dfs_t *self, dfs_error_t *err)
+static void interrupt_remote (dfs_t *dfs, pthread_t thread)
 {
-    self->ctx = zmq_ctx_new ();
-    if (!self->ctx || zmq_ctx_set (self->ctx, ZMQ_MAX_SOCKETS, 4096) != 0)
-        return fail (err, DFS_ESYS, "cannot create a ZeroMQ context: %s",
-                     zmq_strerror (errno));
-    self->arena = arena_new (MESSAGE_ARENA);
-    return loop_start (self, err);
+    routes_interrupt (dfs->routes, thread);
 }
+
+static uint64_t submit_due_jobs (dfs_t *dfs, uint64_t now)
+{
+    uint64_t gets = get_submit_due (dfs, now), puts = put_submit_due (dfs, now);
+
+    return gets < puts ? gets : puts;
+}
+
+static const client_hooks_t hooks = {.interrupt = interrupt_remote,
+                                     .keep_alive = locks_watch,
+                                     .session_lost = locks_lose,
+                                     .turn_ended = get_flush,
+                                     .submit_due_jobs = submit_due_jobs,
+                                     .wants_frames = get_receives,
+                                     .receive_frames = get_receive};
 
 dfs_t *dfs_open (const dfs_options_t *options, dfs_error_t *err)
 {
@@ -172,19 +186,16 @@ dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *e
     self->trace_arg = options->trace_arg;
     self->stale = options->stale;
     self->timeout_ms = options->timeout_ms;
-    self->leads = leads_new ();
-    self->routes = routes_new ();
     self->timeout_ns = options->timeout_ms ? options->timeout_ms * MS : TIMEOUT_DEFAULT;
-    self->mail = mailbox_new ();
-    self->spares = spares_new ();
+    self->hooks = &hooks;
     pthread_mutex_init (&self->lock, NULL);
-    TAILQ_INIT (&self->calls);
-    TAILQ_INIT (&self->ops);
-    TAILQ_INIT (&self->files);
-    TAILQ_INIT (&self->locks);
-    TAILQ_INIT (&self->lates);
-    self->last_line = &self->lines;
-    if (load (self, options, err) < 0 || start (self, err) < 0 ||
+    self->calls = call_table_new ();
+    self->routes = routes_new (dfs_open, dfs_close);
+    self->puts = put_engine_new ();
+    self->gets = get_engine_new ();
+    self->files = file_table_new ();
+    self->locks = lock_table_new ();
+    if (load (self, options, err) < 0 || loop_start (self, err) < 0 ||
         connect_first (self, options, err) < 0) {
         dfs_close (&self);
         return NULL;
@@ -203,21 +214,14 @@ void dfs_close (dfs_t **dfs_p)
         return; /* a fork's copy: threads and sockets are the parent's */
     async_destroy (&self->async);
     routes_destroy (&self->routes);
-    leads_destroy (&self->leads);
     locks_free (self);
     loop_stop (self);
-    if (self->ctx)
-        zmq_ctx_term (self->ctx);
-    slice_pool_destroy (&self->slices); /* the context held some until now */
-    spares_destroy (&self->spares);
-    arena_destroy (&self->arena);
-    mailbox_destroy (&self->mail, NULL);
+    lock_table_destroy (&self->locks);
+    file_table_destroy (&self->files);
+    get_engine_destroy (&self->gets);
+    put_engine_destroy (&self->puts);
+    call_table_destroy (&self->calls);
     cluster_destroy (&self->cluster);
-    while (self->lines) {
-        log_line_t *line = self->lines;
-        self->lines = line->next;
-        free (line);
-    }
     pthread_mutex_destroy (&self->lock);
     memset (&self->id, 0, sizeof self->id);
     free (self->user);

@@ -1,69 +1,110 @@
 libdfs_sources = \
 	client/lib/abi.c \
-	client/lib/admin/admin.c client/lib/admin/reclaim.c \
-	client/lib/file/read_ahead.c client/lib/file/read_ahead.h \
-	client/lib/session/at.c client/lib/session/at.h \
-	client/lib/util/attr.c client/lib/util/attr.h \
-	client/lib/session/change.c client/lib/session/change.h \
-	client/lib/session/async.c client/lib/session/async.h \
-	client/lib/session/call.c client/lib/remote/remote_copy.c client/lib/remote/remote_copy_xattrs.c client/lib/remote/remote_copy.h client/lib/session/client.h \
-	client/lib/remote/xattr_set.c client/lib/remote/xattr_set.h \
-	client/lib/session/conn.c client/lib/session/conn.h \
-	client/lib/session/hello.c client/lib/session/hello.h \
-	client/lib/upload/compose.c client/lib/dfs.c \
-	client/lib/util/extents.c client/lib/util/extents.h \
-	client/lib/util/stream_pipe.c client/lib/util/stream_pipe.h \
+	client/lib/dfs.c \
+	client/lib/internal.h \
+	client/lib/access/invitation.h \
+	client/lib/access/join.c \
+	client/lib/access/login.c \
+	client/lib/access/permissions.c \
+	client/lib/access/program_keys.c \
+	client/lib/access/users.c client/lib/access/users.h \
+	client/lib/admin/admin.c \
+	client/lib/admin/backup.c \
+	client/lib/admin/health.c \
+	client/lib/admin/locate.c \
+	client/lib/admin/policy_variant.c \
+	client/lib/admin/reclaim.c \
+	client/lib/admin/statfs.c \
+	client/lib/admin/upgrade.c \
 	client/lib/file/file.c client/lib/file/file.h \
-	client/lib/file/file_append_check.c client/lib/file/file_commit.c \
-	client/lib/file/file_copy.c client/lib/file/file_merge.c client/lib/file/file_open.c \
-	client/lib/file/file_holes.c client/lib/file/file_pass.c client/lib/file/file_read.c client/lib/dfs_fs.h \
-	client/lib/file/file_store.c client/lib/file/file_write.c \
+	client/lib/file/file_append_check.c \
+	client/lib/file/file_commit.c \
+	client/lib/file/file_copy.c \
+	client/lib/file/file_holes.c \
+	client/lib/file/file_merge.c \
+	client/lib/file/file_open.c \
+	client/lib/file/file_pass.c \
+	client/lib/file/file_read.c \
+	client/lib/file/file_store.c \
+	client/lib/file/file_unlink.c \
+	client/lib/file/file_write.c \
+	client/lib/file/lock.c client/lib/file/lock.h \
+	client/lib/file/overlay.c client/lib/file/overlay.h \
+	client/lib/file/pending_change.c client/lib/file/pending_change.h \
+	client/lib/file/read_ahead.c client/lib/file/read_ahead.h \
 	client/lib/get/get.c client/lib/get/get.h \
+	client/lib/get/get_check.c \
 	client/lib/get/get_cut.c \
 	client/lib/get/get_fetch.c \
+	client/lib/get/get_frames.c \
 	client/lib/get/get_late.c \
-	client/lib/get/get_check.c client/lib/get/get_frames.c client/lib/get/get_receive.c \
 	client/lib/get/get_open.c \
-	client/lib/admin/health.c client/lib/session/history_hold.c client/lib/session/history_hold.h \
-	client/lib/file/pending_change.c client/lib/file/pending_change.h \
-	client/lib/session/leader.c client/lib/session/leader.h client/lib/route/remote_links.c client/lib/route/remote_links.h \
-	client/lib/file/lock.c client/lib/file/lock.h \
-	client/lib/namespace/dir.c client/lib/namespace/list.c client/lib/namespace/list.h \
-	client/lib/session/coalesce.c client/lib/session/coalesce.h client/lib/session/lookup_batch.c client/lib/session/lookup_batch.h \
-	client/lib/session/loop.c \
-	client/lib/admin/locate.c \
-	client/lib/namespace/names.c client/lib/namespace/object.c client/lib/session/op.h \
-	client/lib/file/overlay.c client/lib/file/overlay.h \
-	client/lib/util/buffer_cache.c client/lib/util/buffer_cache.h \
-	client/lib/remote/remote_paths.c client/lib/remote/remote_paths.h \
-	client/lib/remote/remote_users.c client/lib/remote/remote_users.h client/lib/access/invitation.h \
-	client/lib/history/history.c client/lib/admin/backup.c client/lib/access/join.c \
-	client/lib/history/point_in_time.c client/lib/history/point_in_time.h client/lib/dfs_past.h client/lib/admin/policy_variant.c client/lib/history/restore.c \
-	client/lib/history/snapshot.c client/lib/namespace/stat.c \
-	client/lib/access/login.c client/lib/access/users.c client/lib/access/program_keys.c client/lib/access/permissions.c \
-	client/lib/dfs_people.h \
-	client/lib/remote/changed_dirs.c client/lib/remote/changed_dirs.h \
-	client/lib/util/pool.c client/lib/util/pool.h client/lib/util/job_batch.c client/lib/util/job_batch.h \
-	client/lib/session/presence.c client/lib/session/presence.h \
-	client/lib/put/put.c client/lib/put/put.h \
-	client/lib/put/put_chunk.c \
-	client/lib/put/put_read.c \
-	client/lib/put/put_commit.c \
-	client/lib/put/put_again.c client/lib/put/put_policy.c client/lib/put/put_quota.c \
-	client/lib/namespace/quota.c client/lib/namespace/quota.h \
-	client/lib/put/put_inline.c client/lib/put/put_open.c \
-	client/lib/put/put_place.c \
-	client/lib/put/put_send.c \
-	client/lib/session/request.c client/lib/session/request.h client/lib/route/routes.c client/lib/route/routes.h \
-	client/lib/util/slice.c client/lib/util/slice.h client/lib/admin/statfs.c \
-	client/lib/put/split.c client/lib/put/split.h \
-	client/lib/util/trace.c client/lib/util/trace.h \
-	client/lib/admin/upgrade.c \
-	client/lib/session/streams.c client/lib/session/streams.h \
-	client/lib/session/uplink.c client/lib/session/uplink.h client/lib/upload/upload.c client/lib/upload/upload.h \
+	client/lib/get/get_receive.c \
 	client/lib/get/verify_write.c client/lib/get/verify_write.h \
+	client/lib/history/history.c \
+	client/lib/history/point_in_time.c \
+	client/lib/history/policy_list.h \
+	client/lib/history/restore.c \
+	client/lib/history/snapshot.c \
+	client/lib/history/time_spec.c client/lib/history/time_spec.h \
+	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
+	client/lib/namespace/dir.c \
+	client/lib/namespace/list.c \
+	client/lib/namespace/names.c \
+	client/lib/namespace/object.c \
+	client/lib/namespace/quota.c client/lib/namespace/quota.h \
+	client/lib/namespace/stat.c client/lib/namespace/stat.h \
+	client/lib/namespace/watch.c \
+	client/lib/namespace/xattr.c \
+	client/lib/put/put.c client/lib/put/put.h \
+	client/lib/put/put_again.c \
+	client/lib/put/put_chunk.c \
+	client/lib/put/put_commit.c \
+	client/lib/put/put_inline.c \
+	client/lib/put/put_open.c \
+	client/lib/put/put_place.c \
+	client/lib/put/put_policy.c \
+	client/lib/put/put_quota.c \
+	client/lib/put/put_read.c \
+	client/lib/put/put_send.c \
+	client/lib/put/split.c client/lib/put/split.h \
+	client/lib/remote/changed_dirs.c \
 	client/lib/remote/read_window.c client/lib/remote/read_window.h \
-	client/lib/namespace/watch.c client/lib/history/time_spec.c client/lib/history/time_spec.h client/lib/namespace/xattr.c
+	client/lib/remote/remote_copy.c \
+	client/lib/remote/remote_copy_xattrs.c \
+	client/lib/remote/remote_paths.c \
+	client/lib/remote/remote_users.c \
+	client/lib/remote/xattr_set.c client/lib/remote/xattr_set.h \
+	client/lib/route/remote_links.c client/lib/route/remote_links.h \
+	client/lib/route/routes.c client/lib/route/routes.h \
+	client/lib/session/async.c client/lib/session/async.h \
+	client/lib/session/at.c client/lib/session/at.h \
+	client/lib/session/call.c \
+	client/lib/session/change.c client/lib/session/change.h \
+	client/lib/session/client.h \
+	client/lib/session/coalesce.c client/lib/session/coalesce.h \
+	client/lib/session/conn.c client/lib/session/conn.h \
+	client/lib/session/hello.c client/lib/session/hello.h \
+	client/lib/session/history_hold.c client/lib/session/history_hold.h \
+	client/lib/session/leader.c client/lib/session/leader.h \
+	client/lib/session/lookup_batch.c client/lib/session/lookup_batch.h \
+	client/lib/session/loop.c client/lib/session/loop.h \
+	client/lib/session/op.c client/lib/session/op.h \
+	client/lib/session/presence.c client/lib/session/presence.h \
+	client/lib/session/read_version.c client/lib/session/read_version.h \
+	client/lib/session/request.c client/lib/session/request.h \
+	client/lib/session/streams.c client/lib/session/streams.h \
+	client/lib/session/uplink.c client/lib/session/uplink.h \
+	client/lib/upload/compose.c \
+	client/lib/upload/upload.c client/lib/upload/upload.h \
+	client/lib/util/attr.c client/lib/util/attr.h \
+	client/lib/util/buffer_cache.c client/lib/util/buffer_cache.h \
+	client/lib/util/extents.c client/lib/util/extents.h \
+	client/lib/util/job_batch.c client/lib/util/job_batch.h \
+	client/lib/util/pool.c client/lib/util/pool.h \
+	client/lib/util/slice.c client/lib/util/slice.h \
+	client/lib/util/stream_pipe.c client/lib/util/stream_pipe.h \
+	client/lib/util/trace.c client/lib/util/trace.h
 # Everything, for tests; the library itself shows only dfs_….
 noinst_LTLIBRARIES += client/libdfs-internal.la
 client_libdfs_internal_la_SOURCES = $(libdfs_sources)

@@ -4,7 +4,7 @@
 #ifndef CLIENT_LINK_APPLY_H
 #define CLIENT_LINK_APPLY_H
 
-#include "client/lib/remote/remote_copy.h"
+#include "client/lib/internal.h"
 #include "client/link/compare.h"
 
 typedef struct link_done {

@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/remote/changed_dirs.h"
+#include "client/lib/internal.h"
 #include "common/map.h"
 #include "common/units.h"
 #include "msgs/path.h"

@@ -6,7 +6,7 @@
 #define CLIENT_LINK_COMPARE_H
 
 #include "client/lib/dfs.h"
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 
 enum link_action {
     LINK_MAKE,      /* a directory, symlink or special file */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "client/lib/remote/remote_copy.h"
+#include "client/lib/internal.h"
 #include "client/link/list_stream.h"
 
 /* Of N changes, which are unsure, those that are the same are nothing to be done. */

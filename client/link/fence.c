@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "common/hash/digest.h"

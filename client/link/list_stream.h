@@ -4,7 +4,7 @@
 #ifndef CLIENT_LINK_LIST_STREAM_H
 #define CLIENT_LINK_LIST_STREAM_H
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 
 typedef struct pull list_stream_t;
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 #include "client/link/fence.h"
 #include "client/link/list_stream.h"
 #include "client/link/mirror_sync_private.h"

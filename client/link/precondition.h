@@ -5,7 +5,7 @@
 #ifndef CLIENT_LINK_PRECONDITION_H
 #define CLIENT_LINK_PRECONDITION_H
 
-#include "client/lib/remote/remote_copy.h"
+#include "client/lib/internal.h"
 #include "client/link/compare.h"
 
 /* 1: PATH may get the attributes of CHANGE, as it is as it was; a directory, whatever is in

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
-#include "client/lib/remote/remote_users.h"
+#include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "common/error.h"
 #include "msgs/config/cluster.h"

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The fake libdfs is one cluster: nothing comes from another. */
-#include "client/lib/access/invitation.h"
-#include "client/lib/remote/remote_paths.h"
-#include "client/lib/remote/remote_users.h"
-#include "client/lib/route/routes.h"
+#include "client/lib/internal.h"
 #include "client/link/apply.h"
 #include "client/link/check.h"
 #include "client/link/content_compare.h"

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 #include "t/unit/cli_fake_private.h"
 
 static void fill (dfs_stat_t *st, const struct stat *s, const char *path)

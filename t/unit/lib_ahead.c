@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/file/file.h"
+#include "client/lib/get/get.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
 #include "t/unit/lib_world.h"
@@ -110,7 +112,7 @@ static void test_ahead (void **state)
         size_t n = len - at < step ? len - at : step;
         assert_int_equal (dfs_file_read (file, got, step, at, &err), n);
         assert_memory_equal (got, data + at, n);
-        assert_true (world->dfs->ahead <= 64 * MIB);
+        assert_true (world->dfs->files->ahead <= 64 * MIB);
     }
     assert_true (world->fake->counts.fetches - fetches < reads / 2);
     /* here and there nothing is fetched that nobody reads */
@@ -142,7 +144,7 @@ static void test_damaged (void **state)
         size_t n = len - at < step ? len - at : step;
         assert_int_equal (dfs_file_read (file, got, step, at, &err), n);
         assert_memory_equal (got, data + at, n);
-        assert_true (world->dfs->ahead <= 64 * MIB);
+        assert_true (world->dfs->files->ahead <= 64 * MIB);
     }
     assert_true (world->warnings > 0);
     dfs_file_close (&file);
@@ -257,8 +259,8 @@ static int take_and_look (const void *data, size_t len, void *arg)
     look_t *self = arg;
 
     (void)data, (void)len;
-    if (self->dfs->pieces_flight > self->most)
-        self->most = self->dfs->pieces_flight;
+    if (self->dfs->gets->pieces_flight > self->most)
+        self->most = self->dfs->gets->pieces_flight;
     return 0;
 }
 

@@ -346,7 +346,7 @@ static void test_budget (void **state)
     for (size_t i = 0; i < n; i++) {
         uint8_t *data = bytes_of (len, i);
         good (dfs_file_write (files[i % 2], data, len, i / 2 * len, &err), &err);
-        assert_true (world->dfs->written <= 64 * MIB);
+        assert_true (world->dfs->files->written <= 64 * MIB);
         free (data);
     }
     for (size_t i = 0; i < 2; i++) {
@@ -361,7 +361,7 @@ static void test_budget (void **state)
         }
         free (all);
     }
-    assert_int_equal (world->dfs->written, 0);
+    assert_int_equal (world->dfs->files->written, 0);
 }
 
 #define APPENDERS 6

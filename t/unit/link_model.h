@@ -3,7 +3,7 @@
 #ifndef T_LINK_MODEL_H
 #define T_LINK_MODEL_H
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 #include "client/link/compare.h"
 
 #define MODEL_NODES 128

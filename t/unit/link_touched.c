@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/remote/changed_dirs.h"
+#include "client/lib/internal.h"
 #include "client/link/change_tracker.h"
 #include "t/unit/link_model.h"
 

@@ -10,8 +10,7 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
-#include "client/lib/access/invitation.h"
-#include "client/lib/remote/remote_users.h"
+#include "client/lib/internal.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_users.h"
 #include "client/tool/tool.h"

@@ -10,7 +10,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/util/omitted.h"
 #include "client/lib/dfs_past.h"
-#include "client/lib/route/routes.h"
+#include "client/lib/internal.h"
 #include "client/link/apply.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"

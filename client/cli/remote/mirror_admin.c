@@ -13,7 +13,7 @@
 #include "client/cli/remote/spread.h"
 #include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 #include "client/link/compare.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_clusters.h"

@@ -12,7 +12,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_fallback.h"
 #include "client/cli/remote/spread.h"
-#include "client/lib/route/routes.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

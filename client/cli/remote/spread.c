@@ -9,7 +9,7 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_routing.h"
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"

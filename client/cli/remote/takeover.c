@@ -12,7 +12,7 @@
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/remote/mirror_settings.h"
 #include "client/lib/dfs_past.h"
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 #include "client/link/apply.h"
 #include "client/link/content_compare.h"
 #include "client/link/merge.h"

@@ -5,7 +5,7 @@
 #ifndef CLIENT_CLI_UTIL_OMITTED_H
 #define CLIENT_CLI_UTIL_OMITTED_H
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 
 /* Reports that the content of the directory REL below TOP is omitted, and notes that in
  * *STATUS. */

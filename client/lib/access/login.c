@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
 #include "msgs/auth/token.h"
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
 
 static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"

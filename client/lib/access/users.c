@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "client/lib/access/invitation.h"
+#include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
-#include "client/lib/history/point_in_time.h"
-#include "client/lib/remote/remote_users.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
 #include "msgs/auth/invitation.h"

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
 
 /* Asks for the next part: 1 there is more, 0 that was all. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/route/routes.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
 #include "msgs/check.h"

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/lib/history/point_in_time.h"
+#include "client/lib/history/policy_list.h"
+#include "client/lib/session/client.h"
 #include "common/error.h"
 #include "msgs/transport/envelope.h"
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
 #include "client/lib/util/attr.h"

@@ -10,6 +10,7 @@
 #include "client/lib/file/overlay.h"
 #include "client/lib/file/read_ahead.h"
 #include "client/lib/session/client.h"
+#include "client/lib/util/buffer_cache.h"
 #include "client/lib/util/extents.h"
 #include "common/units.h"
 #include "msgs/check.h"
@@ -19,6 +20,17 @@ typedef struct writing writing_t;
 #define FILE_EARLY                                                                     \
     (16 * MIB) /* of one file in memory: a thread of the library commits them */
 
+/* The open files of a handle, and the memory budgets that they share. */
+struct file_table {
+    pthread_mutex_t lock; /* guards OPEN, and link, refs and held of each file */
+    /* The files that were opened by inode. The least recently committed come first. */
+    TAILQ_HEAD (, dfs_file) open;
+    atomic_ullong written; /* bytes in memory that are not committed */
+    atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
+    spares_t *spares;
+    TAILQ_HEAD (, late) lates; /* unanswered commits; belongs to the I/O thread */
+};
+
 struct dfs_file {
     /* fixed */
     dfs_t *dfs;
@@ -27,8 +39,8 @@ struct dfs_file {
     bool writes;
     uint64_t chunk_size; /* runs of writes are cut at multiples of it */
     atomic_bool lost;    /* so are its locks: it must be opened anew */
-    /* under the lock of the handle */
-    TAILQ_ENTRY (dfs_file) link; /* in dfs->files, when it has an inode */
+    /* under the lock of the file table */
+    TAILQ_ENTRY (dfs_file) link; /* in the file table, when it has an inode */
     unsigned refs;
     bool held; /* the session keeps it, as it has no name any more */
 
@@ -48,7 +60,7 @@ struct dfs_file {
     pthread_cond_t calm;   /* no more */
     bool queued;           /* a thread of the library will commit it */
     bool store_queued;     /* … will bring its chunks to workers */
-    atomic_ullong counted; /* memory of both, as it is in dfs->written */
+    atomic_ullong counted; /* memory of both, as it is in the file table */
     dfs_attr_t set;        /* attributes that go with the next commit … */
     int set_fields;        /* … those */
     int sent_fields;       /* … and those that are being committed */
@@ -99,6 +111,8 @@ int file_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
                   extents_t *extents, dfs_error_t *err);
 
 /* file_open.c */
+struct file_table *file_table_new (void);
+void file_table_destroy (struct file_table **self_p);
 void file_ref (dfs_file_t *self);
 void file_unref (dfs_file_t **self_p);
 /* AT is about to lose its name. What the session is to keep if it was the last one:

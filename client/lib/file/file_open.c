@@ -2,21 +2,45 @@
 /* Files that are opened by inode, from the first look to the last close. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/at.h"
 #include "common/clock.h"
+#include "common/memory.h"
 
 /* --- those that are open --- */
 
+struct file_table *file_table_new (void)
+{
+    struct file_table *self = memory_zalloc (sizeof *self);
+
+    pthread_mutex_init (&self->lock, NULL);
+    TAILQ_INIT (&self->open);
+    TAILQ_INIT (&self->lates);
+    self->spares = spares_new ();
+    return self;
+}
+
+void file_table_destroy (struct file_table **self_p)
+{
+    struct file_table *self = *self_p;
+
+    spares_destroy (&self->spares);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
 static void enter (dfs_file_t *self)
 {
-    pthread_mutex_lock (&self->dfs->lock);
-    TAILQ_INSERT_TAIL (&self->dfs->files, self, link);
-    pthread_mutex_unlock (&self->dfs->lock);
+    pthread_mutex_lock (&self->dfs->files->lock);
+    TAILQ_INSERT_TAIL (&self->dfs->files->open, self, link);
+    pthread_mutex_unlock (&self->dfs->files->lock);
 }
 
 /* With the lock: is INODE open? */
@@ -24,7 +48,7 @@ static bool is_open (const dfs_t *dfs, uint64_t inode)
 {
     const dfs_file_t *file;
 
-    TAILQ_FOREACH (file, &dfs->files, link)
+    TAILQ_FOREACH (file, &dfs->files->open, link)
     if (file->inode == inode)
         return true;
     return false;
@@ -38,20 +62,20 @@ size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
 
     if (client_check (dfs, NULL) < 0)
         return 0;
-    pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (file, &dfs->files, link)
+    pthread_mutex_lock (&dfs->files->lock);
+    TAILQ_FOREACH (file, &dfs->files->open, link)
     if (n++ < CHECK_KEEP_MAX)
         inodes[n - 1] = file->inode;
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->files->lock);
     if (n <= CHECK_KEEP_MAX)
         return n;
     /* Too many to name them all. */
     if (dfs_at_stat (dfs, at, false, &attr, NULL) < 0)
         return 0;
     inodes[0] = attr.inode;
-    pthread_mutex_lock (&dfs->lock);
+    pthread_mutex_lock (&dfs->files->lock);
     n = is_open (dfs, attr.inode);
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->files->lock);
     return n;
 }
 
@@ -75,11 +99,11 @@ void file_kept (dfs_t *dfs, uint64_t inode)
     dfs_file_t *file;
     bool open = false;
 
-    pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (file, &dfs->files, link)
+    pthread_mutex_lock (&dfs->files->lock);
+    TAILQ_FOREACH (file, &dfs->files->open, link)
     if (file->inode == inode || inode == 0)
         open = file->held = true;
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->files->lock);
     if (open)
         client_hold (dfs);
     else if (inode != 0) /* it was closed meanwhile */
@@ -88,9 +112,9 @@ void file_kept (dfs_t *dfs, uint64_t inode)
 
 void file_ref (dfs_file_t *self)
 {
-    pthread_mutex_lock (&self->dfs->lock);
+    pthread_mutex_lock (&self->dfs->files->lock);
     self->refs++;
-    pthread_mutex_unlock (&self->dfs->lock);
+    pthread_mutex_unlock (&self->dfs->files->lock);
 }
 
 void file_unref (dfs_file_t **self_p)
@@ -99,17 +123,17 @@ void file_unref (dfs_file_t **self_p)
     dfs_t *dfs = self->dfs;
 
     *self_p = NULL;
-    pthread_mutex_lock (&dfs->lock);
+    pthread_mutex_lock (&dfs->files->lock);
     bool last = --self->refs == 0, alone = true;
     if (last)
-        TAILQ_REMOVE (&dfs->files, self, link);
+        TAILQ_REMOVE (&dfs->files->open, self, link);
     if (last)
-        TAILQ_FOREACH (other, &dfs->files, link)
+        TAILQ_FOREACH (other, &dfs->files->open, link)
     if (other->inode == self->inode) {
         other->held |= self->held; /* it may have been opened since */
         alone = false;
     }
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->files->lock);
     if (!last)
         return;
     if (self->held && alone)

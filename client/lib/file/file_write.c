@@ -19,8 +19,8 @@ void file_count (dfs_file_t *self)
     if (now == self->counted)
         return;
     uint64_t more = now - self->counted;
-    if (atomic_fetch_add (&self->dfs->written, more) + more == 0)
-        spares_trim (self->dfs->spares);
+    if (atomic_fetch_add (&self->dfs->files->written, more) + more == 0)
+        spares_trim (self->dfs->files->spares);
     self->counted = now;
 }
 
@@ -29,16 +29,16 @@ static dfs_file_t *oldest (dfs_t *dfs)
 {
     dfs_file_t *file;
 
-    pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (file, &dfs->files, link)
+    pthread_mutex_lock (&dfs->files->lock);
+    TAILQ_FOREACH (file, &dfs->files->open, link)
     if (file->counted > 0)
         break;
     if (file) {
         file->refs++;
-        TAILQ_REMOVE (&dfs->files, file, link);
-        TAILQ_INSERT_TAIL (&dfs->files, file, link);
+        TAILQ_REMOVE (&dfs->files->open, file, link);
+        TAILQ_INSERT_TAIL (&dfs->files->open, file, link);
     }
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->files->lock);
     return file;
 }
 
@@ -50,7 +50,7 @@ static int make_room (dfs_file_t *self, size_t len, dfs_error_t *err)
     const dfs_file_t *stuck = NULL;
     int rc = 0;
 
-    while (rc == 0 && dfs->written + len > BUDGET) {
+    while (rc == 0 && dfs->files->written + len > BUDGET) {
         dfs_file_t *file = oldest (dfs);
         if (!file)
             break;
@@ -159,7 +159,7 @@ static int write_pieces (dfs_file_t *self, const uint8_t *data, size_t len,
             rc = lock_for (self, append, err);
         if (rc < 0)
             break;
-        self->dirty.spares = self->dfs->spares;
+        self->dirty.spares = self->dfs->files->spares;
         overlay_write (&self->dirty, data, n, append ? self->dirty.end : offset,
                        self->chunk_size);
         if ((append ? self->dirty.end : offset + n) % self->chunk_size == 0)

@@ -11,6 +11,7 @@
 #include "client/lib/session/async.h"
 #include "client/lib/session/at.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
@@ -29,7 +30,37 @@ typedef struct lock_range {
     bool flock;
 } range_t;
 
-/* --- what is locked, under the lock of the handle --- */
+struct lock_table {
+    pthread_mutex_t mutex; /* guards RANGES */
+    TAILQ_HEAD (, lock_range) ranges;
+    atomic_uint doubtful; /* unanswered lock requests that are being undone */
+    uint64_t checked_at, pinged_at; /* by locks_watch, in the I/O thread */
+};
+
+struct lock_table *lock_table_new (void)
+{
+    struct lock_table *self = memory_zalloc (sizeof *self);
+
+    pthread_mutex_init (&self->mutex, NULL);
+    TAILQ_INIT (&self->ranges);
+    return self;
+}
+
+void lock_table_destroy (struct lock_table **self_p)
+{
+    struct lock_table *self = *self_p;
+    range_t *range;
+
+    while ((range = TAILQ_FIRST (&self->ranges))) {
+        TAILQ_REMOVE (&self->ranges, range, link);
+        free (range);
+    }
+    pthread_mutex_destroy (&self->mutex);
+    free (self);
+    *self_p = NULL;
+}
+
+/* --- the locked ranges --- */
 
 static void add_range (dfs_t *dfs, range_t what)
 {
@@ -37,7 +68,7 @@ static void add_range (dfs_t *dfs, range_t what)
 
     assert (range);
     *range = what;
-    TAILQ_INSERT_TAIL (&dfs->locks, range, link);
+    TAILQ_INSERT_TAIL (&dfs->locks->ranges, range, link);
 }
 
 /* LOCK was set on INODE: it takes the place of what its owner had there. */
@@ -50,14 +81,14 @@ static void note (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
                    .to = lock->length ? lock->offset + lock->length : UINT64_MAX,
                    .flock = lock->flock};
 
-    pthread_mutex_lock (&dfs->lock);
-    for (range = TAILQ_FIRST (&dfs->locks); range; range = next) {
+    pthread_mutex_lock (&dfs->locks->mutex);
+    for (range = TAILQ_FIRST (&dfs->locks->ranges); range; range = next) {
         range_t old = *range;
         next = TAILQ_NEXT (range, link);
         if (old.inode != inode || old.owner != now.owner || old.flock != now.flock ||
             old.from >= now.to || old.to <= now.from)
             continue;
-        TAILQ_REMOVE (&dfs->locks, range, link);
+        TAILQ_REMOVE (&dfs->locks->ranges, range, link);
         free (range);
         uint64_t end = old.to;
         old.to = now.from;
@@ -70,7 +101,7 @@ static void note (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     }
     if (lock->type != DFS_LOCK_NONE)
         add_range (dfs, now);
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->locks->mutex);
 }
 
 /* Up to RELEASE_MAX inodes that have locks, which are forgotten. */
@@ -79,8 +110,8 @@ static size_t take_inodes (dfs_t *dfs, uint64_t *inodes)
     range_t *range, *next;
     size_t n = 0;
 
-    pthread_mutex_lock (&dfs->lock);
-    for (range = TAILQ_FIRST (&dfs->locks); range; range = next) {
+    pthread_mutex_lock (&dfs->locks->mutex);
+    for (range = TAILQ_FIRST (&dfs->locks->ranges); range; range = next) {
         next = TAILQ_NEXT (range, link);
         size_t i = 0;
         while (i < n && inodes[i] != range->inode)
@@ -89,10 +120,10 @@ static size_t take_inodes (dfs_t *dfs, uint64_t *inodes)
             continue;
         inodes[i] = range->inode;
         n += i == n;
-        TAILQ_REMOVE (&dfs->locks, range, link);
+        TAILQ_REMOVE (&dfs->locks->ranges, range, link);
         free (range);
     }
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->locks->mutex);
     return n;
 }
 
@@ -106,23 +137,17 @@ void locks_lose (dfs_t *dfs)
 
     while ((n = take_inodes (dfs, inodes)) > 0) {
         lost += n;
-        pthread_mutex_lock (&dfs->lock);
-        TAILQ_FOREACH (file, &dfs->files, link)
+        pthread_mutex_lock (&dfs->files->lock);
+        TAILQ_FOREACH (file, &dfs->files->open, link)
         for (size_t i = 0; i < n; i++)
             if (file->inode == inodes[i])
                 file->lost = true;
-        pthread_mutex_unlock (&dfs->lock);
+        pthread_mutex_unlock (&dfs->files->lock);
     }
     if (lost == 0)
         return;
     late_stop (dfs);
     client_log (dfs, LOG_ERROR, "locks_lost files=%zu", lost);
-}
-
-void client_hold (dfs_t *dfs)
-{
-    if (client_check (dfs, NULL) == 0 && !atomic_exchange (&dfs->holds, true))
-        mailbox_push (dfs->mail, dfs);
 }
 
 static void say (dfs_t *dfs)
@@ -142,16 +167,16 @@ static void say (dfs_t *dfs)
 
 void locks_watch (dfs_t *dfs)
 {
-    uint64_t now = clock_boot (), before = dfs->locks_seen;
+    uint64_t now = clock_boot (), before = dfs->locks->checked_at;
 
-    dfs->locks_seen = now;
+    dfs->locks->checked_at = now;
     /* This program was stopped, or slept, or the brokers are out of reach. */
     if ((before && now - before >= SILENCE) ||
         clock_mono () - conn_heard (dfs->conn) >= SILENCE)
         locks_lose (dfs);
-    if (conn_up (dfs->conn) && now - dfs->locks_said >= SAY_EVERY) {
+    if (conn_up (dfs->conn) && now - dfs->locks->pinged_at >= SAY_EVERY) {
         say (dfs);
-        dfs->locks_said = now;
+        dfs->locks->pinged_at = now;
     }
 }
 
@@ -205,12 +230,12 @@ static bool has_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     const range_t *range;
     bool any = false;
 
-    pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (range, &dfs->locks, link)
+    pthread_mutex_lock (&dfs->locks->mutex);
+    TAILQ_FOREACH (range, &dfs->locks->ranges, link)
     any = any ||
           (range->inode == inode && range->owner == lock->owner &&
            range->flock == lock->flock && range->from < to && range->to > lock->offset);
-    pthread_mutex_unlock (&dfs->lock);
+    pthread_mutex_unlock (&dfs->locks->mutex);
     return any;
 }
 
@@ -225,7 +250,7 @@ static int give_back (dfs_t *dfs, void *arg, dfs_error_t *err)
     int rc = dfs_lock (dfs, doubt->inode, &doubt->lock, false, false, err);
 
     free (doubt);
-    dfs->doubtful--;
+    dfs->locks->doubtful--;
     return rc;
 }
 
@@ -239,17 +264,17 @@ static void settle (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     assert (doubt);
     *doubt = (doubt_t){inode, *lock};
     doubt->lock.type = DFS_LOCK_NONE;
-    dfs->doubtful++;
+    dfs->locks->doubtful++;
     if (!async_run (dfs, give_back, doubt)) {
         free (doubt);
-        dfs->doubtful--;
+        dfs->locks->doubtful--;
     }
 }
 
 /* A program that repeats an interrupted request must not have its new lock undone. */
 static int wait_for_undo (call_t *call, dfs_error_t *err)
 {
-    while (call->dfs->doubtful > 0)
+    while (call->dfs->locks->doubtful > 0)
         if (!rest (call, AGAIN_MIN))
             return fail (err, DFS_ECANCELED, "canceled");
     return 0;

@@ -4,13 +4,10 @@
 #ifndef CLIENT_LIB_FILE_LOCK_H
 #define CLIENT_LIB_FILE_LOCK_H
 
-#include <stdbool.h>
-#include <stdint.h>
-#include <sys/queue.h>
-
 struct dfs;
 
-TAILQ_HEAD (lock_ranges, lock_range);
+struct lock_table *lock_table_new (void);
+void lock_table_destroy (struct lock_table **self_p);
 
 /* In each turn of the I/O thread: lets the broker hear that this end is there, and
  * looks whether the locks are lost. */

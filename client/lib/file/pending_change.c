@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 
+#include "client/lib/file/file.h"
 #include "client/lib/util/attr.h"
 
 typedef struct wait {
@@ -34,7 +35,7 @@ static void end_wait (op_t *op, int code, const char *text, bool open)
 
 static void answer (late_t *late, int code, const dfs_error_t *err)
 {
-    TAILQ_REMOVE (&late->anchor.dfs->lates, late, link);
+    TAILQ_REMOVE (&late->anchor.dfs->files->lates, late, link);
     late->answered = true;
     late->code = code;
     late->err = *err;
@@ -58,7 +59,7 @@ void late_stop (dfs_t *dfs)
     dfs_error_t err = {0};
 
     fail (&err, DFS_ESTALE, "the locks on this file were lost");
-    for (late = TAILQ_FIRST (&dfs->lates); late; late = next) {
+    for (late = TAILQ_FIRST (&dfs->files->lates); late; late = next) {
         next = TAILQ_NEXT (late, link);
         if (!*late->lost)
             continue;
@@ -83,7 +84,7 @@ static void wait_begin (op_t *op)
     late->change.build = late_build;
     late->change.done = late_done;
     late->change.attr = true;
-    TAILQ_INSERT_TAIL (&op->dfs->lates, late, link);
+    TAILQ_INSERT_TAIL (&op->dfs->files->lates, late, link);
     changes_add (op->dfs->changes, &late->anchor, &late->change);
     if (*late->lost)
         late_stop (op->dfs);
@@ -106,7 +107,7 @@ static void wait_abort (op_t *op, int code, const char *text)
 
     if (!open) { /* nobody has heard of it */
         changes_drop (op->dfs->changes, change);
-        TAILQ_REMOVE (&op->dfs->lates, ((wait_t *)op)->late, link);
+        TAILQ_REMOVE (&op->dfs->files->lates, ((wait_t *)op)->late, link);
     }
     end_wait (op, code, text, open);
 }
@@ -128,7 +129,7 @@ static void drop_begin (op_t *op)
 
     if (!late->answered) {
         changes_drop (op->dfs->changes, &late->change);
-        TAILQ_REMOVE (&op->dfs->lates, late, link);
+        TAILQ_REMOVE (&op->dfs->files->lates, late, link);
     }
     op_end (op, 0, NULL, NULL, 0);
 }

@@ -11,7 +11,7 @@
 typedef struct late {
     const Dfs__Op *what;     /* stays as it is until the answer is there */
     const atomic_bool *lost; /* DFS_ESTALE when this is true before it is done */
-    TAILQ_ENTRY (late) link; /* in dfs->lates, until it is answered */
+    TAILQ_ENTRY (late) link; /* in the file table, until it is answered */
     change_t change;
     op_t anchor;  /* it belongs to, as no call stays as long as it may take */
     op_t *waiter; /* NULL: nobody waits */

@@ -44,7 +44,7 @@ void ahead_init (ahead_t *self)
 static void free_piece (dfs_t *dfs, piece_t *piece)
 {
     get_frames_free (&piece->frames);
-    atomic_fetch_sub (&dfs->ahead, piece->len);
+    atomic_fetch_sub (&dfs->files->ahead, piece->len);
     free (piece);
 }
 
@@ -98,8 +98,8 @@ static bool fetch (dfs_file_t *file, uint64_t offset, size_t len)
 {
     dfs_t *dfs = file->dfs;
 
-    if (atomic_fetch_add (&dfs->ahead, len) + len > BUDGET) {
-        atomic_fetch_sub (&dfs->ahead, len);
+    if (atomic_fetch_add (&dfs->files->ahead, len) + len > BUDGET) {
+        atomic_fetch_sub (&dfs->files->ahead, len);
         return false;
     }
     piece_t *piece = malloc (sizeof *piece);
@@ -207,7 +207,7 @@ static uint64_t window_of (const dfs_file_t *file)
     TAILQ_FOREACH (piece, &file->ahead.pieces, link)
     own += piece->len;
     bool wide =
-        digest_lanes () > 2 && atomic_load (&file->dfs->ahead) <= own + PIECE_MAX;
+        digest_lanes () > 2 && atomic_load (&file->dfs->files->ahead) <= own + PIECE_MAX;
     uint64_t most = wide ? WINDOW_WIDE : WINDOW_MAX;
     return window < WINDOW_MIN ? WINDOW_MIN : window > most ? most : window;
 }

@@ -6,11 +6,38 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/route/routes.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define FILES_MAX  512        /* in flight */
 #define HOLD_AFTER (10 * SEC) /* who takes longer keeps what is read */
+
+struct get_engine *get_engine_new (void)
+{
+    struct get_engine *self = memory_zalloc (sizeof *self);
+
+    self->attempts = map_new (0);
+    return self;
+}
+
+void get_engine_destroy (struct get_engine **self_p)
+{
+    map_destroy (&(*self_p)->attempts, NULL);
+    free (*self_p);
+    *self_p = NULL;
+}
+
+uint64_t get_submit_due (dfs_t *dfs, uint64_t now)
+{
+    return job_batch_turn (&dfs->gets->checks, dfs->pool, now);
+}
+
+void get_expect_slow_network (dfs_t *dfs)
+{
+    atomic_store (&dfs->gets->distant, true);
+}
 
 void get_submit (get_t *get, job_t *job)
 {
@@ -18,17 +45,17 @@ void get_submit (get_t *get, job_t *job)
 
     job->next = NULL;
     get->working++;
-    *(dfs->jobs ? dfs->jobs_tail : &dfs->jobs) = job;
-    dfs->jobs_tail = &job->next;
+    *(dfs->gets->jobs ? dfs->gets->jobs_tail : &dfs->gets->jobs) = job;
+    dfs->gets->jobs_tail = &job->next;
 }
 
 void get_flush (dfs_t *dfs)
 {
-    if (dfs->checks.n >= dfs->pieces_beside || !get_receives (dfs))
-        job_batch_submit (&dfs->checks, dfs->pool);
-    if (dfs->jobs)
-        pool_submit (dfs->pool, dfs->jobs);
-    dfs->jobs = NULL;
+    if (dfs->gets->checks.n >= dfs->gets->pieces_beside || !get_receives (dfs))
+        job_batch_submit (&dfs->gets->checks, dfs->pool);
+    if (dfs->gets->jobs)
+        pool_submit (dfs->pool, dfs->gets->jobs);
+    dfs->gets->jobs = NULL;
 }
 
 get_file_t *get_file_new (get_t *get, dfs_get_item_t *item)
@@ -173,8 +200,7 @@ static void get_end (get_t *get)
 
     requests_forget (dfs->requests, get);
     hold_end (&get->hold);
-    dfs->gets--;
-    loop_share (dfs);
+    loop_transfer_end (dfs, TRANSFER_GET);
     op_end (&get->op, get->code, get->error.text, get->aborting ? NULL : "send",
             get->came);
 }
@@ -218,12 +244,10 @@ static void get_begin (op_t *op)
     get_t *get = (get_t *)op;
     dfs_error_t err = {0};
 
-    if (loop_jobs (op->dfs, &err) < 0) {
+    if (loop_transfer_begin (op->dfs, TRANSFER_GET, &err) < 0) {
         op_end (op, err.code, err.text, NULL, 0);
         return;
     }
-    op->dfs->gets++;
-    loop_share (op->dfs);
     if (atomic_load (&op->dfs->at) == 0)
         hold_begin (&get->hold, op->dfs, 0, clock_mono () + HOLD_AFTER);
 }

@@ -9,7 +9,10 @@
 
 #include "client/lib/get/verify_write.h"
 #include "client/lib/session/client.h"
+#include "client/lib/session/history_hold.h"
 #include "client/lib/util/extents.h"
+#include "client/lib/util/job_batch.h"
+#include "common/map.h"
 #include "msgs/copykey.h"
 #include "msgs/frames/frame.h"
 
@@ -39,7 +42,6 @@ typedef struct get_frame {
 
 /* One asking for a piece: its number on the wire. */
 typedef struct get_attempt {
-    struct get_attempt *bucket; /* by id */
     struct get_attempt *older;  /* of the same piece: its frames are still good */
     get_piece_t *piece;
     uint64_t id;
@@ -191,7 +193,29 @@ struct get {
     dfs_progress_t progress;
 };
 
+/* The state that all downloads of a handle share. */
+struct get_engine {
+    /* The attempts in flight, by ID. IDs are unique in the session, because downloads
+     * share the streams from workers. */
+    map_t *attempts;
+    uint64_t last_piece;    /* the ID of the last attempt */
+    uint64_t frames_queued; /* bytes of frames that wait for a job */
+    uint64_t pieces_flight; /* bytes of pieces in flight */
+    size_t pieces_beside;   /* pieces in flight that are yet to be hashed in a batch */
+    job_t *jobs, **jobs_tail; /* submitted at the end of the turn */
+    job_batch_t checks;       /* jobs that wait to be hashed together */
+    /* Any thread may set these: */
+    atomic_ullong most_read; /* dfs_limit_reads; 0 selects the default */
+    atomic_bool distant;     /* the network may be slow, so timeouts are longer */
+};
+
 /* get.c */
+struct get_engine *get_engine_new (void);
+void get_engine_destroy (struct get_engine **self_p);
+/* Submits the batch of hash jobs if it is due. Returns its deadline otherwise. */
+uint64_t get_submit_due (dfs_t *dfs, uint64_t now);
+/* Lengthens the timeouts of downloads, for a remote cluster. Any thread may call this. */
+void get_expect_slow_network (dfs_t *dfs);
 void get_submit (get_t *get, job_t *job);
 /* Hands what was submitted to the pool: at the end of a turn of the loop. */
 void get_flush (dfs_t *dfs);

@@ -45,10 +45,10 @@ static bool is_awaited (const get_piece_t *piece)
 void get_piece_move (get_piece_t *piece, enum piece_state state)
 {
     note_time (piece);
-    piece->get->dfs->pieces_beside -= is_awaited (piece);
+    piece->get->dfs->gets->pieces_beside -= is_awaited (piece);
     TAILQ_REMOVE (&piece->get->pieces[piece->state], piece, link);
     piece->state = state;
-    piece->get->dfs->pieces_beside += is_awaited (piece);
+    piece->get->dfs->gets->pieces_beside += is_awaited (piece);
     TAILQ_INSERT_TAIL (&piece->get->pieces[state], piece, link);
 }
 
@@ -61,15 +61,15 @@ void get_piece_free (get_piece_t *piece)
     TAILQ_REMOVE (&get->pieces[piece->state], piece, link);
     if (piece->ordered)
         TAILQ_REMOVE (&get->order, piece, order);
-    get->dfs->pieces_beside -= is_awaited (piece);
+    get->dfs->gets->pieces_beside -= is_awaited (piece);
     get_attempts_free (piece);
-    get->dfs->frames_queued -= piece->inbox_bytes + piece->work_bytes;
+    get->dfs->gets->frames_queued -= piece->inbox_bytes + piece->work_bytes;
     get_frames_free (&piece->inbox);
     get_frames_free (&piece->work);
     get_frames_free (&piece->held);
     get_frames_free (&piece->kept);
     get->flight -= piece->end - piece->begin;
-    get->dfs->pieces_flight -= piece->end - piece->begin;
+    get->dfs->gets->pieces_flight -= piece->end - piece->begin;
     get->n_pieces--;
     piece->file->pieces--;
     if (piece->digest && get->n_spare < sizeof get->spare / sizeof *get->spare)
@@ -83,12 +83,12 @@ void get_piece_free (get_piece_t *piece)
 void dfs_limit_reads (dfs_t *dfs, uint64_t bytes)
 {
     if (dfs)
-        atomic_store (&dfs->most_read, bytes);
+        atomic_store (&dfs->gets->most_read, bytes);
 }
 
 static uint64_t flight_all (dfs_t *dfs)
 {
-    uint64_t most = atomic_load (&dfs->most_read);
+    uint64_t most = atomic_load (&dfs->gets->most_read);
 
     return most > 0 ? most : FLIGHT_ALL;
 }
@@ -114,7 +114,7 @@ static bool lanes_fit (const get_t *get)
  * has any; for a stream only as much as can be kept. */
 static bool room (const get_t *get, const get_file_t *file, uint64_t length)
 {
-    uint64_t others = get->dfs->pieces_flight - get->flight;
+    uint64_t others = get->dfs->gets->pieces_flight - get->flight;
     uint64_t all = flight_all (get->dfs);
 
     if (get->n_pieces >= PIECES_MAX)
@@ -166,8 +166,8 @@ static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
         TAILQ_INSERT_TAIL (&get->order, piece, order);
     }
     get->flight += piece->end - piece->begin;
-    get->dfs->pieces_flight += piece->end - piece->begin;
-    get->dfs->pieces_beside += is_awaited (piece);
+    get->dfs->gets->pieces_flight += piece->end - piece->begin;
+    get->dfs->gets->pieces_beside += is_awaited (piece);
     get->n_pieces++;
     file->pieces++;
     return piece;
@@ -185,11 +185,11 @@ static void inline_piece (get_piece_t *piece, const extent_t *extent)
     frame->length = (uint32_t)extent->chunk_length;
     piece->whole = false; /* checked when it came */
     piece->get->flight -= piece->end - piece->begin;
-    piece->get->dfs->pieces_flight -= piece->end - piece->begin;
+    piece->get->dfs->gets->pieces_flight -= piece->end - piece->begin;
     piece->begin = piece->next = 0;
     piece->end = extent->chunk_length;
     piece->get->flight += piece->end;
-    piece->get->dfs->pieces_flight += piece->end;
+    piece->get->dfs->gets->pieces_flight += piece->end;
     piece->inbox = frame;
     piece->inbox_tail = &frame->next;
 }
@@ -204,7 +204,7 @@ static bool too_many_open (const get_file_t *file, bool alone)
 static uint64_t most_of (const get_file_t *file, uint64_t lo)
 {
     uint64_t all = flight_all (file->get->dfs);
-    bool crowded = file->get->dfs->pieces_flight > all || all < 4 * PASSED_MAX;
+    bool crowded = file->get->dfs->gets->pieces_flight > all || all < 4 * PASSED_MAX;
     uint64_t most = crowded ? PASSED_MIN : PASSED_MAX;
 
     return file->target.take ? most - lo % most : UINT64_MAX;

@@ -26,38 +26,29 @@ get_attempt_t *get_attempt_new (get_piece_t *piece, bool first)
 {
     get_t *get = piece->get;
     get_attempt_t *attempt = calloc (1, sizeof *attempt);
-    get_attempt_t **bucket, **at = &piece->attempt;
+    get_attempt_t **at = &piece->attempt;
 
     assert (attempt);
-    attempt->id = ++get->dfs->last_piece;
+    attempt->id = ++get->dfs->gets->last_piece;
     attempt->piece = piece;
     if (!first && piece->attempt)
         at = &piece->attempt->older;
     attempt->older = *at;
     *at = attempt;
-    bucket = &get->dfs->pieces[attempt->id % CLIENT_PIECES];
-    attempt->bucket = *bucket;
-    *bucket = attempt;
+    map_put (get->dfs->gets->attempts, attempt->id, attempt);
     return attempt;
 }
 
 get_attempt_t *get_attempt_find (dfs_t *dfs, uint64_t id)
 {
-    get_attempt_t *attempt = dfs->pieces[id % CLIENT_PIECES];
-
-    while (attempt && attempt->id != id)
-        attempt = attempt->bucket;
-    return attempt;
+    return map_get (dfs->gets->attempts, id);
 }
 
 void get_attempts_free (get_piece_t *piece)
 {
     while (piece->attempt) {
         get_attempt_t *attempt = piece->attempt;
-        get_attempt_t **at = &piece->get->dfs->pieces[attempt->id % CLIENT_PIECES];
-        while (*at != attempt)
-            at = &(*at)->bucket;
-        *at = attempt->bucket;
+        map_remove (piece->get->dfs->gets->attempts, attempt->id);
         piece->attempt = attempt->older;
         free (attempt);
     }

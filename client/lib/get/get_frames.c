@@ -72,7 +72,7 @@ static bool bad_of_two (get_piece_t *piece)
         return true;
     }
     get_cancel (piece->attempt);
-    piece->get->dfs->frames_queued -= piece->inbox_bytes;
+    piece->get->dfs->gets->frames_queued -= piece->inbox_bytes;
     piece->inbox_bytes = 0;
     get_frames_free (&piece->inbox);
     piece->inbox_tail = &piece->inbox;
@@ -109,7 +109,7 @@ static void check_done (job_t *job)
     if (piece->code == 0 && piece->next < piece->end)
         leave (piece);
     get_frames_free (&piece->work);
-    get->dfs->frames_queued -= piece->work_bytes;
+    get->dfs->gets->frames_queued -= piece->work_bytes;
     piece->work_bytes = 0;
     op_progress (&get->op);
     if (file->item->code < 0 || get->aborting) {
@@ -169,7 +169,7 @@ static void submit_check (get_piece_t *piece)
     }
     dfs_t *dfs = piece->get->dfs;
     piece->get->working++;
-    job_batch_add (&dfs->checks, dfs->pool, &piece->job, 0, BESIDE_NS);
+    job_batch_add (&dfs->gets->checks, dfs->pool, &piece->job, 0, BESIDE_NS);
 }
 
 void get_piece_local (get_piece_t *piece)
@@ -348,7 +348,7 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     *piece->inbox_tail = copy;
     piece->inbox_tail = &copy->next;
     piece->inbox_bytes += frame->length;
-    dfs->frames_queued += frame->length;
+    dfs->gets->frames_queued += frame->length;
     op_progress (&get->op);
     if (!piece->running)
         submit_check (piece);

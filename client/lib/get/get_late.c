@@ -33,7 +33,7 @@ static int compare (const void *a, const void *b)
  */
 static void limits (const get_t *get, uint64_t *late, uint64_t *twice)
 {
-    bool distant = atomic_load (&get->dfs->distant);
+    bool distant = atomic_load (&get->dfs->gets->distant);
     uint64_t sorted[GET_SAMPLES];
     size_t n = get->n_samples < GET_SAMPLES ? get->n_samples : GET_SAMPLES;
 

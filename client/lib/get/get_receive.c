@@ -7,7 +7,7 @@
 
 bool get_receives (const dfs_t *dfs)
 {
-    return dfs->gets > 0 && dfs->frames_queued < get_window (dfs) / 4 * 3;
+    return loop_transfers (dfs, TRANSFER_GET) > 0 && dfs->gets->frames_queued < get_window (dfs) / 4 * 3;
 }
 
 /* The frames in BYTES, which SEAL opens. */

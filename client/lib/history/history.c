@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/history/point_in_time.h"
+#include "client/lib/route/routes.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
 

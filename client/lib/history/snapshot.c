@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/history/point_in_time.h"
+#include "client/lib/history/policy_list.h"
 #include "client/lib/history/time_spec.h"
 #include "client/lib/session/client.h"
 

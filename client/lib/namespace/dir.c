@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
@@ -55,7 +55,7 @@ static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     if (env->body_case != DFS__ENVELOPE__BODY_LISTING)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
     self->page = env->listing;
-    listing_keep (self->dfs, self->arena);
+    loop_keep_message (self->dfs, self->arena);
     return 0;
 }
 

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
+#include "client/lib/route/routes.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
@@ -35,15 +36,10 @@ typedef struct listing {
     unsigned begun;
 } listing_t;
 
-void listing_keep (dfs_t *dfs, arena_t *arena)
-{
-    arena_swap (dfs->arena, arena);
-}
-
 static void keep (page_t *page, Dfs__Listing *reply)
 {
     page->reply = reply;
-    listing_keep (page->op.dfs, page->arena);
+    loop_keep_message (page->op.dfs, page->arena);
     /* a broker that goes on with what is there now */
     page->gone = page->listing->index && page->reply->index != page->listing->index;
 }
@@ -170,7 +166,7 @@ static int show (listing_t *self, list_hashed_f *each, void *arg, dfs_error_t *e
         memcpy (path, entry->path.data, entry->path.len);
         path[entry->path.len] = 0;
         attr_to_stat (entry->attr, &st);
-        st.inode ^= self->call.dfs->tag;
+        st.inode ^= route_inode_tag (self->call.dfs);
         st.lost = entry->lost;
         if (entry->attr->has_target && entry->attr->target.len < sizeof target) {
             memcpy (target, entry->attr->target.data, entry->attr->target.len);

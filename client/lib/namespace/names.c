@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"

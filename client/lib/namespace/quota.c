@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 
 enum { ASKED = 512 /* paths in one question */, DEPTH = 2048 };

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
+#include "client/lib/namespace/stat.h"
+#include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
@@ -61,7 +63,7 @@ static void take_stats (stat_batch_t *batch, const Dfs__StatReply *reply)
         }
         attr_to_stat (result->attr, &stats->st[at]);
         attr_target (result->attr, &stats->st[at]);
-        stats->st[at].inode ^= stats->op.dfs->tag;
+        stats->st[at].inode ^= route_inode_tag (stats->op.dfs);
         if (stats->extra)
             stats->extra[at] = attr_to_extra (result->attr);
     }

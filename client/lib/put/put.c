@@ -24,13 +24,18 @@ void put_submit (put_t *put, job_t *job)
     put->working++;
     if (job->together) {
         put->batched = true;
-        job_batch_add (&put->dfs->reads, put->dfs->pool, job,
+        job_batch_add (&put->dfs->puts->reads, put->dfs->pool, job,
                        ((put_chunk_t *)job)->length, BESIDE_NS);
         return;
     }
     job->next = NULL;
     *put->jobs_tail = job;
     put->jobs_tail = &job->next;
+}
+
+uint64_t put_submit_due (dfs_t *dfs, uint64_t now)
+{
+    return job_batch_turn (&dfs->puts->reads, dfs->pool, now);
 }
 
 static void flush_jobs (put_t *put)
@@ -41,8 +46,8 @@ static void flush_jobs (put_t *put)
     bool more = put->next_item < put->n_items || !TAILQ_EMPTY (&put->big);
     if (!put->batched || (more && !put->aborting))
         return;
-    job_batch_hurry (&put->dfs->reads, put->dfs->pool,
-                     put->dfs->puts > 1 ? LAST_NS : 0);
+    job_batch_hurry (&put->dfs->puts->reads, put->dfs->pool,
+                     loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? LAST_NS : 0);
     put->batched = false;
 }
 
@@ -148,7 +153,7 @@ static bool afford (put_t *put, uint64_t length, uint64_t *reserved)
     uint64_t cost = slice_cost (length);
 
     *reserved = 0;
-    if (put->dfs->greedy > 0)
+    if (put->dfs->puts->greedy > 0)
         return false;
     if (cost >= GREEDY_COST)
         return slice_none_reserved (put->dfs->slices);
@@ -201,7 +206,7 @@ static enum cut cut (put_t *put, put_file_t *file)
         chunk->length = length;
         chunk->reserved = reserved;
         chunk->greedy = reserved == 0;
-        put->dfs->greedy += chunk->greedy;
+        put->dfs->puts->greedy += chunk->greedy;
         file->hashing++;
         if (file->source.stream)
             file->reading = true;
@@ -232,7 +237,7 @@ static void admit (put_t *put)
         if (!afford (put, chunk->length, &chunk->reserved))
             return;
         chunk->greedy = chunk->reserved == 0;
-        put->dfs->greedy += chunk->greedy;
+        put->dfs->puts->greedy += chunk->greedy;
         chunk->file->rereading++;
         put_chunk_move (chunk, CHUNK_REREAD);
         put_chunk_start (chunk);
@@ -270,9 +275,10 @@ static void put_end (put_t *put)
     dfs_t *dfs = put->dfs;
 
     requests_forget (dfs->requests, put);
-    if (--dfs->puts == 0)
+    TAILQ_REMOVE (&dfs->puts->active, put, link);
+    if (TAILQ_EMPTY (&dfs->puts->active))
         slice_pool_trim (dfs->slices, 8);
-    loop_share (dfs);
+    loop_transfer_end (dfs, TRANSFER_PUT);
     op_end (&put->op, put->code, put->error.text, put->aborting ? NULL : "store",
             put->stored);
 }
@@ -400,12 +406,11 @@ static void put_begin (op_t *op)
     put_t *put = (put_t *)op;
     dfs_error_t err = {0};
 
-    if (loop_jobs (op->dfs, &err) < 0) {
+    if (loop_transfer_begin (op->dfs, TRANSFER_PUT, &err) < 0) {
         op_end (op, err.code, err.text, NULL, 0);
         return;
     }
-    op->dfs->puts++;
-    loop_share (op->dfs);
+    TAILQ_INSERT_TAIL (&op->dfs->puts->active, put, link);
     put->jobs_tail = &put->jobs;
 }
 

@@ -10,6 +10,8 @@
 
 #include "client/lib/put/split.h"
 #include "client/lib/session/client.h"
+#include "client/lib/util/job_batch.h"
+#include "common/map.h"
 #include "msgs/copykey.h"
 #include "msgs/frames/frame.h"
 
@@ -51,7 +53,7 @@ struct put_chunk {
     uint64_t since;            /* in it */
     struct chunk_queue *queue; /* it is in, by LINK */
     TAILQ_ENTRY (put_chunk) link;
-    put_chunk_t *bucket;    /* chunks in flight, by key, of all puts of the handle */
+    bool indexed; /* it is in the map of the engine */
     put_chunk_t *followers; /* same key, by follow; also of other puts */
     put_chunk_t *follow;
     put_chunk_t *leader; /* that it follows */
@@ -184,6 +186,7 @@ typedef struct put_lane {
 struct put {
     op_t op;
     dfs_t *dfs;
+    TAILQ_ENTRY (put) link; /* in the engine */
     dfs_put_item_t *items;
     size_t n_items, next_item, done_items;
     const dfs_put_options_t *options;
@@ -203,7 +206,7 @@ struct put {
     size_t working; /* jobs that have not ended */
     job_t *jobs;    /* to submit at the end of this turn */
     job_t **jobs_tail;
-    bool batched;    /* others may be in dfs->reads */
+    bool batched;    /* others may be in the engine's batch */
     uint64_t stored; /* chunks that were sent and became durable */
     atomic_bool cancel;
     bool aborting;
@@ -214,7 +217,18 @@ struct put {
     dfs_progress_t progress;
 };
 
+/* The state that all uploads of a handle share. */
+struct put_engine {
+    TAILQ_HEAD (, put) active;
+    map_t *chunks;     /* being placed or sent, by key, so that each is sent only once */
+    job_batch_t reads; /* jobs that wait to be hashed together */
+    uint64_t frames_sent;
+    size_t greedy; /* jobs that wait for memory */
+};
+
 /* put.c */
+/* Submits the batch of hash jobs if it is due. Returns its deadline otherwise. */
+uint64_t put_submit_due (dfs_t *dfs, uint64_t now);
 void put_submit (put_t *put, job_t *job);
 void put_file_failed (put_file_t *file, int code, const char *text);
 /* Something of FILE ended: goes on with it, or ends it. */
@@ -234,6 +248,8 @@ int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *di
 void put_read_job (put_chunk_t *chunk);
 
 /* put_chunk.c: from the source to Placed */
+struct put_engine *put_engine_new (void);
+void put_engine_destroy (struct put_engine **self_p);
 put_chunk_t *put_chunk_new (put_t *put, put_file_t *file);
 void put_chunk_free (put_chunk_t *chunk);
 void put_chunk_move (put_chunk_t *chunk, enum chunk_state state);

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "client/lib/put/put.h"
+#include "client/lib/route/routes.h"
 #include "common/units.h"
 
 #define POLICY_MAX 3  /* times that a policy may change under a put */

@@ -6,10 +6,32 @@
 
 #include "client/lib/put/put.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define WAIT_MIN (50 * MS)
 #define WAIT_MAX (1 * SEC)
+
+static bool has_key (const void *chunk, const void *key)
+{
+    return copykey_cmp (&((const put_chunk_t *)chunk)->key, key) == 0;
+}
+
+struct put_engine *put_engine_new (void)
+{
+    struct put_engine *self = memory_zalloc (sizeof *self);
+
+    TAILQ_INIT (&self->active);
+    self->chunks = map_new_keyed (has_key);
+    return self;
+}
+
+void put_engine_destroy (struct put_engine **self_p)
+{
+    map_destroy (&(*self_p)->chunks, NULL);
+    free (*self_p);
+    *self_p = NULL;
+}
 
 put_chunk_t *put_chunk_new (put_t *put, put_file_t *file)
 {
@@ -47,28 +69,17 @@ void put_chunk_rewind (put_chunk_t *chunk)
     chunk->n_targets = 0;
 }
 
-static put_chunk_t **bucket_of (const put_t *put, const copykey_t *key)
+static void remove_from_index (put_chunk_t *chunk)
 {
-    return &put->dfs->chunks[copykey_hash (key) % CLIENT_CHUNKS];
+    if (chunk->indexed)
+        map_take (chunk->put->dfs->puts->chunks, copykey_hash (&chunk->key), &chunk->key);
+    chunk->indexed = false;
 }
 
-static void unbucket (put_chunk_t *chunk)
+static void add_to_index (put_chunk_t *chunk)
 {
-    put_chunk_t **at = bucket_of (chunk->put, &chunk->key);
-
-    while (*at && *at != chunk)
-        at = &(*at)->bucket;
-    if (*at)
-        *at = chunk->bucket;
-    chunk->bucket = NULL;
-}
-
-static void enter_bucket (put_chunk_t *chunk)
-{
-    put_chunk_t **bucket = bucket_of (chunk->put, &chunk->key);
-
-    chunk->bucket = *bucket;
-    *bucket = chunk;
+    map_add (chunk->put->dfs->puts->chunks, copykey_hash (&chunk->key), chunk);
+    chunk->indexed = true;
 }
 
 static void follow (put_chunk_t *chunk, put_chunk_t *leader)
@@ -101,9 +112,9 @@ static void promote (put_chunk_t *chunk)
     chunk->followers = NULL;
     for (put_chunk_t *other = heir->followers; other; other = other->follow)
         other->leader = heir;
-    enter_bucket (heir);
+    add_to_index (heir);
     put_chunk_move (heir, CHUNK_PLACE);
-    heir->put->dfs->hurry = true;
+    loop_skip_wait (heir->put->dfs);
 }
 
 /* CHUNK leaves its state. */
@@ -129,7 +140,7 @@ void put_chunk_free (put_chunk_t *chunk)
     if (chunk->queue)
         TAILQ_REMOVE (chunk->queue, chunk, link);
     unfollow (chunk);
-    unbucket (chunk);
+    remove_from_index (chunk);
     promote (chunk);
     put_chunk_drop_bytes (chunk);
     chunk->put->n_chunks--;
@@ -215,7 +226,7 @@ static void read_done (job_t *job)
 
     put->working--;
     if (chunk->greedy) {
-        put->dfs->greedy--;
+        put->dfs->puts->greedy--;
         chunk->greedy = false;
     }
     if (put->aborting) {
@@ -253,11 +264,7 @@ void put_chunk_start (put_chunk_t *chunk)
 
 static put_chunk_t *find_any (const put_t *put, const copykey_t *key)
 {
-    put_chunk_t *chunk = *bucket_of (put, key);
-
-    while (chunk && copykey_cmp (&chunk->key, key) != 0)
-        chunk = chunk->bucket;
-    return chunk;
+    return map_find (put->dfs->puts->chunks, copykey_hash (key), key);
 }
 
 put_chunk_t *put_chunk_find (const put_t *put, const copykey_t *key)
@@ -280,7 +287,7 @@ void put_chunk_hashed (put_chunk_t *chunk)
         put_chunk_move (chunk, CHUNK_FOLLOW);
         return;
     }
-    enter_bucket (chunk);
+    add_to_index (chunk);
     put_chunk_move (chunk, CHUNK_PLACE);
 }
 

@@ -92,7 +92,7 @@ static void open_done (job_t *job)
 bool put_open (put_t *put)
 {
     if (put->n_files == PUT_FILES || put->n_chunks >= PUT_CHUNKS ||
-        put->dfs->greedy > 0 || !slice_reserve (put->dfs->slices, PUT_SMALL))
+        put->dfs->puts->greedy > 0 || !slice_reserve (put->dfs->slices, PUT_SMALL))
         return false;
     put_file_t *file = calloc (1, sizeof *file);
     assert (file);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/namespace/stat.h"
 #include "client/lib/put/put.h"
 #include "client/lib/session/at.h"
 

@@ -8,6 +8,7 @@
 
 #include "client/lib/namespace/quota.h"
 #include "client/lib/put/put.h"
+#include "client/lib/route/routes.h"
 #include "common/units.h"
 
 /* A quota on the way, and what is left of it after the items before. */

@@ -221,7 +221,7 @@ void put_read_job (put_chunk_t *chunk)
     /* A stream gives one chunk after the other: they are hashed when several are there,
      * if there will be several. */
     if (source->stream && !chunk->held)
-        chunk->unhashed = beside && (put->n_chunks > 1 || put->dfs->puts > 1);
+        chunk->unhashed = beside && (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
     chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
     chunk->job.waits = waits;
     chunk->job.together = beside && !waits ? read_together : NULL;

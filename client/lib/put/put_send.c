@@ -66,15 +66,15 @@ static bool has_next (put_t *put, const put_chunk_t *chunk)
 static bool others_follow (const put_chunk_t *chunk)
 {
     put_t *put = chunk->put;
-    op_t *op;
+    put_t *other;
 
     if (has_next (put, chunk) || put->next_item < put->n_items ||
         (!chunk->file->source.stream && (put->working > 0 || !TAILQ_EMPTY (&put->big))))
         return true;
     if (chunk->n_slices == 1)
         return false;
-    TAILQ_FOREACH (op, &put->dfs->ops, link)
-    if (op->kind == put->op.kind && has_next ((put_t *)op, chunk))
+    TAILQ_FOREACH (other, &put->dfs->puts->active, link)
+    if (has_next (other, chunk))
         return true;
     return false;
 }
@@ -101,7 +101,7 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         chunk->sent + slice->len > chunk->consumed + chunk->credit &&
         chunk->sent > chunk->consumed)
         return 0;
-    frame.seq = put->dfs->frames_sent + 1;
+    frame.seq = put->dfs->puts->frames_sent + 1;
     if (chunk->sent + slice->len == chunk->length)
         frame.flags |= FRAME_LAST;
     if (chunk->credit > 0)
@@ -124,7 +124,7 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         zmq_msg_close (&bytes);
         return rc == DFS_EAGAIN ? 0 : rc;
     }
-    put->dfs->frames_sent++;
+    put->dfs->puts->frames_sent++;
     chunk->sent += slice->len;
     put->progress.bytes_sent += slice->len;
     if (!chunk->file->source.stream)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/lib/remote/changed_dirs.h"
+#include "client/lib/internal.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -9,13 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-typedef struct window {
-    pthread_mutex_t lock; /* of what follows */
-    pthread_cond_t room;
-    uint64_t size;  /* bytes; two reads are always under way */
-    uint64_t asked; /* of reads under way */
-    size_t reads;
-} window_t;
+#include "client/lib/internal.h"
 
 /* One read under way. */
 typedef struct window_read {
@@ -23,8 +17,6 @@ typedef struct window_read {
     uint64_t began, with; /* all that was asked then */
 } window_read_t;
 
-void window_init (window_t *self);
-void window_destroy (window_t *self);
 /* Waits until BYTES may be asked for, or *CANCEL (may be NULL). */
 void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
                    const atomic_bool *cancel);

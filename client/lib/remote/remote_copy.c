@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* One question brings handles, extents and the bytes of small files. With the digests
  * the put asks its own cluster what it lacks, and reads only that. */
-#include "client/lib/remote/remote_copy.h"
+#include "client/lib/internal.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/get/get.h"
 #include "client/lib/put/put.h"
+#include "client/lib/remote/read_window.h"
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/util/attr.h"
 
@@ -348,7 +350,7 @@ int carry_files (dfs_t *from, dfs_t *to, carry_item_t *items, size_t n,
     assert (n <= CARRY_FILES && versions && files);
     for (size_t i = 0; i < n; i++)
         versions[i].path = items[i].source;
-    atomic_store (&from->distant, true);
+    get_expect_slow_network (from);
     int rc = look (from, versions, n, err);
     count_inline (versions, items, n, options);
     for (size_t i = 0; i < n; i++) {

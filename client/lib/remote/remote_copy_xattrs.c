@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Extended attributes alone; those of files come with their contents. */
-#include "client/lib/remote/remote_copy.h"
+#include "client/lib/internal.h"
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/session/at.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/lib/remote/remote_paths.h"
+#include "client/lib/internal.h"
 
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include "client/lib/remote/remote_users.h"
+#include "client/lib/access/users.h"
+#include "client/lib/internal.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -7,7 +8,6 @@
 #include <string.h>
 
 #include "client/lib/access/invitation.h"
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
 
 /* --- who there is --- */

@@ -170,7 +170,7 @@ static char *expanded (const char *prefix, const char *target, const char *rest)
 
 /* Goes down PATH until a symlink leads to another cluster: 1, and *NAME and *THERE are
  * owned. 0: none does. LAST: the last name counts as well. */
-static int follow (dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
+static int follow (leads_t *self, dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
                    char **there, dfs_error_t *err)
 {
     for (const char *p = path + strspn (path, "/"); *p; p += strspn (p, "/")) {
@@ -187,13 +187,13 @@ static int follow (dfs_t *dfs, const char *path, bool last, unsigned links, char
             *colon = 0;
             *name = copy_of (found.target);
             *there = joined (colon + 1, p);
-            leads_remember (dfs->leads, prefix, *name, colon + 1);
+            leads_remember (self, prefix, *name, colon + 1);
             rc = 1;
         } else if (rc == 0 && found.target && links == LINKS_MAX)
             rc = fail (err, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP));
         else if (rc == 0 && found.target) {
             char *whole = expanded (prefix, found.target, p);
-            rc = follow (dfs, whole, last, links + 1, name, there, err);
+            rc = follow (self, dfs, whole, last, links + 1, name, there, err);
             free (whole);
         }
         bool ends = rc != 0 || found.target;
@@ -205,8 +205,8 @@ static int follow (dfs_t *dfs, const char *path, bool last, unsigned links, char
     return 0;
 }
 
-int leads_follow (dfs_t *dfs, const char *path, bool last, char **name, char **there,
+int leads_follow (leads_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
                   dfs_error_t *err)
 {
-    return follow (dfs, path, last, 0, name, there, err);
+    return follow (self, dfs, path, last, 0, name, there, err);
 }

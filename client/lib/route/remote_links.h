@@ -14,7 +14,7 @@ void leads_destroy (leads_t **self_p);
 /* Asks for one name of PATH after the other until a symlink leads to another cluster: 1, and
  * *NAME (the cluster, as DFS's calls it) and *THERE (the path there) are owned. 0: none does.
  * LAST: the last name counts as well. */
-int leads_follow (dfs_t *dfs, const char *path, bool last, char **name, char **there,
+int leads_follow (leads_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
                   dfs_error_t *err);
 /* What is below PREFIX is at THERE of cluster NAME, for a minute. */
 void leads_remember (leads_t *self, const char *prefix, const char *name,

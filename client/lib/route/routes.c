@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/route/remote_links.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
@@ -25,6 +26,12 @@ typedef struct neighbour {
 } neighbour_t;
 
 struct routes {
+    route_open_f *open;
+    route_close_f *close;
+    leads_t *leads;
+    unsigned far; /* the number of clusters between the program's handle and this one */
+    uint64_t tag; /* see route_inode_tag */
+    atomic_bool confined; /* dfs_confine */
     pthread_mutex_t opening; /* one cluster after the other is connected to */
     pthread_mutex_t lock;    /* of what follows */
     neighbour_t *all;
@@ -32,11 +39,14 @@ struct routes {
     route_trees_t trees;
 };
 
-routes_t *routes_new (void)
+routes_t *routes_new (route_open_f *open, route_close_f *close)
 {
     routes_t *self = calloc (1, sizeof *self);
 
     assert (self);
+    self->open = open;
+    self->close = close;
+    self->leads = leads_new ();
     pthread_mutex_init (&self->opening, NULL);
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -50,9 +60,10 @@ void routes_destroy (routes_t **self_p)
         return;
     *self_p = NULL;
     for (size_t i = 0; i < self->n; i++) {
-        dfs_close (&self->all[i].dfs);
+        self->close (&self->all[i].dfs);
         free (self->all[i].name);
     }
+    leads_destroy (&self->leads);
     pthread_mutex_destroy (&self->opening);
     pthread_mutex_destroy (&self->lock);
     free (self->all);
@@ -65,6 +76,11 @@ void routes_interrupt (routes_t *self, pthread_t thread)
     for (size_t i = 0; i < self->n; i++)
         dfs_interrupt (self->all[i].dfs, thread);
     pthread_mutex_unlock (&self->lock);
+}
+
+uint64_t route_inode_tag (const dfs_t *dfs)
+{
+    return dfs->routes->tag;
 }
 
 void route_trees (dfs_t *dfs, const route_trees_t *trees)
@@ -131,7 +147,7 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
                                    .trace_arg = dfs->trace_arg};
     dfs_t *there = NULL;
 
-    if (dfs->far == FAR_MAX)
+    if (dfs->routes->far == FAR_MAX)
         fail (err, DFS_ELOOP,
               "too many levels of remote links between clusters: the links may form a "
               "loop");
@@ -141,10 +157,10 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
               "add it with 'dfs-client admin cluster add CARD'",
               name);
     else
-        there = dfs_open (&options, err);
+        there = dfs->routes->open (&options, err);
     if (there) {
-        there->far = dfs->far + 1;
-        there->tag = (rng_secret_u64 () | 1ULL << 63) & FAR_TAG;
+        there->routes->far = dfs->routes->far + 1;
+        there->routes->tag = (rng_secret_u64 () | 1ULL << 63) & FAR_TAG;
     }
     free (user);
     free (config);
@@ -233,7 +249,7 @@ static bool go_to (detour_t *self, char *name, char *path, dfs_error_t *err)
 /* Others' programs, and the past, are of one cluster. */
 static bool may_leave (const dfs_t *dfs)
 {
-    return !atomic_load (&dfs->confined) && !dfs->as && atomic_load (&dfs->at) == 0;
+    return !atomic_load (&dfs->routes->confined) && !dfs->as && atomic_load (&dfs->at) == 0;
 }
 
 /* From then on PATH is read there as well, so that the program sees what it has
@@ -245,11 +261,11 @@ bool route_leaves (dfs_t *dfs, int code, const char *path)
 
     if (code != DFS_EROFS || !may_leave (dfs))
         return code == DFS_EELSEWHERE;
-    if (!leads_recall (dfs->leads, path, &name, &there)) {
+    if (!leads_recall (dfs->routes->leads, path, &name, &there)) {
         if (!dfs->routes->trees.home || !client_facts (dfs).leads ||
             !dfs->routes->trees.home (dfs, path, &top, &name, &there))
             return false;
-        leads_remember (dfs->leads, top, name, there);
+        leads_remember (dfs->routes->leads, top, name, there);
         free (top);
     }
     free (name);
@@ -270,7 +286,7 @@ void route_begin (detour_t *self, dfs_t *dfs, const char *path, bool reads)
 
     *self = (detour_t){.home = dfs, .dfs = dfs, .path = path, .reads = reads};
     if (client_check (dfs, NULL) == 0 && may_leave (dfs) &&
-        leads_recall (dfs->leads, path, &name, &there))
+        leads_recall (dfs->routes->leads, path, &name, &there))
         go_to (self, name, there, &err); /* else the cluster says why */
 }
 
@@ -278,7 +294,7 @@ void route_say (const dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_error_t why = *err;
 
-    if (dfs->far && why.code < 0)
+    if (dfs->routes->far && why.code < 0)
         fail (err, why.code, "in cluster %.60s: %.400s", dfs->cluster->name,
               *why.text ? why.text : dfs_error_text (why.code));
 }
@@ -286,9 +302,9 @@ void route_say (const dfs_t *dfs, dfs_error_t *err)
 static int find_lead (dfs_t *dfs, const char *path, bool last, char **name,
                       char **there, dfs_error_t *err)
 {
-    return leads_recall (dfs->leads, path, name, there)
+    return leads_recall (dfs->routes->leads, path, name, there)
                ? 1
-               : leads_follow (dfs, path, last, name, there, err);
+               : leads_follow (dfs->routes->leads, dfs, path, last, name, there, err);
 }
 
 bool route_on (detour_t *self, int *rc, dfs_error_t *err)
@@ -428,7 +444,7 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
 void dfs_confine (dfs_t *dfs)
 {
     if (dfs)
-        atomic_store (&dfs->confined, true);
+        atomic_store (&dfs->routes->confined, true);
 }
 
 int dfs_where (dfs_t *dfs, const char *path, char **cluster, char **there,
@@ -437,5 +453,5 @@ int dfs_where (dfs_t *dfs, const char *path, char **cluster, char **there,
     int rc = at_check (dfs, err);
 
     *cluster = *there = NULL;
-    return rc < 0 ? rc : leads_follow (dfs, path, true, cluster, there, err);
+    return rc < 0 ? rc : leads_follow (dfs->routes->leads, dfs, path, true, cluster, there, err);
 }

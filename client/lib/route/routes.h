@@ -7,14 +7,23 @@
 #define CLIENT_LIB_ROUTE_ROUTES_H
 
 #include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 
 typedef struct routes routes_t;
 
-routes_t *routes_new (void);
+typedef dfs_t *(route_open_f)(const dfs_options_t *options, dfs_error_t *err);
+typedef void (route_close_f) (dfs_t **dfs_p);
+
+/* OPEN and CLOSE create and destroy the handles of other clusters. */
+routes_t *routes_new (route_open_f *open, route_close_f *close);
 /* Closes the handles of other clusters. */
 void routes_destroy (routes_t **self_p);
 /* dfs_interrupt, for calls that went on to other clusters. */
 void routes_interrupt (routes_t *self, pthread_t thread);
+
+/* Returns the bits to flip in the inode numbers that DFS reports, so that those of
+ * another cluster differ from the local ones. It is 0 for the program's own handle. */
+uint64_t route_inode_tag (const dfs_t *dfs);
 
 /* --- a call with one path --- */
 
@@ -76,27 +85,6 @@ size_t route_items (dfs_t *dfs, const route_items_t *items);
 
 /* --- trees that follow their homes in other clusters --- */
 
-/* What is here of PATH in the cluster NAME, which is silent: a path, owned, or
- * "OTHER:/PATH" in another cluster that has a copy, or NULL.
- * Tells the user of when it is. */
-typedef char *(route_copy_f)(dfs_t *dfs, const char *name, const char *path);
-/* Whether PATH is in a tree that comes from another cluster, and is changed there:
- * *TOP, the tree's directory here, is SOURCE in cluster NAME; all are owned. */
-typedef bool (route_home_f) (dfs_t *dfs, const char *path, char **top, char **name,
-                             char **source);
-/* Where the new directory PATH is to be: 1: it has been made, in another cluster; 0:
- * here, or where the way to it leads by now. */
-typedef int (route_make_f) (dfs_t *dfs, const char *path, uint32_t mode,
-                            dfs_error_t *err);
-
-typedef struct route_trees {
-    route_copy_f *copy;
-    route_home_f *home;
-    route_make_f *make;
-} route_trees_t;
-
-/* What DFS does with trees that are in several clusters; each NULL: nothing. */
-void route_trees (dfs_t *dfs, const route_trees_t *trees);
 int route_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
 
 /* CODE, which came of a change of PATH, means that it is to be made in another cluster.

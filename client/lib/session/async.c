@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/lib/session/client.h"
+#include "common/thread/mailbox.h"
 #include "common/thread/thread_pool.h"
 
 #define THREADS 64

@@ -19,14 +19,8 @@ int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err);
 typedef int (at_look_f) (void *arg, const Dfs__Attr *attr, dfs_error_t *err);
 int at_look (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
              void *arg, dfs_error_t *err);
-/* dfs_stat_many, but never in another cluster. */
-int stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-               dfs_stat_t *st, int *codes, dfs_error_t *err);
 /* Makes the change OP; ATTR, if not NULL, gets what is at AT afterwards. */
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                dfs_error_t *err);
-/* dfs_at_make; one of the same type that is there will do unless EXCLUSIVE. */
-int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
-             bool exclusive, dfs_attr_t *after, dfs_error_t *err);
 
 #endif

@@ -12,10 +12,49 @@
 
 #include "client/lib/session/client.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "common/thread/thread.h"
 
 #define LINES 1024 /* that nobody has taken; then the oldest go */
+
+/* A line for the program's log, on its way to a thread that waits. */
+typedef struct log_line {
+    struct log_line *next;
+    int level;
+    char text[];
+} log_line_t;
+
+/* The lock of the handle guards all members. */
+struct call_table {
+    TAILQ_HEAD (, call) active;
+    conn_facts_t facts;
+    log_line_t *lines, **last_line;
+    size_t n_lines;
+    bool telling; /* a thread is in the program's log function */
+};
+
+struct call_table *call_table_new (void)
+{
+    struct call_table *self = memory_zalloc (sizeof *self);
+
+    TAILQ_INIT (&self->active);
+    self->last_line = &self->lines;
+    return self;
+}
+
+void call_table_destroy (struct call_table **self_p)
+{
+    struct call_table *self = *self_p;
+
+    while (self->lines) {
+        log_line_t *line = self->lines;
+        self->lines = line->next;
+        free (line);
+    }
+    free (self);
+    *self_p = NULL;
+}
 
 /* --- the log --- */
 
@@ -24,7 +63,7 @@ static void wake_one (dfs_t *dfs)
 {
     call_t *call;
 
-    TAILQ_FOREACH (call, &dfs->calls, link)
+    TAILQ_FOREACH (call, &dfs->calls->active, link)
     if (call->waits) {
         pthread_cond_signal (&call->wake);
         break;
@@ -48,12 +87,12 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     line->level = level;
     memcpy (line->text, text, len);
     pthread_mutex_lock (&dfs->lock);
-    *dfs->last_line = line;
-    dfs->last_line = &line->next;
-    if (++dfs->n_lines > LINES) {
-        lost = dfs->lines;
-        dfs->lines = lost->next;
-        dfs->n_lines--;
+    *dfs->calls->last_line = line;
+    dfs->calls->last_line = &line->next;
+    if (++dfs->calls->n_lines > LINES) {
+        lost = dfs->calls->lines;
+        dfs->calls->lines = lost->next;
+        dfs->calls->n_lines--;
     }
     if (level < LOG_DEBUG) /* details come with the next call that begins or ends */
         wake_one (dfs);
@@ -65,21 +104,21 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
  * tells, so that lines stay in order. */
 static void tell_lines (dfs_t *dfs)
 {
-    if (dfs->telling)
+    if (dfs->calls->telling)
         return;
-    dfs->telling = true;
-    while (dfs->lines) {
-        log_line_t *line = dfs->lines;
-        dfs->lines = line->next;
-        if (!dfs->lines)
-            dfs->last_line = &dfs->lines;
-        dfs->n_lines--;
+    dfs->calls->telling = true;
+    while (dfs->calls->lines) {
+        log_line_t *line = dfs->calls->lines;
+        dfs->calls->lines = line->next;
+        if (!dfs->calls->lines)
+            dfs->calls->last_line = &dfs->calls->lines;
+        dfs->calls->n_lines--;
         pthread_mutex_unlock (&dfs->lock);
         dfs->log (line->level, line->text, dfs->log_arg);
         free (line);
         pthread_mutex_lock (&dfs->lock);
     }
-    dfs->telling = false;
+    dfs->calls->telling = false;
 }
 
 /* --- calls --- */
@@ -109,10 +148,10 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     }
     pthread_mutex_lock (&dfs->lock);
     /* A call within a call: who ended the outer one means this one as well. */
-    TAILQ_FOREACH (other, &dfs->calls, link)
+    TAILQ_FOREACH (other, &dfs->calls->active, link)
     if (other->interrupted && pthread_equal (other->thread, call->thread))
         call->interrupted = true;
-    TAILQ_INSERT_TAIL (&dfs->calls, call, link);
+    TAILQ_INSERT_TAIL (&dfs->calls->active, call, link);
     pthread_mutex_unlock (&dfs->lock);
     return 0;
 }
@@ -122,7 +161,7 @@ void call_end (call_t *call)
     dfs_t *dfs = call->dfs;
 
     pthread_mutex_lock (&dfs->lock);
-    TAILQ_REMOVE (&dfs->calls, call, link);
+    TAILQ_REMOVE (&dfs->calls->active, call, link);
     tell_lines (dfs);
     pthread_mutex_unlock (&dfs->lock);
     pthread_cond_destroy (&call->wake);
@@ -143,13 +182,13 @@ void dfs_interrupt (dfs_t *dfs, pthread_t thread)
     if (!dfs || dfs->pid != getpid ())
         return;
     pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (call, &dfs->calls, link)
+    TAILQ_FOREACH (call, &dfs->calls->active, link)
     if (pthread_equal (call->thread, thread)) {
         call->interrupted = true;
         pthread_cond_signal (&call->wake);
     }
     pthread_mutex_unlock (&dfs->lock);
-    routes_interrupt (dfs->routes, thread);
+    dfs->hooks->interrupt (dfs, thread);
 }
 
 bool client_interrupted (dfs_t *dfs)
@@ -158,7 +197,7 @@ bool client_interrupted (dfs_t *dfs)
     bool interrupted = false;
 
     pthread_mutex_lock (&dfs->lock);
-    TAILQ_FOREACH (call, &dfs->calls, link)
+    TAILQ_FOREACH (call, &dfs->calls->active, link)
     interrupted = interrupted ||
                   (call->interrupted && pthread_equal (call->thread, pthread_self ()));
     pthread_mutex_unlock (&dfs->lock);
@@ -188,7 +227,7 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
     pthread_mutex_lock (&dfs->lock);
     for (;;) {
         bool cancel = call->interrupted;
-        if (dfs->lines && !dfs->telling)
+        if (dfs->calls->lines && !dfs->calls->telling)
             tell_lines (dfs);
         else if (op->news)
             cancel = !tell_progress (op) || cancel;
@@ -286,6 +325,34 @@ void call_ask_start (call_t *call, ask_t *ask)
     op_start (&ask->op, &ask_kind, call->dfs, call);
 }
 
+/* The reply is gone when the next message comes. */
+static int keep (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    Dfs__Envelope **kept = arg;
+    size_t len = dfs__envelope__get_packed_size (reply);
+    uint8_t *packed = malloc (len + 1);
+
+    assert (packed);
+    dfs__envelope__pack (reply, packed);
+    *kept = dfs__envelope__unpack (NULL, len, packed);
+    free (packed);
+    return *kept ? 0
+                 : fail (err, DFS_ENOMEM, "not enough memory for the broker's reply");
+}
+
+int past_question (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
+                   dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_ask (&call, env, 0, keep, reply, err);
+    call_end (&call);
+    return rc;
+}
+
 /* --- one change --- */
 
 typedef struct one {
@@ -347,28 +414,35 @@ int call_change (call_t *call, const Dfs__Op *what, change_use_f *use, void *arg
 conn_facts_t client_facts (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
-    conn_facts_t facts = dfs->facts;
+    conn_facts_t facts = dfs->calls->facts;
     pthread_mutex_unlock (&dfs->lock);
     return facts;
+}
+
+void client_set_facts (dfs_t *dfs, const conn_facts_t *facts)
+{
+    pthread_mutex_lock (&dfs->lock);
+    dfs->calls->facts = *facts;
+    pthread_mutex_unlock (&dfs->lock);
 }
 
 void client_ask_quotas (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
-    dfs->facts.quotas = true;
+    dfs->calls->facts.quotas = true;
     pthread_mutex_unlock (&dfs->lock);
 }
 
 void client_ask_leads (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
-    dfs->facts.leads = true;
+    dfs->calls->facts.leads = true;
     pthread_mutex_unlock (&dfs->lock);
 }
 
 void client_ask_policies (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
-    dfs->facts.policies = true;
+    dfs->calls->facts.policies = true;
     pthread_mutex_unlock (&dfs->lock);
 }

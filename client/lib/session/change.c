@@ -8,11 +8,11 @@
 #include "client/lib/session/client.h"
 #include "client/lib/session/coalesce.h"
 #include "common/clock.h"
+#include "common/map.h"
 #include "common/units.h"
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
 
-#define BUCKETS      1024
 #define MESSAGE_OPS  256
 #define MESSAGE_LEN  (900 * 1024)
 #define MESSAGES     16 /* in flight; ids are remembered in one row of bits */
@@ -39,7 +39,7 @@ struct changes {
     struct change_queue live; /* all that are not answered, by id */
     struct change_queue wait; /* to send */
     size_t n_live, n_wait;
-    change_t *buckets[BUCKETS]; /* by id */
+    map_t *by_id; /* the live changes */
     message_t messages[MESSAGES];
     gather_t gather;
     uint64_t not_before; /* the broker was busy */
@@ -54,6 +54,7 @@ changes_t *changes_new (conn_t *conn, requests_t *requests)
     self->requests = requests;
     self->arena = arena_new (8 * 1024 * 1024);
     self->busy = BUSY_MIN;
+    self->by_id = map_new (0);
     TAILQ_INIT (&self->live);
     TAILQ_INIT (&self->wait);
     return self;
@@ -65,6 +66,7 @@ void changes_destroy (changes_t **self_p)
 
     if (!self)
         return;
+    map_destroy (&self->by_id, NULL);
     arena_destroy (&self->arena);
     free (self);
     *self_p = NULL;
@@ -77,20 +79,11 @@ void changes_add (changes_t *self, op_t *op, change_t *change)
     change->id = ++self->next_id;
     change->message = 0;
     change->sent = false;
-    change->bucket = self->buckets[change->id % BUCKETS];
-    self->buckets[change->id % BUCKETS] = change;
+    map_put (self->by_id, change->id, change);
     TAILQ_INSERT_TAIL (&self->live, change, live);
     TAILQ_INSERT_TAIL (&self->wait, change, wait);
     self->n_live++;
     self->n_wait++;
-}
-
-static change_t *find (changes_t *self, uint64_t id)
-{
-    change_t *change = self->buckets[id % BUCKETS];
-    while (change && change->id != id)
-        change = change->bucket;
-    return change;
 }
 
 static message_t *message_of (changes_t *self, uint64_t seq)
@@ -120,10 +113,7 @@ void changes_drop (changes_t *self, change_t *change)
         TAILQ_REMOVE (&self->wait, change, wait);
         self->n_wait--;
     }
-    change_t **at = &self->buckets[change->id % BUCKETS];
-    while (*at != change)
-        at = &(*at)->bucket;
-    *at = change->bucket;
+    map_remove (self->by_id, change->id);
     TAILQ_REMOVE (&self->live, change, live);
     self->n_live--;
     change->id = 0;
@@ -379,7 +369,7 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
     if (env->body_case == DFS__ENVELOPE__BODY_CHANGED && code >= 0) {
         for (size_t i = 0; i < env->changed->n_results; i++) {
             const Dfs__ChangeResult *r = env->changed->results[i];
-            change_t *change = find (self, r->request);
+            change_t *change = map_get (self->by_id, r->request);
             code = r->result->has_code ? r->result->code : 0;
             if (!change || code > 0)
                 continue;

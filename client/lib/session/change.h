@@ -33,7 +33,6 @@ typedef struct change {
     uint64_t welcome; /* the connection it was first sent on */
     bool sent;        /* once at least: it may be done */
     TAILQ_ENTRY (change) live, wait;
-    struct change *bucket;
 } change_t;
 
 changes_t *changes_new (conn_t *conn, requests_t *requests);

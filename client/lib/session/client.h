@@ -11,29 +11,22 @@
 #include <sys/types.h>
 
 #include "client/lib/dfs.h"
-#include "client/lib/file/lock.h"
-#include "client/lib/route/remote_links.h"
-#include "client/lib/route/routes.h"
 #include "client/lib/session/change.h"
 #include "client/lib/session/conn.h"
-#include "client/lib/session/history_hold.h"
 #include "client/lib/session/op.h"
 #include "client/lib/session/request.h"
 #include "client/lib/session/streams.h"
 #include "client/lib/session/uplink.h"
-#include "client/lib/util/buffer_cache.h"
-#include "client/lib/util/job_batch.h"
 #include "client/lib/util/pool.h"
 #include "client/lib/util/slice.h"
 #include "client/lib/util/trace.h"
 #include "common/arena.h"
 #include "common/error.h"
 #include "common/log.h"
-#include "common/thread/mailbox.h"
+#include "common/units.h"
 #include "msgs/config/cluster.h"
 
-#define CLIENT_PIECES 4096
-#define CLIENT_CHUNKS 2048
+#define MESSAGE_ARENA (16 * MIB) /* the memory for one unpacked message */
 
 /* A call of a program, from call_begin to call_end: on the stack of its thread. */
 struct call {
@@ -51,17 +44,26 @@ struct call {
     bool unsure;
 };
 
-TAILQ_HEAD (call_list, call);
-TAILQ_HEAD (file_list, dfs_file);
-TAILQ_HEAD (late_list, late);
+/* The session calls the higher layers of the library only through these functions, which
+ * dfs.c supplies. All but INTERRUPT run in the I/O thread. */
+typedef struct client_hooks {
+    /* Passes dfs_interrupt on to the handles of other clusters. */
+    void (*interrupt) (dfs_t *dfs, pthread_t thread);
+    /* Runs in every turn of the loop after client_hold. */
+    void (*keep_alive) (dfs_t *dfs);
+    /* The broker has started a new session, and forgotten the old one. */
+    void (*session_lost) (dfs_t *dfs);
+    /* Every operation has had its turn. */
+    void (*turn_ended) (dfs_t *dfs);
+    /* Submits the batches of jobs that are due. Returns the next deadline. */
+    uint64_t (*submit_due_jobs) (dfs_t *dfs, uint64_t now);
+    /* Returns true if there is memory for frames from workers. */
+    bool (*wants_frames) (const dfs_t *dfs);
+    void (*receive_frames) (dfs_t *dfs);
+} client_hooks_t;
 
-/* A line for the program's log, on its way to a thread that waits. */
-typedef struct log_line {
-    struct log_line *next;
-    int level;
-    char text[];
-} log_line_t;
-
+/* The handle holds the configuration, the connections, and a pointer to the state of
+ * each part of the library. Only a part's own files can see its state. */
 struct dfs {
     /* fixed once it is open */
     pid_t pid;
@@ -72,74 +74,38 @@ struct dfs {
     uint64_t timeout_ns;
     uint32_t timeout_ms; /* as it was asked for */
     bool stale;
-    leads_t *leads;
-    routes_t *routes;
-    unsigned far; /* clusters that the program's own handle is away; 0: this is that one */
-    uint64_t tag; /* in the numbers of inodes that are told of a cluster that is */
-    atomic_bool confined; /* dfs_confine */
-    atomic_bool distant;  /* behind a line that may be slow: late is later */
-    atomic_uint_fast64_t at; /* version that is read; 0: now */
     void (*log) (int level, const char *line, void *arg);
     void *log_arg;
     dfs_trace_f *trace_done;
     void *trace_arg;
-    pthread_t thread;
-    bool threaded;   /* it runs */
-    mailbox_t *mail; /* operations to begin; the handle itself: look around */
-    atomic_bool stop;
-    atomic_bool holds; /* client_hold */
+    const client_hooks_t *hooks;
 
-    atomic_ullong most_read; /* dfs_limit_reads; 0: nobody has said */
-    atomic_ullong written; /* bytes in memory that are not committed */
-    atomic_ullong ahead;   /* bytes that were read ahead, or are being */
-    pthread_mutex_t lock;  /* of what follows, and of what calls and operations share */
-    struct call_list calls;
-    conn_facts_t facts;
-    log_line_t *lines, **last_line;
-    size_t n_lines;
-    bool telling; /* a thread is in the program's log function */
-    struct file_list
-        files;           /* open by inode; those that were written longest ago first */
-    struct async *async; /* of dfs_start, made when first needed */
-    struct lock_ranges locks; /* of the program, in the cluster */
-    atomic_uint doubtful;     /* unanswered lock requests that are being undone */
+    atomic_uint_fast64_t at; /* version that is read; 0: now */
+    pthread_mutex_t lock;    /* guards the members that calls and operations share */
 
     /* the I/O thread's */
-    void *ctx; /* ZeroMQ */
     conn_t *conn;
+    uint64_t session; /* last seen */
     requests_t *requests;
-    struct looks *looks;
     changes_t *changes;
     streams_t *streams;
     uplinks_t *uplinks;
     pool_t *pool;         /* made when first needed */
     slice_pool_t *slices; /* same */
-    arena_t *arena;       /* of the message being handled */
-    struct op_list ops;   /* under way */
-    uint64_t session;     /* last seen */
-    hold_t hold;          /* of `at` */
-    uint64_t locks_seen;  /* locks_watch looked then … */
-    uint64_t locks_said;  /* … and told the broker */
-    struct late_list lates;
-    size_t puts, gets; /* operations that move bytes */
-    size_t cpus;       /* of this machine */
-    bool hurry;        /* one operation gave another something to do */
-    /* Pieces that are asked for, by number: unique in a session, as streams are
-     * shared. */
-    struct get_attempt *pieces[CLIENT_PIECES];
-    uint64_t last_piece;
-    uint64_t frames_queued; /* bytes of frames that wait for a job */
-    uint64_t pieces_flight; /* bytes of pieces on their way */
-    job_t *jobs, **jobs_tail;  /* of all gets, submitted at the end of a turn */
-    job_batch_t checks, reads; /* jobs of gets and of puts that wait for each other */
-    size_t pieces_beside;      /* in flight, and yet to be hashed beside others */
-    /* Chunks that are on their way to workers, by key: no two are sent at once. */
-    struct put_chunk *chunks[CLIENT_CHUNKS];
-    uint64_t frames_sent;
-    size_t greedy; /* jobs that wait for memory */
 
-    spares_t *spares; /* for what is written; any thread */
+    struct loop *loop;        /* session/loop.c */
+    struct call_table *calls; /* session/call.c */
+    struct async *async;      /* session/async.c; made when first needed */
+    struct looks *looks;      /* session/lookup_batch.c */
+    struct routes *routes;    /* route/routes.c */
+    struct put_engine *puts;  /* put/put.h */
+    struct get_engine *gets;  /* get/get.h */
+    struct file_table *files; /* file/file.h */
+    struct lock_table *locks; /* file/lock.c */
 };
+
+struct call_table *call_table_new (void);
+void call_table_destroy (struct call_table **self_p);
 
 /* Refuses a NULL or forked handle. */
 int client_check (const dfs_t *dfs, dfs_error_t *err);
@@ -173,6 +139,11 @@ typedef struct ask {
 } ask_t;
 void call_ask_start (call_t *call, ask_t *ask);
 
+/* Sends ENV in a call of its own, and waits. *REPLY is a copy, which the caller frees
+ * with dfs__envelope__free_unpacked. */
+int past_question (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
+                   dfs_error_t *err);
+
 /* Makes the change WHAT and waits. USE, if not NULL, is called in the I/O thread with
  * the result, which has the attributes afterwards and is borrowed. */
 typedef void (change_use_f) (void *arg, const Dfs__OpResult *result);
@@ -186,6 +157,7 @@ void client_hold (dfs_t *dfs);
 
 /* What the last welcome said. */
 conn_facts_t client_facts (dfs_t *dfs);
+void client_set_facts (dfs_t *dfs, const conn_facts_t *facts);
 /* Policies were made since the welcome: client_facts says so from now on. */
 void client_ask_policies (dfs_t *dfs);
 /* There are quotas, whatever the broker said at the start. */
@@ -196,17 +168,23 @@ void client_ask_leads (dfs_t *dfs);
 void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 
-/* users.c: a change with the new key of user NAME has failed, as ERR says. The key goes,
- * unless the change is UNSURE, when ERR says that, too. */
-void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
-                        dfs_error_t *err);
-
 /* loop.c: starts and ends the I/O thread. */
 int loop_start (dfs_t *dfs, dfs_error_t *err);
 void loop_stop (dfs_t *dfs);
-/* In the I/O thread: makes pool and slices, and shares the threads among what moves
- * bytes. */
-int loop_jobs (dfs_t *dfs, dfs_error_t *err);
-void loop_share (dfs_t *dfs);
+
+/* The remaining functions run in the I/O thread. */
+
+enum transfer_kind { TRANSFER_PUT, TRANSFER_GET, TRANSFER_KINDS };
+/* An operation that moves chunks begins or ends. The first one creates the job pool and
+ * the slice pool. The loop adapts the number of running jobs to the transfers. */
+int loop_transfer_begin (dfs_t *dfs, enum transfer_kind kind, dfs_error_t *err);
+void loop_transfer_end (dfs_t *dfs, enum transfer_kind kind);
+size_t loop_transfers (const dfs_t *dfs, enum transfer_kind kind);
+/* Starts the next turn without waiting, because one operation has work for another. */
+void loop_skip_wait (dfs_t *dfs);
+/* Moves the message that is being handled into ARENA, whose budget is MESSAGE_ARENA, so
+ * that it outlives the next message. This must be the handler's last use of the loop's
+ * arena. */
+void loop_keep_message (dfs_t *dfs, arena_t *arena);
 
 #endif

@@ -4,23 +4,24 @@
 #include <assert.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "client/lib/get/get.h"
 #include "client/lib/session/client.h"
 #include "client/lib/session/lookup_batch.h"
+#include "client/lib/session/loop.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
+#include "common/thread/mailbox.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
 #define DRAIN        64
 #define POLL_ITEMS   1024
-#define SLICE_BUDGET (64 * MIB)
 #define TICK         (100 * MS) /* the longest sleep: progress, late pieces */
-#define STEPS_WAIT   (2 * SEC)
 
 static void went_down (dfs_t *dfs)
 {
@@ -28,30 +29,6 @@ static void went_down (dfs_t *dfs)
 
     conn_failure (dfs->conn, &why);
     client_log (dfs, LOG_INFO, "disconnected why=\"%s\"", why.text);
-}
-
-/* --- jobs --- */
-
-int loop_jobs (dfs_t *dfs, dfs_error_t *err)
-{
-    if (!dfs->pool)
-        dfs->pool = pool_new (dfs->cpus > 4 ? 4 : dfs->cpus, err);
-    if (dfs->pool && !dfs->slices) {
-        dfs->slices = slice_pool_new (SLICE_BUDGET);
-        if (!dfs->slices)
-            return fail (err, DFS_ESYS, "eventfd");
-    }
-    return dfs->pool ? 0 : err ? err->code : DFS_ESYS;
-}
-
-/* While bytes only come in, this thread needs a core for itself: unless hashing them is
- * most of the work, as it is in many lanes. */
-void loop_share (dfs_t *dfs)
-{
-    if (!dfs->pool)
-        return;
-    bool all = dfs->puts > 0 || pool_lanes (dfs->pool) > 2;
-    pool_limit (dfs->pool, all ? 0 : dfs->cpus > 2 ? dfs->cpus - 1 : 1);
 }
 
 /* --- what comes in --- */
@@ -65,12 +42,10 @@ static void came_up (dfs_t *dfs)
     client_log (dfs, LOG_DEBUG, "connected session=%016llx",
                 (unsigned long long)facts->session);
     if (other)
-        locks_lose (dfs);
+        dfs->hooks->session_lost (dfs);
     dfs->session = facts->session;
-    pthread_mutex_lock (&dfs->lock);
-    dfs->facts = *facts;
-    pthread_mutex_unlock (&dfs->lock);
-    TAILQ_FOREACH (op, &dfs->ops, link)
+    client_set_facts (dfs, facts);
+    TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->reconnected && !op->aborting)
         op->kind->reconnected (op, other);
     changes_resend (dfs->changes);
@@ -88,7 +63,7 @@ static void take_steps (dfs_t *dfs, const Dfs__Traced *body)
 
     if (body->session != dfs->session)
         return;
-    TAILQ_FOREACH (op, &dfs->ops, link)
+    TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op_hops (op))
         hops = op_hops (op);
     for (size_t i = 0; i < body->n_steps; i++) {
@@ -118,7 +93,7 @@ static void dispatch (dfs_t *dfs, const Dfs__Envelope *env, uint64_t now)
     if (changes_answer (dfs->changes, env, now) ||
         requests_answer (dfs->requests, env, now))
         return;
-    TAILQ_FOREACH (op, &dfs->ops, link)
+    TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->message && !op->aborting)
         op->kind->message (op, env);
 }
@@ -129,8 +104,8 @@ static bool drain_control (dfs_t *dfs, uint64_t now)
     for (int i = 0; i < DRAIN; i++) {
         enum conn_news news;
         Dfs__Envelope *env;
-        arena_reset (dfs->arena);
-        int rc = conn_recv (dfs->conn, dfs->arena, &env, &news);
+        arena_reset (dfs->loop->arena);
+        int rc = conn_recv (dfs->conn, dfs->loop->arena, &env, &news);
         if (rc == 0)
             return true;
         if (rc < 0) {
@@ -158,13 +133,13 @@ static void watch_workers (dfs_t *dfs)
     op_t *op;
 
     while ((worker = streams_ended (dfs->streams)) != 0)
-        TAILQ_FOREACH (op, &dfs->ops, link)
+        TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->stream_ended && !op->aborting)
         op->kind->stream_ended (op, worker);
     while ((worker = uplinks_broken (dfs->uplinks, why, sizeof why)) != 0) {
         client_log (dfs, LOG_WARN, "worker_gone worker=%s why=\"%s\"",
                     uplinks_name (dfs->uplinks, worker), why);
-        TAILQ_FOREACH (op, &dfs->ops, link)
+        TAILQ_FOREACH (op, &dfs->loop->ops, link)
         if (op->kind->uplink_broken && !op->aborting)
             op->kind->uplink_broken (op, worker, why);
     }
@@ -177,8 +152,8 @@ static void sleep_until (dfs_t *dfs, uint64_t deadline)
     zmq_pollitem_t items[POLL_ITEMS];
     int n = conn_poll (dfs->conn, items), slices = -1;
 
-    items[n++] = (zmq_pollitem_t){.fd = mailbox_fd (dfs->mail), .events = ZMQ_POLLIN};
-    n += streams_poll (dfs->streams, get_receives (dfs), items + n);
+    items[n++] = (zmq_pollitem_t){.fd = mailbox_fd (dfs->loop->mail), .events = ZMQ_POLLIN};
+    n += streams_poll (dfs->streams, dfs->hooks->wants_frames (dfs), items + n);
     if (dfs->pool)
         items[n++] = (zmq_pollitem_t){.fd = pool_fd (dfs->pool), .events = ZMQ_POLLIN};
     if (dfs->slices) {
@@ -208,7 +183,7 @@ static void abort_all (dfs_t *dfs)
     op_t *op, *next;
 
     conn_failure (dfs->conn, &why);
-    for (op = TAILQ_FIRST (&dfs->ops); op; op = next) {
+    for (op = TAILQ_FIRST (&dfs->loop->ops); op; op = next) {
         next = TAILQ_NEXT (op, link);
         if (!op->aborting)
             abort_op (op, why.code, why.text);
@@ -227,20 +202,18 @@ static void step (dfs_t *dfs)
     deadline = next < deadline ? next : deadline;
     next = looks_flush (dfs, now);
     deadline = next < deadline ? next : deadline;
-    next = job_batch_turn (&dfs->checks, dfs->pool, now);
-    deadline = next < deadline ? next : deadline;
-    next = job_batch_turn (&dfs->reads, dfs->pool, now);
+    next = dfs->hooks->submit_due_jobs (dfs, now);
     deadline = next < deadline ? next : deadline;
     uplinks_flush (dfs->uplinks);
-    sleep_until (dfs, dfs->hurry ? 0 : deadline);
-    dfs->hurry = false;
+    sleep_until (dfs, dfs->loop->skip_wait ? 0 : deadline);
+    dfs->loop->skip_wait = false;
 
     now = clock_mono ();
     enum conn_news news =
         drain_control (dfs, now) ? conn_tick (dfs->conn, now) : CONN_FAILED;
     if (news == CONN_DOWN)
         went_down (dfs);
-    get_receive (dfs);
+    dfs->hooks->receive_frames (dfs);
     watch_workers (dfs);
     if (dfs->pool)
         pool_collect (dfs->pool);
@@ -277,82 +250,13 @@ static bool is_canceled (op_t *op)
 
 /* --- operations --- */
 
-void op_start (op_t *op, const op_kind_t *kind, dfs_t *dfs, call_t *call)
-{
-    op->kind = kind;
-    op->dfs = dfs;
-    op->call = call;
-    mailbox_push (dfs->mail, op);
-}
-
-void op_cancel (op_t *op)
-{
-    pthread_mutex_lock (&op->dfs->lock);
-    op->canceled = true;
-    pthread_mutex_unlock (&op->dfs->lock);
-    mailbox_push (op->dfs->mail, op->dfs);
-}
-
-void op_progress (op_t *op)
-{
-    op->progress_at = clock_mono ();
-}
-
-trace_t *op_hops (const op_t *op)
-{
-    return op->call ? op->call->hops : NULL;
-}
-
-void op_report (op_t *op, const dfs_progress_t *progress, bool always)
-{
-    uint64_t now = clock_mono ();
-
-    if (!op->progress || !op->call || (!always && now - op->shown_at < 100 * MS))
-        return;
-    op->shown_at = now;
-    pthread_mutex_lock (&op->dfs->lock);
-    op->shown = *progress;
-    op->news = true;
-    pthread_cond_signal (&op->call->wake);
-    pthread_mutex_unlock (&op->dfs->lock);
-}
-
-static void finish (op_t *op)
-{
-    dfs_t *dfs = op->dfs;
-
-    TAILQ_REMOVE (&dfs->ops, op, link);
-    if (!op->call) {
-        op->ended = true;
-        if (op->kind->ended)
-            op->kind->ended (op);
-        return;
-    }
-    pthread_mutex_lock (&dfs->lock);
-    op->ended = true;
-    pthread_cond_signal (&op->call->wake);
-    pthread_mutex_unlock (&dfs->lock);
-}
-
-void op_end (op_t *op, int code, const char *text, const char *linger, uint64_t n)
-{
-    op->code = code < 0 ? fail (&op->err, code, "%s", text ? text : "") : 0;
-    if (linger && code == 0 && op_hops (op)) {
-        op->linger = linger;
-        op->linger_n = n;
-        op->linger_until = clock_mono () + STEPS_WAIT;
-        return;
-    }
-    finish (op);
-}
-
 static bool lingers (op_t *op, uint64_t now)
 {
     if (!op->linger)
         return false;
     if (now >= op->linger_until ||
         trace_times (op_hops (op), op->linger) >= op->linger_n)
-        finish (op);
+        op_finish (op);
     return true;
 }
 
@@ -362,7 +266,7 @@ static void turn (dfs_t *dfs, bool look)
     op_t *op, *next;
     dfs_error_t why = {0};
 
-    for (op = TAILQ_FIRST (&dfs->ops); op; op = next) {
+    for (op = TAILQ_FIRST (&dfs->loop->ops); op; op = next) {
         next = TAILQ_NEXT (op, link);
         if (lingers (op, now))
             continue;
@@ -373,7 +277,7 @@ static void turn (dfs_t *dfs, bool look)
         else if (op->kind->turn)
             op->kind->turn (op, now);
     }
-    get_flush (dfs);
+    dfs->hooks->turn_ended (dfs);
 }
 
 static void begin (dfs_t *dfs, op_t *op)
@@ -381,13 +285,13 @@ static void begin (dfs_t *dfs, op_t *op)
     op->progress_at = clock_mono ();
     /* What happened since the last call: nothing is sent on a connection that is gone.
      */
-    if (TAILQ_EMPTY (&dfs->ops)) {
+    if (TAILQ_EMPTY (&dfs->loop->ops)) {
         if (conn_begin (dfs->conn))
             changes_expire (dfs->changes);
         if (conn_tick (dfs->conn, op->progress_at) == CONN_DOWN)
             went_down (dfs);
     }
-    TAILQ_INSERT_TAIL (&dfs->ops, op, link);
+    TAILQ_INSERT_TAIL (&dfs->loop->ops, op, link);
     op->kind->begin (op);
 }
 
@@ -397,7 +301,7 @@ static bool take_mail (dfs_t *dfs)
     bool look = false;
     void *item;
 
-    while ((item = mailbox_pop (dfs->mail)))
+    while ((item = mailbox_pop (dfs->loop->mail)))
         if (item == dfs)
             look = true;
         else
@@ -410,18 +314,18 @@ static void *serve (void *arg)
     dfs_t *dfs = arg;
 
     for (;;) {
-        if (atomic_load (&dfs->holds))
-            locks_watch (dfs);
+        if (atomic_load (&dfs->loop->holds))
+            dfs->hooks->keep_alive (dfs);
         bool look = take_mail (dfs);
         /* Looked at after the mail: what woke us for it may have been taken there. */
-        if (atomic_load (&dfs->stop))
+        if (atomic_load (&dfs->loop->stop))
             break;
         turn (dfs, look);
-        if (!TAILQ_EMPTY (&dfs->ops) || atomic_load (&dfs->holds)) {
+        if (!TAILQ_EMPTY (&dfs->loop->ops) || atomic_load (&dfs->loop->holds)) {
             step (dfs);
             continue;
         }
-        struct pollfd item = {.fd = mailbox_fd (dfs->mail), .events = POLLIN};
+        struct pollfd item = {.fd = mailbox_fd (dfs->loop->mail), .events = POLLIN};
         poll (&item, 1, -1);
     }
     /* Sockets end where they were used. */
@@ -436,9 +340,11 @@ static void *serve (void *arg)
 static bool nothing_under_way (void *arg)
 {
     const dfs_t *dfs = arg;
+    size_t transfers =
+        loop_transfers (dfs, TRANSFER_PUT) + loop_transfers (dfs, TRANSFER_GET);
 
-    return !(dfs->puts + dfs->gets > 0 && conn_used (dfs->conn)) &&
-           !atomic_load (&dfs->holds) && !changes_unsure (dfs->changes, NULL);
+    return !(transfers > 0 && conn_used (dfs->conn)) &&
+           !atomic_load (&dfs->loop->holds) && !changes_unsure (dfs->changes, NULL);
 }
 
 static bool something_unsure (void *arg)
@@ -450,27 +356,37 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
 {
     long cpus = sysconf (_SC_NPROCESSORS_ONLN); /* it reads a file */
 
-    dfs->cpus = cpus < 1 ? 1 : (size_t)cpus;
+    dfs->loop = memory_zalloc (sizeof *dfs->loop);
+    dfs->loop->mail = mailbox_new ();
+    dfs->loop->arena = arena_new (MESSAGE_ARENA);
+    TAILQ_INIT (&dfs->loop->ops);
+    dfs->loop->ctx = zmq_ctx_new ();
+    if (!dfs->loop->ctx || zmq_ctx_set (dfs->loop->ctx, ZMQ_MAX_SOCKETS, 4096) != 0)
+        return fail (err, DFS_ESYS, "cannot create a ZeroMQ context: %s",
+                     zmq_strerror (errno));
+    dfs->loop->cpus = cpus < 1 ? 1 : (size_t)cpus;
     dfs->conn =
-        conn_new (dfs->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as, dfs->stale);
+        conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as, dfs->stale);
     dfs->requests = requests_new (dfs->conn);
     dfs->changes = changes_new (dfs->conn, dfs->requests);
     dfs->looks = looks_new ();
     conn_set_fresh (dfs->conn, nothing_under_way, something_unsure, dfs);
-    dfs->streams = streams_new (dfs->ctx, &dfs->id);
-    dfs->uplinks = uplinks_new (dfs->ctx, &dfs->id);
-    if (thread_start (&dfs->thread, 0, serve, dfs) != 0)
+    dfs->streams = streams_new (dfs->loop->ctx, &dfs->id);
+    dfs->uplinks = uplinks_new (dfs->loop->ctx, &dfs->id);
+    if (thread_start (&dfs->loop->thread, 0, serve, dfs) != 0)
         return fail (err, DFS_ESYS, "cannot start a thread");
-    dfs->threaded = true;
+    dfs->loop->started = true;
     return 0;
 }
 
 void loop_stop (dfs_t *dfs)
 {
-    if (dfs->threaded) {
-        atomic_store (&dfs->stop, true);
-        mailbox_push (dfs->mail, dfs);
-        pthread_join (dfs->thread, NULL);
+    if (!dfs->loop)
+        return;
+    if (dfs->loop->started) {
+        atomic_store (&dfs->loop->stop, true);
+        mailbox_push (dfs->loop->mail, dfs);
+        pthread_join (dfs->loop->thread, NULL);
     }
     pool_destroy (&dfs->pool);
     requests_destroy (&dfs->requests);
@@ -479,4 +395,11 @@ void loop_stop (dfs_t *dfs)
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
     conn_destroy (&dfs->conn);
+    if (dfs->loop->ctx)
+        zmq_ctx_term (dfs->loop->ctx);
+    slice_pool_destroy (&dfs->slices); /* the context held some until now */
+    arena_destroy (&dfs->loop->arena);
+    mailbox_destroy (&dfs->loop->mail, NULL);
+    free (dfs->loop);
+    dfs->loop = NULL;
 }

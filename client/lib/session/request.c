@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/history/point_in_time.h"
 #include "client/lib/session/client.h"
+#include "client/lib/session/history_hold.h"
+#include "client/lib/session/read_version.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/level.h"
@@ -39,6 +40,7 @@ struct requests {
     uint64_t seq;
     request_t *head; /* oldest first */
     request_t **tail;
+    hold_t hold; /* keeps the version that the handle reads */
 };
 
 requests_t *requests_new (conn_t *conn)
@@ -185,9 +187,9 @@ static void keep_moment (dfs_t *dfs, uint64_t now)
 {
     uint64_t at = atomic_load (&dfs->at);
 
-    if (at != dfs->hold.at)
-        hold_begin (&dfs->hold, dfs, at, at ? now + KEEP_AFTER : 0);
-    hold_turn (&dfs->hold, now);
+    if (at != dfs->requests->hold.at)
+        hold_begin (&dfs->requests->hold, dfs, at, at ? now + KEEP_AFTER : 0);
+    hold_turn (&dfs->requests->hold, now);
 }
 
 uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,

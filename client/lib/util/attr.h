@@ -4,7 +4,7 @@
 #define CLIENT_LIB_UTIL_ATTR_H
 
 #include "client/lib/dfs.h"
-#include "client/lib/namespace/list.h"
+#include "client/lib/internal.h"
 #include "msgs/control.pb-c.h"
 
 /* All but the target of a symlink. */

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Removes and renames by inode. The request lists the files that this handle has open,
+ * so that a file that loses its last name stays readable until it is closed. Any thread
+ * may call these functions. */
+#include "client/lib/file/file.h"
+#include "client/lib/session/at.h"
+
+typedef struct kept {
+    uint64_t inode; /* 0: none */
+    bool known;
+} kept_t;
+
+static void take_kept (void *arg, const Dfs__OpResult *result)
+{
+    *(kept_t *)arg = (kept_t){result->kept, true};
+}
+
+/* As at_change, for what takes a name away: the file may be open here. */
+static int take_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
+{
+    kept_t kept = {.known = false};
+    call_t call;
+    int rc = at_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_change (&call, op, take_kept, &kept, err);
+    call_end (&call);
+    if (!kept.known || kept.inode != 0)
+        file_kept (dfs, kept.inode);
+    return rc;
+}
+
+int dfs_at_remove (dfs_t *dfs, dfs_at_t at, bool directory, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRmdir rmdir = DFS__OP_RMDIR__INIT;
+    Dfs__OpUnlink unlink = DFS__OP_UNLINK__INIT;
+    uint64_t keep[CHECK_KEEP_MAX];
+
+    if (directory) {
+        AT_PUT (rmdir, path, at);
+        op.op_case = DFS__OP__OP_RMDIR;
+        op.rmdir = &rmdir;
+        return at_change (dfs, &op, at, NULL, err);
+    }
+    AT_PUT (unlink, path, at);
+    unlink.keep = keep;
+    unlink.n_keep = file_keep (dfs, at, keep);
+    op.op_case = DFS__OP__OP_UNLINK;
+    op.unlink = &unlink;
+    return take_name (dfs, &op, err);
+}
+
+int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRename body = DFS__OP_RENAME__INIT;
+    uint64_t keep[CHECK_KEEP_MAX];
+
+    AT_PUT (body, from, from);
+    AT_PUT (body, to, to);
+    body.has_no_replace = true;
+    body.no_replace = no_replace;
+    body.keep = keep;
+    body.n_keep = no_replace ? 0 : file_keep (dfs, to, keep);
+    op.op_case = DFS__OP__OP_RENAME;
+    op.rename = &body;
+    return take_name (dfs, &op, err);
+}

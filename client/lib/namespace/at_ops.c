@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Creates, links and changes files that are addressed by inode. Any thread may call
+ * these functions. */
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/lib/namespace/at_ops.h"
+#include "client/lib/session/at.h"
+#include "client/lib/util/attr.h"
+
+typedef struct link_text {
+    char *buf;
+    size_t size;
+    ssize_t len;
+} link_text_t;
+
+static int use_target (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    link_text_t *text = arg;
+
+    if (!attr->has_target)
+        return fail (err, DFS_EINVAL, "not a symbolic link");
+    text->len = (ssize_t)attr->target.len;
+    memcpy (text->buf, attr->target.data,
+            text->size < attr->target.len ? text->size : attr->target.len);
+    return 0;
+}
+
+ssize_t dfs_at_readlink (dfs_t *dfs, dfs_at_t at, char *buf, size_t size,
+                         dfs_error_t *err)
+{
+    link_text_t text = {buf, size, 0};
+    int rc = at_look (dfs, at, false, false, use_target, &text, err);
+
+    return rc < 0 ? rc : text.len;
+}
+
+#define SETS(name, attr, fields)                                                       \
+    Dfs__OpSetattr name;                                                               \
+    dfs__op_setattr__init (&name);                                                     \
+    attr_set (attr, fields, &name)
+
+int dfs_at_setattr (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, int fields,
+                    dfs_attr_t *after, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpWrite write = DFS__OP_WRITE__INIT;
+    SETS (set, attr, fields);
+
+    if (fields & DFS_ATTR_SIZE) {
+        AT_PUT (write, path, at);
+        write.has_size = true;
+        write.size = attr->size;
+        write.set = &set;
+        op.op_case = DFS__OP__OP_WRITE;
+        op.write = &write;
+    } else {
+        AT_PUT (set, path, at);
+        op.op_case = DFS__OP__OP_SETATTR;
+        op.setattr = &set;
+    }
+    return at_change (dfs, &op, at, after, err);
+}
+
+static void make_type (uint32_t mode, Dfs__OpMake *make)
+{
+    static const struct {
+        uint32_t mode;
+        Dfs__FileType type;
+        Dfs__SpecialKind special;
+    } types[] = {
+        {S_IFREG, DFS__FILE_TYPE__FILE_REGULAR, 0},
+        {S_IFDIR, DFS__FILE_TYPE__FILE_DIRECTORY, 0},
+        {S_IFLNK, DFS__FILE_TYPE__FILE_SYMLINK, 0},
+        {S_IFIFO, DFS__FILE_TYPE__FILE_SPECIAL, DFS__SPECIAL_KIND__SPECIAL_FIFO},
+        {S_IFSOCK, DFS__FILE_TYPE__FILE_SPECIAL, DFS__SPECIAL_KIND__SPECIAL_SOCKET},
+        {S_IFCHR, DFS__FILE_TYPE__FILE_SPECIAL, DFS__SPECIAL_KIND__SPECIAL_CHARACTER},
+        {S_IFBLK, DFS__FILE_TYPE__FILE_SPECIAL, DFS__SPECIAL_KIND__SPECIAL_BLOCK},
+    };
+
+    make->type = DFS__FILE_TYPE__FILE_REGULAR; /* without a type: as mknod(2) */
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+        if ((mode & S_IFMT) == types[i].mode) {
+            make->type = types[i].type;
+            make->has_special = types[i].special != 0;
+            make->special = types[i].special;
+        }
+}
+
+int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
+             bool exclusive, dfs_attr_t *after, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpMake make = DFS__OP_MAKE__INIT;
+    SETS (set, attr,
+          DFS_ATTR_MODE | (attr->uid != UINT32_MAX ? DFS_ATTR_UID : 0) |
+              (attr->gid != UINT32_MAX ? DFS_ATTR_GID : 0));
+
+    make_type (attr->mode, &make);
+    AT_PUT (make, path, at);
+    make.has_exclusive = true;
+    make.exclusive = exclusive;
+    make.has_rdev = S_ISCHR (attr->mode) || S_ISBLK (attr->mode);
+    make.rdev = attr->rdev;
+    make.has_target = target != NULL;
+    if (target)
+        make.target = at_path ((dfs_at_t){0, target});
+    make.set = &set;
+    op.op_case = DFS__OP__OP_MAKE;
+    op.make = &make;
+    return at_change (dfs, &op, at, after, err);
+}
+
+int dfs_at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
+                 dfs_attr_t *after, dfs_error_t *err)
+{
+    return at_make (dfs, at, attr, target, true, after, err);
+}
+
+int dfs_at_link (dfs_t *dfs, dfs_at_t from, dfs_at_t to, dfs_attr_t *after,
+                 dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLink body = DFS__OP_LINK__INIT;
+
+    AT_PUT (body, from, from);
+    AT_PUT (body, to, to);
+    op.op_case = DFS__OP__OP_LINK;
+    op.link = &body;
+    return at_change (dfs, &op, to, after, err);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Creates files that are addressed by inode. Any thread may call this function. */
+#ifndef CLIENT_LIB_NAMESPACE_AT_OPS_H
+#define CLIENT_LIB_NAMESPACE_AT_OPS_H
+
+#include "client/lib/dfs.h"
+
+/* dfs_at_make; one of the same type that is there will do unless EXCLUSIVE. */
+int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
+             bool exclusive, dfs_attr_t *after, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state of a handle's I/O thread, shared by the event loop (loop.c) and by the
+ * functions that operations call (op.c). It belongs to that thread, except for the
+ * mailbox and the atomic flags. */
+#ifndef CLIENT_LIB_SESSION_LOOP_H
+#define CLIENT_LIB_SESSION_LOOP_H
+
+#include "client/lib/session/client.h"
+#include "common/thread/mailbox.h"
+
+struct loop {
+    pthread_t thread;
+    bool started;
+    /* Carries operations to begin. The handle itself asks for a check of all flags. */
+    mailbox_t *mail;
+    atomic_bool stop;
+    atomic_bool holds; /* client_hold was called */
+    void *ctx;         /* the ZeroMQ context */
+    arena_t *arena;    /* holds the message that is being handled */
+    struct op_list ops;
+    size_t transfers[TRANSFER_KINDS];
+    size_t cpus;
+    bool skip_wait;
+};
+
+/* Removes OP from the loop, and hands it back to its caller. */
+void op_finish (op_t *op);
+
+#endif
