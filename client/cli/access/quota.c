@@ -59,9 +59,10 @@ static int show_one (const dfs_quota_t *quota, void *arg)
 {
     show_t *show = arg;
     const dfs_usage_t *usage = &quota->usage;
+    /* Programs match the last value in the JSON output, so it must not be reworded. */
     const char *path = quota->path    ? quota->path
                        : quota->inode ? "?" /* reached through a symlink */
-                                      : "(your files)";
+                                      : "(what is yours)";
     char a[32], b[32], c[32];
 
     if (show->json) {
@@ -84,7 +85,7 @@ static int show_one (const dfs_quota_t *quota, void *arg)
         table_add (show->table, "%" PRIu64, usage->quota_files);
     else
         table_add (show->table, "-");
-    char *shown = tool_shown (path);
+    char *shown = tool_shown (quota->path || quota->inode ? path : "(your files)");
     table_add (show->table, "%s", shown);
     free (shown);
     return 0;
