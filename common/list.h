@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A ring of nodes inside other structs. The owner of the struct owns the node. Zeroed
- * memory will do: as an empty list, and as a node that is in none. */
+/* An intrusive, circular, doubly linked list. A node belongs to the struct that
+ * contains it. Zeroed memory is valid both as an empty list and as a node that is in no
+ * list. The caller provides any locking. */
 #ifndef COMMON_LIST_H
 #define COMMON_LIST_H
 
@@ -16,21 +17,21 @@ typedef struct list {
 #define LIST_OF(node, type, field)                                                     \
     ((type *)(void *)((char *)(node)-offsetof (type, field)))
 
-/* What comes behind NODE in its ring. */
+/* Returns the successor of NODE, or NODE itself if it is zeroed. */
 static inline list_t *list_next (const list_t *node)
 {
     return node->next ? node->next : (list_t *)(uintptr_t)node;
 }
 
-/* Walks through the structs of TYPE that are in the list HEAD by their FIELD; ITEM may
- * leave the list, and be freed. */
+/* Iterates over the structs of TYPE that FIELD links into the list HEAD. The loop body
+ * may remove and free ITEM. */
 #define LIST_EACH(type, item, head, field)                                             \
     for (type *item = LIST_OF (list_next (head), type, field),                         \
               *item##_next = LIST_OF (list_next (&item->field), type, field);          \
          &item->field != (head); item = item##_next,                                   \
               item##_next = LIST_OF (list_next (&item->field), type, field))
 
-/* Forgets what is in HEAD, or where a node is. */
+/* Resets a list head or a node without updating its neighbors. */
 static inline void list_init (list_t *head)
 {
     head->next = head->prev = NULL;
@@ -50,7 +51,7 @@ static inline void list_remove (list_t *node)
     list_init (node);
 }
 
-/* At the end. NODE must be in no list. */
+/* Appends NODE, which must not be in a list. */
 static inline void list_push (list_t *head, list_t *node)
 {
     if (!head->next)

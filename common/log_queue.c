@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The queue has two buffers. Callers fill one while the writer thread writes the
+ * other. */
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -18,16 +20,16 @@ typedef struct lines {
 } lines_t;
 
 static struct {
-    pthread_mutex_t lock; /* never held in a write */
-    pthread_cond_t work;  /* for the thread */
-    pthread_cond_t idle;  /* all is written */
+    pthread_mutex_t lock; /* never held during a write */
+    pthread_cond_t work;  /* wakes the writer thread */
+    pthread_cond_t idle;  /* all lines have been written */
     pthread_t thread;
     lines_t two[2];
     lines_t *filling;
-    uint64_t dropped; /* lines, since the last that was written */
+    uint64_t dropped; /* lines dropped since the buffers were last swapped */
     bool runs;
     bool writing;
-    bool stalls; /* a flush was in vain */
+    bool stalls; /* a flush timed out, and the write has not finished */
     bool stop;
 } queue = {.lock = PTHREAD_MUTEX_INITIALIZER,
            .work = PTHREAD_COND_INITIALIZER,
@@ -39,13 +41,13 @@ static void write_line (const char *line, size_t len)
     while (len > 0) {
         ssize_t n = write (STDERR_FILENO, line, len);
         if (n < 0 && errno != EINTR)
-            return; /* nowhere to report it */
+            return; /* the failure cannot be logged */
         line += n > 0 ? n : 0;
         len -= n > 0 ? (size_t)n : 0;
     }
 }
 
-/* Each line by a write of its own: others may write to the same file. */
+/* Writes each line separately, because other processes may write to the same file. */
 static void write_lines (const lines_t *lines)
 {
     for (size_t at = 0; at < lines->len;) {
@@ -126,7 +128,7 @@ bool log_queue_put (const char *line, size_t len)
     return taken;
 }
 
-/* The lock is held. */
+/* Waits up to NS for the queue to drain. The caller holds the lock. */
 static void wait_idle (uint64_t ns)
 {
     uint64_t at = clock_mono () + ns;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each slot stores the hash next to the pointer, so probing and resizing do not touch
+ * the entries. */
 #include "common/map.h"
 
 #include <stdlib.h>
@@ -7,26 +9,26 @@
 
 typedef struct map_slot {
     uint64_t hash;
-    void *entry; /* NULL: free */
+    void *entry; /* NULL if the slot is free */
 } map_slot_t;
 
 typedef struct slots {
-    map_slot_t *slots; /* NULL: none */
-    size_t mask;       /* their number - 1, a power of two - 1 */
+    map_slot_t *slots; /* NULL if the table is not in use */
+    size_t mask;       /* number of slots, which is a power of two, minus 1 */
     size_t count;
 } slots_t;
 
-/* While the table grows or shrinks, what is in the old slots moves to the new ones a
- * few at a time: no call looks at all of them. */
+/* During a resize, entries move from OLD to CURRENT a few at a time, so that no call
+ * has to visit all slots. */
 struct map {
-    map_match_f *match; /* NULL: the hash is the key */
+    map_match_f *match; /* NULL if the hash alone identifies an entry */
     uint64_t seed;
     slots_t now;
     slots_t old;
-    size_t left; /* slots of OLD that were not looked at */
+    size_t left; /* slots of OLD that have not been migrated */
 };
 
-#define MOVE_SLOTS 32 /* at once: enough to be done before the next change of size */
+#define MOVE_SLOTS 32 /* per call; enough to finish before the next resize */
 
 static void make (slots_t *self, size_t size)
 {
@@ -90,7 +92,7 @@ uint64_t map_hash_bytes (const void *data, size_t len)
     return map_hash (h);
 }
 
-/* Slot of KEY, or SIZE_MAX. */
+/* Returns the index of the slot that holds KEY, or SIZE_MAX. */
 static size_t find (const slots_t *in, map_match_f *match, uint64_t hash,
                     const void *key)
 {
@@ -102,7 +104,7 @@ static size_t find (const slots_t *in, map_match_f *match, uint64_t hash,
     return SIZE_MAX;
 }
 
-/* Where the entry of KEY is kept; NULL: nowhere. */
+/* Returns the address of the pointer to the entry with KEY, or NULL. */
 static void **place (const map_t *self, uint64_t hash, const void *key)
 {
     size_t i = find (&self->now, self->match, hash, key);
@@ -133,7 +135,7 @@ static void put (slots_t *to, uint64_t hash, void *entry)
 
 static void clear (slots_t *from, size_t hole)
 {
-    /* An entry behind the hole moves into it unless its home lies behind the hole. */
+    /* A later entry moves into the hole unless its home slot lies after the hole. */
     for (size_t i = (hole + 1) & from->mask; from->slots[i].entry;
          i = (i + 1) & from->mask) {
         size_t home = from->slots[i].hash & from->mask;
@@ -147,8 +149,8 @@ static void clear (slots_t *from, size_t hole)
     from->count--;
 }
 
-/* Moves what is in the last N slots of the old ones. From the end on: what was pushed
- * over it to the start comes first, so that all others are still found. */
+/* Migrates the last N remaining slots of the old table. Going backward moves entries
+ * that wrapped around to the start first, so all other entries can still be found. */
 static void move_some (map_t *self, size_t n)
 {
     slots_t *old = &self->old;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the allocation helpers with calloc and realloc. Arrays grow by
+ * doubling. */
 #include "common/memory.h"
 
 #include <assert.h>

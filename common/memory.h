@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Memory whose amount is bounded by its users: zeroed, and never NULL, as running out
- * of it aborts. */
+/* Allocates memory whose amount the caller bounds. New memory is zeroed. The functions
+ * never return NULL, because they abort when memory runs out. Any thread may call
+ * them. */
 #ifndef COMMON_MEMORY_H
 #define COMMON_MEMORY_H
 
@@ -8,14 +9,15 @@
 #include <stdint.h>
 
 void *memory_zalloc (size_t size);
-/* DATA, of *CAP elements of SIZE, with room for N + 1 of them: use ARRAY_ROOM. */
+/* Returns the array DATA, which has *CAP elements of SIZE bytes, with capacity for at
+ * least N + 1 elements. Use it through ARRAY_GROW. */
 void *memory_grow (void *data, size_t *cap, size_t n, size_t size);
 
-/* Resident bytes of this process; 0: not known. */
+/* Returns the resident size of this process in bytes, or 0 if it is unknown. */
 uint64_t memory_resident (void);
 
-/* ITEMS, an array on the heap with room for CAP elements, of which N are in use, gets
- * room for one more. */
+/* Ensures that the heap array ITEMS has capacity for one more element. CAP is its
+ * capacity, and N elements are in use. */
 #define ARRAY_ROOM(items, cap, n)                                                      \
     ((items) = memory_grow ((items), &(cap), (n), sizeof *(items)))
 

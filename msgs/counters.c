@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Accesses the fields through the descriptors of protobuf-c. */
 #include "msgs/counters.h"
 
 #include <stdbool.h>
@@ -12,7 +13,8 @@ static bool is_figure (const ProtobufCFieldDescriptor *field)
             field->type == PROTOBUF_C_TYPE_BOOL);
 }
 
-/* The value of FIELD; false when it is no number, or not there. */
+/* Reads FIELD into *VALUE. Returns false if the field is not a counter or is not
+ * set. */
 static bool get (const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field,
                  uint64_t *value)
 {
@@ -33,7 +35,7 @@ static bool get (const ProtobufCMessage *message, const ProtobufCFieldDescriptor
     return true;
 }
 
-/* Puts VALUE into the SIZE bytes at TO. */
+/* Stores VALUE in the SIZE bytes at TO. A 32-bit value saturates. */
 static void put (void *to, size_t size, uint64_t value)
 {
     uint32_t small = value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;

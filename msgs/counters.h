@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Figures that people read: numbers with names, on their way from whoever counts to
- * whoever shows them. A message declares each as a field; in between they are a list
- * that nobody has to know by heart. Plain functions, any thread. */
+/* Copies named counters between protobuf messages, lists and C structs. A message
+ * declares each counter as a field, so the code between the producer and the display
+ * can pass counters on without knowing them. The module has no state, and any thread
+ * may call it. */
 #ifndef MSGS_COUNTERS_H
 #define MSGS_COUNTERS_H
 
@@ -11,16 +12,18 @@
 #include <protobuf-c/protobuf-c.h>
 
 typedef struct figure {
-    const char *name; /* static */
+    const char *name; /* a static string */
     uint64_t value;
 } figure_t;
 
-/* The numbers and truths that MESSAGE has, at most MAX; returns how many. */
+/* Stores up to MAX of the unsigned integer and boolean fields that are set in MESSAGE,
+ * and returns their number. */
 size_t figures_read (const ProtobufCMessage *message, figure_t *out, size_t max);
-/* Sets the fields of MESSAGE that have these names; it passes over others. */
+/* Sets the fields of MESSAGE that have the names of COUNTERS. Other counters are
+ * ignored. */
 void figures_write (ProtobufCMessage *message, const figure_t *figures, size_t n);
 
-/* A field of a C struct: uint64_t, uint32_t or bool. */
+/* Describes a member of a C struct, whose type is uint64_t, uint32_t or bool. */
 typedef struct figure_place {
     const char *name;
     size_t at, size;
@@ -31,8 +34,8 @@ typedef struct figure_place {
 #field, offsetof(type, field), sizeof(((type *)0)->field)                      \
     }
 
-/* Sets the fields of the struct TO from those of MESSAGE that have their names; 0 where
- * it has none. */
+/* Sets the N members FIELDS of the struct TO from the fields of MESSAGE with the same
+ * names. A member without such a field becomes 0. */
 void figures_place (const ProtobufCMessage *message, void *to,
                     const figure_place_t *places, size_t n);
 

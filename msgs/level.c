@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Checks messages against the tables in level_rows.c by walking their protobuf-c
+ * descriptors. */
 #include "msgs/level.h"
 
 #include <stdbool.h>
@@ -45,9 +47,10 @@ uint32_t level_of_op (uint32_t level, const Dfs__Op *op)
     return brings > level ? brings : level;
 }
 
-/* --- the rows --- */
+/* --- table lookups --- */
 
-/* PROGRAM: of programs that can read it, not of clusters that can have it. */
+/* Returns the level that FIELD requires of the cluster or, with PROGRAM, of the program
+ * that reads it. */
 static uint32_t field_level (const ProtobufCMessageDescriptor *message,
                              const ProtobufCFieldDescriptor *field, bool program)
 {
@@ -76,7 +79,8 @@ static uint32_t value_level (const ProtobufCEnumDescriptor *type, int value)
     return LEVEL_FIRST;
 }
 
-/* Nothing in a message of TYPE can wait: long lists of such are passed over. */
+/* Returns true if no field of TYPE can need a higher level, so that long lists of such
+ * messages can be skipped. */
 static bool is_plain (const ProtobufCMessageDescriptor *type)
 {
     for (size_t i = 0; i < level_n_fields; i++) {
@@ -97,7 +101,8 @@ static bool is_plain (const ProtobufCMessageDescriptor *type)
 
 /* --- fields of any message --- */
 
-/* What FIELD holds: N values at LIST, 0 when it is not set. */
+/* Returns the number of values in FIELD, which is 0 if it is not set. *LIST receives
+ * their address. */
 static size_t values_of (const ProtobufCMessage *message,
                          const ProtobufCFieldDescriptor *field, const void **list)
 {
@@ -145,21 +150,21 @@ static void clear (ProtobufCMessage *message, const ProtobufCFieldDescriptor *fi
         memset (base + field->offset, 0, sizeof (void *));
 }
 
-/* --- going through a message --- */
+/* --- walking a message --- */
 
 typedef struct walk {
     uint32_t level;
-    bool program; /* looks at what a program knows, not at what is in force */
-    bool strip;   /* clears what waits; else the first such thing ends the walk */
+    bool program; /* LEVEL is that of a program, not the cluster's active level */
+    bool strip;   /* clear fields of a higher level instead of stopping at one */
     const ProtobufCMessageDescriptor *message;
-    const ProtobufCFieldDescriptor *field; /* what waits, and for which level */
+    const ProtobufCFieldDescriptor *field; /* the first field of a higher level */
     uint32_t wants;
 } walk_t;
 
 static bool walk (walk_t *self, ProtobufCMessage *message);
 
-/* The level that FIELD waits for. Values count where something is refused: an older
- * program keeps those that it does not know. */
+/* Returns the level that FIELD requires. Enum values count for a check but not for
+ * stripping, because an older program preserves values that it does not know. */
 static uint32_t wanted (walk_t *self, const ProtobufCMessage *message,
                         const ProtobufCFieldDescriptor *field, const void *list,
                         size_t n)

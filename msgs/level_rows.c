@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* From which level on a field of a message, or a value of an enum, may be used. What
- * release 1 had needs no row, everything since does (t/unit/levels compares). The rows
- * of the namespace's tables and counters are in broker/namespace/db/format_level_rows.c. */
+/* Constant tables of the format level from which each message field and enum value may
+ * be used. Everything that was added after release 1 needs a row, which t/unit/levels
+ * verifies. The rows for the tables and counters of the namespace are in
+ * broker/namespace/db/format_level_rows.c. */
 #include "msgs/level.h"
 
 #include "msgs/control.pb-c.h"
 #include "msgs/record.pb-c.h"
 
 const level_field_t level_fields[] = {
-    /* The raise itself: all that read it know the next level. */
+    /* The operation that raises the level. All of its readers support the new level. */
     {&dfs__op__descriptor, "level", LEVEL_FIRST},
-    /* For people, or read only by programs that know it. */
+    /* These fields are informational, or are read only by programs that know them. */
     {&dfs__hello__descriptor, "level", LEVEL_FIRST},
     {&dfs__welcome__descriptor, "level", LEVEL_FIRST},
     {&dfs__welcome__descriptor, "level_max", LEVEL_FIRST},
@@ -23,7 +24,8 @@ const level_field_t level_fields[] = {
     {&dfs__worker_status__descriptor, "*", LEVEL_FIRST},
     {&dfs__cluster_status_reply__descriptor, "*", LEVEL_FIRST},
     {&dfs__rec_state__descriptor, "needs", LEVEL_FIRST},
-    /* Answers: who asks for more looks at what came. */
+    /* Optional parts of replies. A client that requests them checks whether they
+     * arrived. */
     {&dfs__request__descriptor, "attr", LEVEL_FIRST},
     {&dfs__entry__descriptor, "attr", LEVEL_FIRST},
     {&dfs__op_result__descriptor, "attr", LEVEL_FIRST},
@@ -56,14 +58,13 @@ const level_field_t level_fields[] = {
     {&dfs__list_entry__descriptor, "removed_ns", LEVEL_FIRST},
     {&dfs__list_entry__descriptor, "removed_by", LEVEL_FIRST},
 
-    /* Questions that an older program would answer with something else, or not at all.
-     */
+    /* Requests to which an older program would reply wrongly or not at all. */
     {&dfs__stat__descriptor, "at", LEVEL_PROGRAM | 2},
     {&dfs__list__descriptor, "at", LEVEL_PROGRAM | 2},
     {&dfs__open__descriptor, "at", LEVEL_PROGRAM | 2},
     {&dfs__envelope__descriptor, "moment", LEVEL_PROGRAM | 2},
 
-    /* Without them frames go by CURVE. */
+    /* Without these fields, frames use CURVE. */
     {&dfs__hello__descriptor, "sealed_port", LEVEL_FIRST},
     {&dfs__hello__descriptor, "cipher", LEVEL_FIRST},
     {&dfs__worker__descriptor, "sealed_port", LEVEL_FIRST},
@@ -94,7 +95,7 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "mount", 2},
     {&dfs__user__descriptor, "gateway", 2},
     {&dfs__user__descriptor, "origin", 2},
-    /* Who is passed over with it learns that from Welcome.speaks. */
+    /* A client learns from Welcome.speaks whether the broker ignored Hello.as. */
     {&dfs__hello__descriptor, "as", LEVEL_FIRST},
     {&dfs__welcome__descriptor, "speaks", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "rights", LEVEL_FIRST},
@@ -108,7 +109,7 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "disabled", 2},
     {&dfs__user__descriptor, "removed", 2},
 
-    /* Files that are written in ranges, and names by inode. */
+    /* Writes to ranges of files, and paths relative to an inode. */
     {&dfs__op__descriptor, "write", 2},
     {&dfs__op__descriptor, "make", 2},
     {&dfs__op__descriptor, "release", 2},
@@ -151,14 +152,14 @@ const level_field_t level_fields[] = {
     {&dfs__rec_inode__descriptor, "subdirs", 2},
     {&dfs__rec_page__descriptor, "skip", 2},
 
-    /* Names that lead to other clusters. */
+    /* Remote links. */
     {&dfs__rec_seed__descriptor, "leads", 2},
     {&dfs__rec_inode__descriptor, "elsewhere", 2},
 
-    /* Sizes of directories. */
+    /* Quotas of directories. */
     {&dfs__op__descriptor, "quota_set", 2},
 
-    /* The past. */
+    /* History. */
     {&dfs__op_clone__descriptor, "at", 2},
     {&dfs__op__descriptor, "restore", 2},
     {&dfs__op__descriptor, "snapshot", 2},
@@ -247,7 +248,7 @@ const level_field_t level_fields[] = {
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 
 const level_value_t level_values[] = {
-    /* Refused by an older leader, with a word. */
+    /* An older leader rejects this action with an error message. */
     {&dfs__admin_action__descriptor, "ADMIN_UPGRADE", LEVEL_FIRST},
     {&dfs__job_kind__descriptor, "JOB_RESTORE", 2},
     {&dfs__job_kind__descriptor, "JOB_SNAPSHOT", 2},

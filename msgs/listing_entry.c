@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* All integers are little-endian, and unpacking checks every length. */
 #include "msgs/listing_entry.h"
 
 #include <string.h>
 
 #include "common/bytes.h"
 
-/* Offsets in the fixed part. Behind it stand the path and the extended attributes, each
- * of these with the lengths of its name and value in front. */
+/* Offsets in the fixed part of an entry. The path and the extended attributes follow
+ * it. Each attribute starts with the lengths of its name and its value. */
 enum {
     AT_INODE = 0,
     AT_SIZE = 8,
@@ -15,7 +16,7 @@ enum {
     AT_CTIME = 32,
     AT_MODE = 40,
     AT_TYPE = 42,
-    AT_SPECIAL = 43, /* for a directory: the flag setuid */
+    AT_SPECIAL = 43, /* holds the setuid flag for a directory */
     AT_XATTRS_LEN = 44,
     AT_PATH_LEN = 48,
     FIXED = 50,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* An entry of a basic listing, as bytes. To pack and unpack two messages for each took
- * a third of the time of a listing. Plain functions. */
+/* The compact encoding of one entry in a basic directory listing (Listing.rows). It
+ * replaces two protobuf messages for each entry, whose packing and unpacking would take
+ * a third of the time of a listing. The module has no state, and any thread may call
+ * it. */
 #ifndef MSGS_LISTING_ENTRY_H
 #define MSGS_LISTING_ENTRY_H
 
@@ -8,20 +10,22 @@
 
 #include "msgs/control.pb-c.h"
 
-/* One that was read; it borrows from the listing. */
+/* An unpacked entry, which borrows from the listing. */
 typedef struct row {
     ProtobufCBinaryData path;
-    Dfs__Attr attr; /* what it must have, ctime_ns and special */
+    Dfs__Attr attr; /* only the required fields, ctime_ns, special and setuid */
     ProtobufCBinaryData xattrs;
 } row_t;
 
 size_t row_size (size_t path_len, const Dfs__Attr *attr);
-/* Writes row_size bytes to OUT. */
+/* Writes listing_entry_size bytes to OUT. */
 void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out);
 
-/* The row at *AT of ROWS; *AT goes behind it. False: it is cut. */
+/* Unpacks the entry at offset *AT of ROWS, and advances *AT. Returns false if the entry
+ * is truncated. */
 bool row_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row);
-/* The value of the extended attribute NAME, of *SIZE bytes; NULL: it has none. */
+/* Returns the value of the extended attribute NAME and stores its length in *SIZE.
+ * Returns NULL if the entry has no such attribute. */
 const void *row_xattr (const row_t *row, const char *name, size_t *size);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Walks the field descriptors in step with the input, and gives up on any unexpected
+ * encoding. */
 #include "msgs/unpack.h"
 
 #include <stdbool.h>
@@ -11,12 +13,12 @@ typedef struct input {
     const uint8_t *at, *end;
 } input_t;
 
-/* False also for one that is longer than it need be. */
+/* Returns false if the varint is truncated or longer than necessary. */
 static inline bool take_varint (input_t *in, uint64_t *out)
 {
     uint64_t value = 0;
 
-    if (in->at < in->end && *in->at < 0x80) { /* most are */
+    if (in->at < in->end && *in->at < 0x80) { /* the common case */
         *out = *in->at++;
         return true;
     }
@@ -32,7 +34,7 @@ static inline bool take_varint (input_t *in, uint64_t *out)
     return false;
 }
 
-/* Bytes that have their length in front. */
+/* Reads a length-prefixed range of bytes. */
 static inline bool take_span (input_t *in, input_t *span)
 {
     uint64_t len;
@@ -55,7 +57,7 @@ static bool take_bytes (input_t *in, arena_t *arena, ProtobufCBinaryData *to)
     return to->data || !to->len;
 }
 
-/* The value behind TAG, of a FIELD that has at most one. */
+/* Reads the value that follows TAG, for a FIELD that is not repeated. */
 static bool take_value (input_t *in, uint64_t tag,
                         const ProtobufCFieldDescriptor *field, arena_t *arena, void *to)
 {
@@ -84,7 +86,7 @@ static bool take_value (input_t *in, uint64_t tag,
     return true;
 }
 
-/* Whether TAG comes next; then it is taken. */
+/* Consumes the next tag and returns true if it equals TAG. */
 static inline bool take_tag (input_t *in, uint64_t tag)
 {
     input_t behind = *in;
@@ -96,7 +98,7 @@ static inline bool take_tag (input_t *in, uint64_t tag)
     return true;
 }
 
-/* The messages of a repeated FIELD, of which the first is behind TAG. */
+/* Reads the messages of a repeated FIELD. The first message follows TAG. */
 static bool take_messages (input_t *in, uint64_t tag,
                            const ProtobufCFieldDescriptor *field, arena_t *arena,
                            void *message)

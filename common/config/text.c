@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Converts UTF-16 with iconv, and looks up typographic characters in a table. */
 #include "common/config/text.h"
 
 #include <assert.h>
@@ -8,8 +9,9 @@
 
 #include "common/io.h"
 
-/* The encoding that the first bytes tell of, and how many of them are a mark: of UTF-16
- * without one it is enough that the file begins with a plain character. */
+/* Detects the encoding from the first bytes, and stores the length of the byte-order
+ * mark in *MARK. Without a mark, a first character with one zero byte indicates
+ * UTF-16. */
 static const char *encoding_of (const unsigned char *data, size_t len, size_t *mark)
 {
     *mark = 0;
@@ -28,10 +30,11 @@ static const char *encoding_of (const unsigned char *data, size_t len, size_t *m
                                  : "UTF-8";
 }
 
-/* Returns owned, NUL-terminated; NULL when DATA is not in ENCODING. */
+/* Converts DATA to UTF-8. Returns a NUL-terminated string that the caller frees, or
+ * NULL if DATA is not valid in ENCODING. */
 static char *convert (char *data, size_t len, const char *encoding, size_t *out_len)
 {
-    size_t left = 2 * len; /* 2 bytes become 3 at most */
+    size_t left = 2 * len; /* 2 bytes become at most 3 */
     char *text = malloc (left + 1), *to = text;
     iconv_t state = iconv_open ("UTF-8", encoding);
     assert (text);
@@ -48,7 +51,7 @@ static char *convert (char *data, size_t len, const char *encoding, size_t *out_
     return text;
 }
 
-/* CR LF, and CR alone, become LF. */
+/* Replaces CR LF and a lone CR with LF. */
 static void end_lines (char *text)
 {
     char *to = text;
@@ -112,8 +115,8 @@ static const text_typo_t typos[] = {
     {0x2212, TYPO_DASH, "minus sign", "replace it with a plain -"},
 };
 
-/* The character that P begins with; a byte that is no UTF-8 is taken for Windows-1252,
- * as far as typos go. */
+/* Returns the code point at P. A byte that is not valid UTF-8 is read as Windows-1252,
+ * of which only the characters in `typos` are mapped. */
 static unsigned code_at (const unsigned char *p)
 {
     static const unsigned short windows[] = {

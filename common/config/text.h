@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Text files as people save and type them: byte-order marks, UTF-16, the line ends of
- * other systems, and characters that only look like those that are meant. Plain
- * functions. */
+/* Loads text files that users have edited, and copes with byte-order marks, UTF-16, the
+ * line endings of other systems, and look-alike characters. The module has no state,
+ * and any thread may call it. */
 #ifndef COMMON_CONFIG_TEXT_H
 #define COMMON_CONFIG_TEXT_H
 
@@ -10,18 +10,21 @@
 
 #include "common/error.h"
 
-/* PATH, at most MAX bytes, as UTF-8 without a byte-order mark, with lines that end in a
- * line feed; bytes that are no UTF-8 stay. What is no text is DFS_ECONFIG. Returns
- * owned, NULL on failure. */
+/* Reads PATH, which may have up to MAX bytes, and returns it as UTF-8 with LF line
+ * endings and no byte-order mark. Bytes that are not valid UTF-8 are kept. The caller
+ * frees the result. Returns NULL on failure, with DFS_ECONFIG if the file is not
+ * text. */
 char *text_load (const char *path, size_t max, dfs_error_t *err);
 
-/* A character that a word processor, a web page or a phone puts in place of another. */
+/* A look-alike character that a word processor, a web page or a phone substitutes for
+ * an ASCII character. */
 typedef struct text_typo {
-    unsigned code; /* of Unicode */
+    unsigned code; /* Unicode code point */
     enum { TYPO_SPACE, TYPO_QUOTE, TYPO_DASH } kind;
-    const char *name, *meant; /* "no-break space", "a plain space" */
+    const char *name, *meant; /* for the error message */
 } text_typo_t;
-/* The one that P begins with, in UTF-8 or Windows-1252; NULL: none. */
+/* Returns the look-alike character at P, in UTF-8 or Windows-1252, or NULL if there is
+ * none. */
 const text_typo_t *text_typo (const char *p);
 
 #endif

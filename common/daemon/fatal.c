@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A mutex guards the first error, and an eventfd wakes the main thread. */
 #include "common/daemon/fatal.h"
 
 #include <assert.h>
@@ -12,7 +13,7 @@
 struct fatal {
     int fd;
     pthread_mutex_t lock;
-    dfs_error_t first; /* code 0: none */
+    dfs_error_t first; /* code 0 until an error is reported */
 };
 
 fatal_t *fatal_new (void)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The failure that ends a daemon: said by any thread, waited for by the main one. */
+/* Records the error that stops a daemon. Any thread may report an error, and the main
+ * thread waits for it. Only the first error is kept. */
 #ifndef COMMON_DAEMON_FATAL_H
 #define COMMON_DAEMON_FATAL_H
 
@@ -9,12 +10,13 @@ typedef struct fatal fatal_t;
 
 fatal_t *fatal_new (void);
 void fatal_destroy (fatal_t **self_p);
-/* An eventfd that becomes readable with the first failure (daemon_run). */
+/* Returns an eventfd for daemon_run that becomes readable with the first error. */
 int fatal_fd (const fatal_t *self);
-/* Logs ERR; the first one stays. */
+/* Logs ERR, and keeps it if it is the first error. */
 void fatal_say (fatal_t *self, const dfs_error_t *err);
-/* Puts the first one into ERR, if there is one: who only knows that the daemon ends
- * tells why. Returns its code, else that of ERR. */
+/* Replaces ERR with the first reported error, if there is one, so that a caller that
+ * only knows that the daemon is stopping can report the cause. Returns the code in
+ * ERR. */
 int fatal_why (fatal_t *self, dfs_error_t *err);
 
 #endif

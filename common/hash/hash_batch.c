@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The batcher has no thread of its own. Each caller queues its input and then hashes
+ * queued inputs, including those of other threads, until its own input is complete. */
 #include "common/hash/hash_batch.h"
 
 #include <assert.h>
@@ -9,35 +11,37 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define STRETCH ((size_t)64 * 1024) /* then somebody may have joined */
-/* Who has so many bytes waits a moment until there are enough others. Those come as
- * bytes come over a network: the more there are, the longer it takes. */
+#define STRETCH ((size_t)64 * 1024) /* bytes per step; new inputs can then join */
+/* An input of at least WAIT_MIN_BYTES waits briefly for other inputs. Those arrive at
+ * the speed of the network, so the timeout grows with the length of the input. */
 #define WORTH     ((size_t)128 * 1024)
-#define WAIT_BYTE 32  /* ns, for each of them */
-#define ENOUGH    4   /* as many as clients commonly send at once */
-#define SCARCE    255 /* times at most that fewer are waited for, as no more came */
+#define WAIT_BYTE 32  /* timeout in ns per byte of the input */
+#define ENOUGH    4   /* inputs that clients commonly send at once */
+#define SCARCE    255 /* upper limit of `backoff` */
 
-/* What a thread wants to have hashed; on its stack. */
+/* The data that one thread wants hashed. The struct is on that thread's stack. */
 typedef struct input {
     struct input *next;
     const beside_kind_t *kind;
     void *state;
     const uint8_t *data;
-    size_t len; /* that is left */
+    size_t len; /* bytes that are not hashed yet */
     pthread_cond_t changed;
 } input_t;
 
 struct beside {
     unsigned
-        most; /* threads that hash at once: each finds several when there is much */
-    pthread_mutex_t lock; /* what follows */
-    input_t *first;       /* those that nobody is at, in order */
-    unsigned hashing;     /* threads */
-    unsigned entered;     /* threads */
-    unsigned inputs;      /* also those that somebody is at */
-    unsigned met;         /* so many were there when it took too long, … */
-    unsigned scarce; /* … which is so often enough after the next wait in vain … */
-    unsigned left;   /* … and so often from now on */
+        /* Limits the threads that hash at once, so that under load each finds several
+         * inputs. */
+        most;
+    pthread_mutex_t lock; /* guards the members below */
+    input_t *first;       /* queue of the inputs that no thread is hashing */
+    unsigned hashing;     /* threads that are hashing now */
+    unsigned entered;     /* threads between hash_batch_enter and hash_batch_leave */
+    unsigned inputs;      /* inputs that are queued or being hashed */
+    unsigned met;         /* inputs that were present at the last timeout */
+    unsigned scarce;      /* length of the last backoff; doubles with each timeout */
+    unsigned left;        /* remaining waits that settle for `inputs_at_timeout` */
 };
 
 beside_t *beside_new (void)
@@ -77,7 +81,7 @@ void beside_leave (beside_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
-/* The first of KIND. */
+/* Removes and returns the first queued input of KIND, or NULL. */
 static input_t *take (beside_t *self, const beside_kind_t *kind)
 {
     input_t **at = &self->first;
@@ -102,7 +106,8 @@ static void hashed (beside_t *self, input_t *input, size_t len)
     }
 }
 
-/* With the lock, which is let go meanwhile. */
+/* Hashes one step of up to one input per lane. The caller holds the lock, which is
+ * released during the hashing. */
 static void hash_some (beside_t *self)
 {
     const beside_kind_t *kind = self->first->kind;
@@ -124,13 +129,15 @@ static void hash_some (beside_t *self)
         hashed (self, inputs[--n], len);
 }
 
-/* There are MOST inputs, or those of all who have entered. */
+/* Returns true if WANTED inputs are present, or one from every thread that has
+ * entered. */
 static bool have_come (const beside_t *self, unsigned most)
 {
     return self->inputs >= most || self->inputs >= self->entered;
 }
 
-/* With the lock: others may come, and the last of them then does OWN beside his. */
+/* Waits for a full batch. The thread that completes the batch hashes OWN together with
+ * its own input. The caller holds the lock. */
 static void wait_for_others (beside_t *self, input_t *own)
 {
     const size_t len = own->len;
@@ -169,7 +176,7 @@ void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
             hash_some (self);
         else
             pthread_cond_wait (&own.changed, &self->lock);
-    /* Somebody has to go on with the others. */
+    /* Another thread must continue with the remaining inputs. */
     if (self->first)
         pthread_cond_signal (&self->first->changed);
     pthread_mutex_unlock (&self->lock);

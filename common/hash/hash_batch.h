@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Hashing in several threads at once, their contents side by side: an instruction of
- * MD5 or SHA-256 waits for the one before it, so several cost hardly more than one. Any
- * thread. */
+/* Hashes the data of several threads in one batch, using SIMD lanes. Each instruction
+ * of MD5 or SHA-256 depends on the previous one, so several inputs cost little more
+ * than one. Any thread may call these functions, and each call blocks until its own
+ * data is hashed. */
 #ifndef COMMON_HASH_HASH_BATCH_H
 #define COMMON_HASH_HASH_BATCH_H
 
@@ -10,27 +11,28 @@
 typedef struct beside beside_t;
 
 beside_t *beside_new (void);
-/* Nobody uses it any more. */
+/* No thread may be using the batcher. */
 void beside_destroy (beside_t **self_p);
 
-/* The calling thread will bring bytes again and again, until it leaves: only such ones
- * are waited for. */
+/* A thread that will submit data repeatedly calls hash_batch_enter first and
+ * hash_batch_leave at the end. A batch waits only for such threads. */
 void beside_enter (beside_t *self);
 void beside_leave (beside_t *self);
 
-/* A way to hash LEN bytes of each of N contents; N is at most LANES. */
+/* A hash algorithm. Its function hashes LEN bytes of each of N inputs, where N is at
+ * most LANES. */
 typedef struct beside_kind {
-    size_t lanes; /* up to DIGEST_LANES */
+    size_t lanes; /* at most DIGEST_LANES */
     void (*all) (void *const states[], const uint8_t *const data[], size_t n,
                  size_t len);
 } beside_kind_t;
 
-/* Hashes LEN bytes of DATA into STATE, and meanwhile perhaps what other threads have of
- * the same KIND, for which it waits a moment when they often come. Returns when its own
- * are done. */
+/* Hashes LEN bytes of DATA into STATE, possibly together with data of the same KIND
+ * from other threads. The call may wait briefly for such data. It returns when all of
+ * DATA is hashed. */
 void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
                     const void *data, size_t len);
-/* The same as digest_update. */
+/* Has the same effect as digest_update. */
 void beside_digest (beside_t *self, digest_t *digest, const void *data, size_t len);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Selects the SHA-256 implementations that this CPU supports. */
 #include <pthread.h>
 
 #include "common/hash/sha256_private.h"
@@ -22,7 +23,8 @@ const uint32_t sha256_constants[64] __attribute__ ((aligned (16))) = {
 static sha256_way_t ways[SHA256_WAYS];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-/* Once: in a virtual machine each question to the CPU is one to its host. */
+/* Runs only once, because in a virtual machine each CPUID instruction traps to the
+ * host. */
 static void ask_cpu (void)
 {
 #if defined __x86_64__

@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The inner step of SHA-256 for several messages side by side, on CPUs where that costs
- * less than one after the other. Any thread. */
+/* The SHA-256 compression function for several messages in parallel, on CPUs where that
+ * is faster than hashing them in sequence. Any thread may call it. */
 #ifndef COMMON_HASH_SHA256_LANES_H
 #define COMMON_HASH_SHA256_LANES_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* For each lane: adds BLOCKS of 64 bytes from its DATA to its state (eight words, as in
- * SHA256_CTX). */
+/* For each lane, adds BLOCKS blocks of 64 bytes from DATA to the lane's state, which
+ * has eight words as in SHA256_CTX. */
 typedef void sha256_step_f (uint32_t *const states[], const uint8_t *const data[],
                             size_t blocks);
 
 typedef struct sha256_way {
     sha256_step_f *step;
     size_t lanes;
-    size_t least; /* fewer messages cost less one after the other */
+    size_t least; /* fewer messages are faster in sequence */
 } sha256_way_t;
 
-/* The fastest first. */
+/* The instruction sets, fastest first. */
 enum sha256_instructions { SHA256_SHA_NI, SHA256_AVX512, SHA256_AVX2, SHA256_WAYS };
 
-/* NULL: this CPU lacks those instructions; all of them. */
+/* These return NULL if the CPU lacks INSTRUCTIONS, or all of the instruction sets,
+ * respectively. */
 const sha256_way_t *sha256_way_by (enum sha256_instructions instructions);
 const sha256_way_t *sha256_way_best (void);
 

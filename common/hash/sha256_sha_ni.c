@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Two messages by the SHA instructions: each instruction of one waits for the one
- * before it, and meanwhile the other's is done. */
+/* Hashes two messages with the x86 SHA extensions. Each instruction depends on the
+ * previous one for the same message, so the CPU works on the other message
+ * meanwhile. */
 #include "common/hash/sha256_private.h"
 
 #if defined __x86_64__
@@ -8,8 +9,8 @@
 
 #define WITH_SHA __attribute__ ((target ("sha,ssse3,sse4.1")))
 
-/* One message: its state in the order that the instructions want, and the last 16 words
- * of the message schedule. */
+/* Holds the state of one message in the order that the instructions require, and the
+ * last 16 words of its message schedule. */
 typedef struct lane {
     __m128i abef, cdgh;
     __m128i w[4];
@@ -41,7 +42,7 @@ WITH_SHA static inline void load_block (lane_t *lane, const uint8_t *data)
             _mm_loadu_si128 ((const __m128i *)(data + (ptrdiff_t)16 * i)), big_endian);
 }
 
-/* Words 4R+16 to 4R+19 of the schedule take the place of 4R to 4R+3. */
+/* Replaces words 4R to 4R+3 of the schedule with words 4R+16 to 4R+19. */
 WITH_SHA static inline void schedule (lane_t *lane, int r)
 {
     __m128i *w = lane->w, last = w[(r + 3) & 3];
@@ -50,7 +51,7 @@ WITH_SHA static inline void schedule (lane_t *lane, int r)
     w[r & 3] = _mm_sha256msg2_epu32 (sum, last);
 }
 
-/* Four rounds of both, their instructions in turns. */
+/* Runs four rounds for both messages, with their instructions interleaved. */
 WITH_SHA static inline void rounds (lane_t *x, lane_t *y, int r)
 {
     const __m128i k =

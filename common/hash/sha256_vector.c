@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Eight messages on a CPU without SHA instructions: each in a lane of a vector. Names
- * of functions and words are those of FIPS 180-4, 4.1.2 and 6.2.2. */
+/* Hashes eight messages, one in each vector lane, on CPUs without SHA extensions.
+ * Functions and variables are named as in FIPS 180-4, sections 4.1.2 and 6.2.2. */
 #include "common/hash/sha256_private.h"
 
 #if defined __x86_64__
 #include <immintrin.h>
 
-/* It gets the instructions of its caller. */
+/* An inlined function is compiled for the instruction set of its caller. */
 #define INLINE static inline __attribute__ ((always_inline, target ("avx2")))
 
 #define WITH_AVX2   __attribute__ ((target ("avx2")))
@@ -14,7 +14,7 @@
 
 enum { BLOCK = 64, ROUNDS = 64, LANES = 8 };
 
-/* The same word of all messages. */
+/* Holds the same word of all eight messages. */
 typedef uint32_t words_t __attribute__ ((vector_size (4 * LANES)));
 
 INLINE words_t rotr (words_t x, int n)
@@ -32,7 +32,7 @@ INLINE words_t big_sigma (words_t x, int i, int k, int l)
     return rotr (x, i) ^ rotr (x, k) ^ rotr (x, l);
 }
 
-/* W gets four words of each message, those at AT. */
+/* Loads the four words at offset AT of each message into W. */
 INLINE void load (words_t w[4], const uint8_t *const data[LANES], size_t at)
 {
     const __m256i big_endian = _mm256_broadcastsi128_si256 (
@@ -55,7 +55,7 @@ INLINE void load (words_t w[4], const uint8_t *const data[LANES], size_t at)
     w[3] = (words_t)_mm256_unpackhi_epi64 (high[0], high[1]);
 }
 
-/* The block at AT of each message. */
+/* Compresses the block at offset AT of each message. */
 INLINE void compress (words_t state[8], const uint8_t *const data[LANES], size_t at)
 {
     words_t a = state[0], b = state[1], c = state[2], d = state[3];

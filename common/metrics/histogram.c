@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each duration counts in one bucket. histogram_write makes the counts cumulative, as
+ * Prometheus requires. */
 #include "common/metrics/histogram.h"
 
 #include "common/metrics/metrics.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How long things take, counted by duration, for Prometheus. Any thread adds, without a
- * lock, while another writes them out. */
+/* Latency histograms for Prometheus. The counters are atomic, so any thread may add a
+ * duration without a lock while another thread writes the histogram out. */
 #ifndef COMMON_METRICS_HISTOGRAM_H
 #define COMMON_METRICS_HISTOGRAM_H
 
@@ -11,19 +11,19 @@
 #define HISTOGRAM_BOUNDS 15
 
 typedef struct histogram {
-    _Atomic uint64_t buckets[HISTOGRAM_BOUNDS + 1]; /* the last: longer than all */
-    _Atomic uint64_t ns;                            /* added up */
+    _Atomic uint64_t buckets[HISTOGRAM_BOUNDS + 1]; /* the last has no upper bound */
+    _Atomic uint64_t ns;                            /* sum of all durations */
 } histogram_t;
 
 void histogram_add (histogram_t *self, uint64_t ns);
-/* Writes the figures of the family NAME with LABELS: pairs of name and value, ended by
- * NULL. */
+/* Writes the samples of the metric family NAME. LABELS holds pairs of name and value,
+ * and ends with NULL. */
 void histogram_write (histogram_t *self, FILE *file, const char *name,
                       const char *const *labels);
 
-/* Those of a daemon; each has one process to itself. */
-extern histogram_t histogram_journal_sync; /* a group written and synced */
-extern histogram_t histogram_commit;       /* from the proposal to a majority */
-extern histogram_t histogram_store_sync;   /* one volume synced */
+/* The histograms of the daemons are global, because each daemon is its own process. */
+extern histogram_t histogram_journal_sync; /* write and sync of a log batch */
+extern histogram_t histogram_commit;       /* from a proposal to its quorum */
+extern histogram_t histogram_store_sync;   /* sync of one volume */
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The process metrics come from getrusage and from /proc/self. */
 #include "common/metrics/metrics.h"
 
 #include <dirent.h>
@@ -12,7 +13,7 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define LABELS_MAX 16 /* names and values */
+#define LABELS_MAX 16 /* counts both names and values */
 
 void metrics_family (FILE *file, const char *name, const char *type, const char *help)
 {
@@ -42,7 +43,7 @@ void metrics_labelled (FILE *file, const char *name, double value,
         fputc ('"', file);
         before = ",";
     }
-    /* 17 digits: every number reads back as it was. */
+    /* With 17 digits, every double is parsed back exactly. */
     fprintf (file, "%s %.17g\n", *before == ',' ? "}" : "", value);
 }
 
@@ -72,10 +73,10 @@ static unsigned open_descriptors (void)
         n++;
     if (dir)
         closedir (dir);
-    return n > 3 ? n - 3 : 0; /* ".", ".." and the one that reads them */
+    return n > 3 ? n - 3 : 0; /* omit ".", ".." and the descriptor of DIR */
 }
 
-/* Seconds since 1970; the kernel counts from the boot. */
+/* Returns the start time in seconds since 1970. The kernel counts it from boot. */
 static double start_time (void)
 {
     char text[1024];
@@ -85,7 +86,8 @@ static double start_time (void)
     text[n] = 0;
     if (file)
         fclose (file);
-    /* The second field is the program's name, in parentheses, with anything in it. */
+    /* The second field is the program name in parentheses, and may contain any
+     * character. */
     const char *p = strrchr (text, ')');
     for (int field = 2; p && field < 22; field++)
         p = strchr (p + 1, ' ');

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Writes figures in the text format that Prometheus reads. Plain functions. */
+/* Writes metrics in the text format of Prometheus. The module has no state, and any
+ * thread may call it. */
 #ifndef COMMON_METRICS_METRICS_H
 #define COMMON_METRICS_METRICS_H
 
 #include <stdio.h>
 
-/* Begins the figures called NAME; TYPE is gauge, counter or histogram. */
+/* Starts the metric family NAME. TYPE is "gauge", "counter" or "histogram". */
 void metrics_family (FILE *file, const char *name, const char *type, const char *help);
-/* One of them. LABELS: pairs of name and value, ended by NULL. */
+/* Writes one sample. The variable arguments are pairs of label name and value, and end
+ * with NULL. */
 void metrics_value (FILE *file, const char *name, double value, ...)
     __attribute__ ((sentinel));
-/* The same; LABELS is an array. */
+/* Like metrics_value, but takes the labels as an array. */
 void metrics_labelled (FILE *file, const char *name, double value,
                        const char *const *labels);
-/* A family of one figure without labels. */
+/* Writes a family that has one sample without labels. */
 void metrics_one (FILE *file, const char *name, const char *type, const char *help,
                   double value);
-/* Time on processors, memory, descriptors and start of this process. */
+/* Writes the CPU time, memory, open descriptors and start time of this process. */
 void metrics_process (FILE *file);
 
 #endif

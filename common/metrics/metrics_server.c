@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The server uses the internal polling thread of libmicrohttpd. */
 #include "common/metrics/metrics_server.h"
 
 #include <assert.h>
@@ -14,7 +15,7 @@
 #include "config.h"
 
 #define CONNECTIONS 16
-#define TIMEOUT     10 /* seconds that a connection may say nothing */
+#define TIMEOUT     10 /* seconds until an idle connection is closed */
 
 struct figures {
     const figures_family_t *families;
@@ -48,7 +49,7 @@ static enum MHD_Result answer (void *arg, struct MHD_Connection *connection,
     bool reads = strcmp (method, "GET") == 0 || strcmp (method, "HEAD") == 0;
     bool known = strcmp (url, "/metrics") == 0;
     size_t len = 0;
-    if (*body_len > 0) { /* nobody wants it */
+    if (*body_len > 0) { /* discard the request body */
         *body_len = 0;
         return MHD_YES;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Figures of a daemon for Prometheus, at http://HOST:PORT/metrics. A thread of its own
- * answers, and asks nobody: it does so also while the daemon hangs. */
+/* Serves a daemon's Prometheus metrics at http://HOST:PORT/metrics. The server has its
+ * own thread and never waits for another one, so it replies even while the daemon
+ * hangs. */
 #ifndef COMMON_METRICS_METRICS_SERVER_H
 #define COMMON_METRICS_METRICS_SERVER_H
 
@@ -14,8 +15,9 @@ typedef struct figures_family {
 
 typedef struct figures figures_t;
 
-/* Serves FAMILIES, ended by name NULL and borrowed, at ADDRESS, "HOST:PORT"; NULL: not
- * wanted, *SELF_P is NULL. The log has the port. */
+/* Serves FAMILIES at ADDRESS, which has the form "HOST:PORT", and logs the port.
+ * FAMILIES is borrowed and ends with a NULL name. If ADDRESS is NULL, no server starts
+ * and *SELF_P is NULL. */
 int figures_start (figures_t **self_p, const char *address,
                    const figures_family_t *families, dfs_error_t *err);
 void figures_stop (figures_t **self_p);

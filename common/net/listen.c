@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Binds to the first address of the host that accepts a listening socket. */
 #include "common/net/listen.h"
 
 #include <netdb.h>
@@ -11,7 +12,7 @@
 
 #define BACKLOG 1024
 
-/* Returns the socket, or -1 with errno. */
+/* Returns the listening socket, or -1 with errno set. */
 static int open_one (const struct addrinfo *at)
 {
     int on = 1, off = 0;
@@ -59,7 +60,7 @@ int listen_on (const char *host, uint16_t port, uint16_t *actual, dfs_error_t *e
     for (const struct addrinfo *at = list; at && fd < 0; at = at->ai_next)
         fd = open_one (at);
     freeaddrinfo (list);
-    if (fd < 0 && any) /* a machine without IPv6 */
+    if (fd < 0 && any) /* the machine may lack IPv6 */
         return listen_on ("0.0.0.0", port, actual, err);
     if (fd < 0)
         return fail_errno (err, "listen on %s, port %u", host, port);

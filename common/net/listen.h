@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Sockets for HTTP. Plain functions. */
+/* Opens listening TCP sockets for the HTTP servers. The module has no state, and any
+ * thread may call it. */
 #ifndef COMMON_NET_LISTEN_H
 #define COMMON_NET_LISTEN_H
 
@@ -7,8 +8,9 @@
 
 #include "common/error.h"
 
-/* A listening socket on HOST ("*": every address, of both families) and PORT (0: the
- * kernel picks); *ACTUAL is the port. Returns the descriptor. */
+/* Returns a nonblocking socket that listens on HOST and PORT, or a negative error code.
+ * The host "*" means all IPv4 and IPv6 addresses, and port 0 lets the kernel choose.
+ * *ACTUAL receives the port. */
 int listen_on (const char *host, uint16_t port, uint16_t *actual, dfs_error_t *err);
 
 #endif

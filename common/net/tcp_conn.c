@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the kernel's counters of a TCP connection with TCP_INFO and FIONREAD. */
 #include <linux/tcp.h> /* glibc's ends before the count of bytes */
 #include <netinet/in.h>
 #include <stddef.h>

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a TCP connection of somebody else's socket library has brought. Any thread. */
+/* Inspects and shuts down a TCP connection whose descriptor belongs to a library such
+ * as libzmq. These functions never close the descriptor, and any thread may call
+ * them. */
 #ifndef COMMON_NET_TCP_CONN_H
 #define COMMON_NET_TCP_CONN_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How many bytes were read from the connection FD so far; false when it is none. */
+/* Stores in *BYTES the number of bytes that have been read from FD so far. Returns
+ * false if FD is not a TCP connection or the kernel does not count its bytes. */
 bool arrived_bytes (int fd, uint64_t *bytes);
-/* Ends it: whoever reads from it finds it closed. */
+/* Shuts down both directions of FD, so that its owner sees a closed connection. */
 void arrived_shut (int fd);
 
 #endif

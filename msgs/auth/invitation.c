@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* After its prefix, a token is the packed message and its CRC32C in unpadded, URL-safe
+ * base64. */
 #include "msgs/auth/invitation.h"
 
 #include <assert.h>
@@ -35,8 +37,8 @@ char *invitation_text (const Dfs__Invitation *invitation)
     return text;
 }
 
-/* The letters behind the prefix as base64 has them; returns their number, 0 when TEXT
- * is something else. */
+/* Copies the characters after the prefix to OUT as standard base64. Returns their
+ * number, or 0 if TEXT is not a token. */
 static size_t letters (const char *text, char out[TEXT_MAX + 4])
 {
     size_t n = 0;
@@ -58,7 +60,8 @@ static size_t letters (const char *text, char out[TEXT_MAX + 4])
     return n;
 }
 
-/* The bytes of TEXT, whose sum is right, into OUT; returns their number, or 0. */
+/* Decodes TEXT into OUT and verifies the checksum. Returns the length of the message,
+ * or 0 on failure. */
 static size_t decode (const char *text, uint8_t out[TEXT_MAX])
 {
     char base64[TEXT_MAX + 4];
@@ -80,7 +83,8 @@ static int check (const Dfs__Invitation *invitation, dfs_error_t *err)
     int rc = check_bytes (&invitation->cluster_id, 16, "cluster ID", err);
 
     if (rc == 0)
-        rc = check_bytes (&invitation->secret, invitation->guests ? 0 : 32, "secret", err);
+        rc = check_bytes (&invitation->secret, invitation->guests ? 0 : 32, "secret",
+                          err);
     if (rc == 0)
         rc = check_text (invitation->cluster, 63, "cluster name", err);
     if (rc == 0)

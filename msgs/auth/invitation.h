@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* An invitation as one line to paste: "dfs1_" and letters, digits, '-' and '_'. Plain
- * functions. */
+/* Encodes an invitation token as one line for pasting: "dfs1_" followed by letters,
+ * digits, '-' and '_'. The module has no state, and any thread may call it. */
 #ifndef MSGS_AUTH_INVITATION_H
 #define MSGS_AUTH_INVITATION_H
 
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
 
-/* Returns owned. */
+/* Returns the token, which the caller frees. */
 char *invitation_text (const Dfs__Invitation *invitation);
-/* TEXT as people paste it: with blanks, line ends or quotes. Every field is in range
- * then; with GUESTS there is no user, and no secret. Returns owned (invitation_free), or NULL. */
+/* Decodes and validates TEXT, ignoring pasted spaces, line breaks and quotes. An
+ * invitation for remote users (the field `guests`) has no user and no secret. Returns
+ * NULL on failure. Free the result with invitation_free. */
 Dfs__Invitation *invitation_read (const char *text, dfs_error_t *err);
-/* With its secret; NULL is fine. */
+/* Erases the secret and frees INVITATION, which may be NULL. */
 void invitation_free (Dfs__Invitation *invitation);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A token has the form "EXPIRES-ID-MAC". The MAC is an HMAC-SHA-256 under a key that is
+ * derived for the token's purpose. */
 #include "msgs/auth/token.h"
 
 #include <inttypes.h>
@@ -11,7 +13,7 @@
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 
-#define FRONT   33 /* "EXPIRES-ID", both 16 hexadecimal digits */
+#define FRONT   33 /* "EXPIRES-ID", with 16 hexadecimal digits each */
 #define PURPOSE 160
 
 int token_key (const cluster_t *cluster, const char *user, uint8_t key[32],
@@ -58,7 +60,7 @@ bool token_check (const uint8_t key[32], const char *purpose, const char *text,
            (expires == 0 || now < expires);
 }
 
-#define USER 9 /* "USER-", 8 hexadecimal digits */
+#define USER 9 /* "USER-", with 8 hexadecimal digits */
 
 static void purpose_of (const char *purpose, uint32_t user, char out[PURPOSE])
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tokens that let somebody in at a gateway. Whoever has the key makes them, and whoever
- * has it too checks them, without asking the other: brokers have one for who comes in
- * as a user, a gateway and who has the key of its user one for figures. Plain
- * functions. */
+/* Signed tokens that authenticate requests to a gateway. Any holder of the key can
+ * create and verify tokens without contacting another holder. Brokers have the key for
+ * user logins. A gateway shares the key for metrics with the holders of its user's
+ * secret key. The module has no state, and any thread may call it. */
 #ifndef MSGS_AUTH_TOKEN_H
 #define MSGS_AUTH_TOKEN_H
 
@@ -13,31 +13,34 @@
 
 #define TOKEN_TEXT 128
 
-/* What a token is for; one for one purpose is none for another. */
+/* A token is valid only for the purpose for which it was created. */
 #define TOKEN_SESSION "gateway session" /* a browser that has logged in */
-#define TOKEN_METRICS "gateway metrics" /* a program that reads figures */
+#define TOKEN_METRICS "gateway metrics" /* a program that reads metrics */
 
-/* The key of USER from which all that is made. */
+/* Derives the key for tokens from the secret key file of USER. */
 int token_key (const cluster_t *cluster, const char *user, uint8_t key[32],
                dfs_error_t *err);
-/* EXPIRES in seconds since 1970; 0: never. */
+/* Creates a token. EXPIRES is in seconds since 1970, or 0 for no expiry. */
 void token_make (const uint8_t key[32], const char *purpose, uint64_t expires,
                  char text[TOKEN_TEXT]);
-/* Whether TEXT is one, at NOW (seconds). ID is different for each token. */
+/* Returns true if TEXT is a valid token at NOW, in seconds since 1970. *ID receives the
+ * token's unique ID. */
 bool token_check (const uint8_t key[32], const char *purpose, const char *text,
                   uint64_t now, uint64_t *id);
 
-/* The same, and it names a USER: brokers make them, with a key that they alone have. */
+/* Creates a token that also names USER. Brokers create these tokens with a key that
+ * only they have. */
 #define TOKEN_USER (TOKEN_TEXT + 9)
 void token_of_user (const uint8_t key[32], const char *purpose, uint32_t user,
                     uint64_t expires, char text[TOKEN_USER]);
-/* The user whom TEXT names; 0: it is none, or not at NOW. */
+/* Returns the user that TEXT names, or 0 if TEXT is not a valid token at NOW. */
 uint32_t token_user (const uint8_t key[32], const char *purpose, const char *text,
                      uint64_t now);
-/* What tells such tokens apart, and when TEXT ends; false: it is none by its form. */
+/* Extracts the ID and expiry of a user's token without verifying it. Returns false if
+ * TEXT is malformed. */
 bool token_read (const char *text, uint64_t *id, uint64_t *expires);
 
-/* The secret of the key of access ID, which follows from KEY. */
+/* Derives the secret of the access key ID from KEY. */
 #define TOKEN_SECRET 41
 void token_secret (const uint8_t key[32], const char *id, char secret[TOKEN_SECRET]);
 

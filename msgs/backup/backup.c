@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Writing: pieces become blocks, each of which names the one before. */
+/* Writes a backup. The data of the broker's replies becomes a chain of blocks, each of
+ * which contains the hash of the previous block's header. */
 #include "msgs/backup/backup.h"
 
 #include <errno.h>
@@ -13,12 +14,11 @@
 
 struct backup {
     int fd;
-    uint64_t index; /* of what is whole */
+    uint64_t index; /* last log index that is completely written */
     uint64_t written;
-    uint64_t copy; /* number of the state that comes; 0: none */
-    uint64_t
-        offset;    /* of the next piece of it, or of an entry that is longer than one */
-    uint8_t *part; /* such an entry, owned */
+    uint64_t copy;   /* ID of the state being received; 0 if none */
+    uint64_t offset; /* next offset in the state, or in an entry that spans replies */
+    uint8_t *part;   /* owned buffer for an entry that spans replies */
     uint8_t cluster_id[16];
     uint8_t chain[DIGEST_LEN];
 };
@@ -113,7 +113,7 @@ bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply)
 {
     const ProtobufCBinaryData *piece = &reply->piece;
 
-    if (self->index == 0) /* another copy begins anew */
+    if (self->index == 0) /* a different copy of the state starts at offset 0 */
         return reply->copy &&
                reply->offset == (reply->copy == self->copy ? self->offset : 0);
     if (reply->copy || piece->len == 0)
@@ -156,7 +156,7 @@ static int put_block (backup_t *self, enum block_kind kind, const void *data,
 
 /* --- the state --- */
 
-/* Another copy than before: what there was of the other does not count. */
+/* Starts a new copy of the state, which supersedes any incomplete one. */
 static int begin (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
 {
     uint8_t head[BACKUP_HEAD] = {0};
@@ -165,7 +165,7 @@ static int begin (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *er
         return fail (
             err, DFS_EPROTO,
             "the broker sent a copy of the metadata that does not start at offset 0");
-    /* A pipe keeps it. */
+    /* A pipe cannot be truncated, so the incomplete copy stays in it. */
     if (self->copy && ftruncate (self->fd, 0) == 0 &&
         lseek (self->fd, 0, SEEK_SET) == 0)
         self->written = 0;
@@ -232,7 +232,7 @@ static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
         len > reply->size - self->offset)
         return fail (err, DFS_EPROTO,
                      "the broker sent a different part of a log entry than requested");
-    if (len < reply->size) { /* one entry that is longer than an answer */
+    if (len < reply->size) { /* a single entry that spans several replies */
         if (!self->part)
             self->part = memory_zalloc (BLOCK_MAX);
         memcpy (self->part + self->offset, data, len);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The blocks of a backup, for backup.c and backup_read.c. */
+/* The block format of a backup, shared by backup.c and backup_read.c. The functions
+ * have no state. */
 #ifndef MSGS_BACKUP_BACKUP_BLOCK_H
 #define MSGS_BACKUP_BACKUP_BLOCK_H
 
@@ -9,8 +10,8 @@
 #include "msgs/backup/backup.h"
 
 #define BLOCK_HEAD        64
-#define BLOCK_MAX         (2 * 1024 * 1024) /* of data in a block */
-#define BACKUP_HEAD       32                /* data of BLOCK_HEADER */
+#define BLOCK_MAX         (2 * 1024 * 1024) /* most bytes of data in a block */
+#define BACKUP_HEAD       32                /* data length of BLOCK_HEADER */
 #define BACKUP_ENTRY_HEAD 20
 
 enum block_kind { BLOCK_HEADER = 1, BLOCK_STATE, BLOCK_ENTRIES };
@@ -22,12 +23,14 @@ typedef struct block {
     uint8_t before[32];
 } block_t;
 
-/* CHAIN: SHA-256 of the head of the block before. */
+/* Fills HEAD for a block with DATA. CHAIN is the SHA-256 of the previous block's
+ * header. */
 void block_put (uint8_t head[BLOCK_HEAD], enum block_kind kind, const uint8_t chain[32],
                 const void *data, size_t len);
-/* False when HEAD is none. */
+/* Returns false if HEAD is not a valid block header. */
 bool block_get (const uint8_t head[BLOCK_HEAD], block_t *out);
-/* The entry at DATA (borrowed), and how long it is there; 0: there is none. */
+/* Unpacks the entry at DATA into OUT, which borrows from DATA. Returns the packed
+ * length, or 0 if DATA holds no complete entry. */
 size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out);
 
 #endif

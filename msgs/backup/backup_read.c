@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The blocks of a backup, and reading them. */
+/* Encodes and decodes the blocks of a backup, and reads a backup file. */
 #include <string.h>
 
 #include "common/bytes.h"
@@ -10,7 +10,7 @@
 
 static const char magic[8] = {'d', 'f', 's', '-', 'b', 'a', 'c', 'k'};
 
-/* The head's CRC covers the data's, and with it the whole block. */
+/* The CRC of the header covers the CRC of the data, and thus the entire block. */
 void block_put (uint8_t head[BLOCK_HEAD], enum block_kind kind, const uint8_t chain[32],
                 const void *data, size_t len)
 {
@@ -49,7 +49,7 @@ size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out)
 typedef struct scan {
     const backup_use_t *use;
     backup_found_t *found;
-    uint64_t state; /* bytes of it that came */
+    uint64_t state; /* bytes of the state that have been read */
 } scan_t;
 
 static int use_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
@@ -110,7 +110,8 @@ static int use_block (scan_t *s, const block_t *block, const uint8_t *data,
     return fail (err, DFS_EDAMAGED, "the backup contains an unexpected block");
 }
 
-/* The block at AT, and its data: false when it is not whole, or not the next one. */
+/* Reads the block at offset AT. Returns false if the block is incomplete or damaged, or
+ * does not continue CHAIN. */
 static bool read_block (int fd, uint64_t at, uint64_t size, const uint8_t chain[32],
                         uint8_t head[BLOCK_HEAD], block_t *block, uint8_t *data,
                         dfs_error_t *err)
@@ -145,7 +146,7 @@ int backup_read (int fd, const backup_use_t *use, backup_found_t *found,
         }
     }
     free (data);
-    if (rc == 0 && err->code < 0) /* a disk that cannot be read is no end */
+    if (rc == 0 && err->code < 0) /* a read error is not the end of the file */
         rc = err->code;
     if (rc == 0 && found->end == 0)
         rc = fail (err, DFS_EINVAL, "not a dfs metadata backup");

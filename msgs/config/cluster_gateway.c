@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The sections `gateways` and `links` of cluster.cfg: members that keep nothing, and come
- * to the cluster as its users. */
+/* Reads and prints the sections `gateways` and `links` of cluster.cfg. These nodes
+ * store no data, and connect to the cluster as clients. The functions have no state of
+ * their own. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,12 +33,12 @@ static const schema_key_t gateway_keys[] = {
      "no|yes"},
 };
 
-/* A link listens nowhere. */
+/* A mirroring daemon has no listening port. */
 static const schema_key_t link_keys[] = {
     {"host", SCHEMA_TEXT, offsetof (cluster_node_t, host), "127.0.0.1", 0, 0, NULL},
 };
 
-/* TEXT, a file named in the config, as an absolute path. */
+/* Replaces *TEXT, a file name from the configuration, with its absolute path. */
 static void make_absolute (const char *dir, char **text)
 {
     if (!*text)
@@ -110,7 +111,7 @@ bool cluster_is_loopback (const char *address)
 typedef int read_f (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
                     cluster_node_t *node, dfs_error_t *err);
 
-/* The members below SECTION, which need not be there. */
+/* Reads the nodes in SECTION, which may be absent. */
 static int read_section (const zpl_t *zpl, const char *section, const char *dir,
                          read_f *read_one, cluster_node_t **all, size_t *n_all,
                          dfs_error_t *err)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Uses the ciphers of OpenSSL. The nonce consists of the frame number and the part
+ * (header or body), so it never repeats under one key. */
 #include "msgs/frames/aead.h"
 
 #include <assert.h>
@@ -20,19 +22,20 @@
 
 enum part { PART_HEADER, PART_BODY };
 
-/* The trailer, by offset: 0 stream u64, 8 number u64, 16 tag of the body, 32 tag of the
- * header, which covers all before it. */
+/* Offsets in the trailer: the stream ID (u64), the frame number (u64), the tag of the
+ * body, and the tag of the header, which covers all bytes before it. */
 enum { AT_STREAM = 0, AT_NUMBER = 8, AT_BODY = 16, AT_HEADER = 32 };
 
 struct aead {
     EVP_CIPHER_CTX *ctx;
     aead_key_t key;
     uint64_t stream;
-    uint64_t number; /* of the last frame */
+    uint64_t number; /* sequence number of the last frame */
     uint64_t missed;
 };
 
-/* Fetched once: the library looks for it at each use otherwise. */
+/* The ciphers are fetched once, because OpenSSL would otherwise look them up at each
+ * use. */
 static EVP_CIPHER *ciphers[AEAD_CHACHA20_POLY1305 + 1];
 static enum aead_cipher best;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -55,7 +58,7 @@ static void start (EVP_CIPHER_CTX *ctx, enum part part, uint64_t number, bool se
     assert (rc == 1);
 }
 
-/* What the library refuses here is a fault of ours: lengths are bounded. */
+/* The lengths are bounded, so a failure here is a bug in dfs. */
 static void update (EVP_CIPHER_CTX *ctx, void *out, const void *in, size_t n)
 {
     int len = 0;
@@ -81,7 +84,7 @@ static bool verify (EVP_CIPHER_CTX *ctx, const uint8_t tag[AEAD_TAG])
            EVP_CipherFinal_ex (ctx, none, &len) == 1;
 }
 
-/* --- which cipher --- */
+/* --- cipher selection --- */
 
 /* With these instructions AES-GCM is about as fast as ChaCha20-Poly1305, or faster;
  * without them it is far slower. */
@@ -102,7 +105,7 @@ static void prepare (void)
     ciphers[AEAD_AES_256_GCM] = EVP_CIPHER_fetch (NULL, "AES-256-GCM", NULL);
     ciphers[AEAD_CHACHA20_POLY1305] =
         EVP_CIPHER_fetch (NULL, "ChaCha20-Poly1305", NULL);
-    /* A library without one of them (FIPS has no ChaCha20) has nothing to offer. */
+    /* If OpenSSL lacks either cipher (FIPS mode has no ChaCha20), none is offered. */
     if (ciphers[AEAD_AES_256_GCM] && ciphers[AEAD_CHACHA20_POLY1305])
         best = has_aes_instructions () ? AEAD_AES_256_GCM : AEAD_CHACHA20_POLY1305;
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunk frames under authenticated encryption, by a key that came over CURVE: one
- * aead_t is one end of one connection, on which frames go one way. The header stays
- * readable; it and the body have a tag each. Why so: doc/design/0017-sealed-frames.md.
- * An aead_t belongs to one thread; bodies may be opened in any. */
+/* Authenticated encryption of chunk frames, with a key that was exchanged over CURVE.
+ * An aead_t is one end of one connection, on which frames travel in one direction. To
+ * seal a frame is to encrypt its body and to compute one tag for the body and one for
+ * the header, which stays readable. See doc/design/0017-sealed-frames.md for the
+ * reasons.
+ *
+ * An aead_t belongs to one thread, but any thread may decrypt a body. */
 #ifndef MSGS_FRAMES_AEAD_H
 #define MSGS_FRAMES_AEAD_H
 
@@ -12,16 +15,17 @@
 #include "common/error.h"
 
 #define AEAD_TAG     16
-#define AEAD_TRAILER 48 /* what a sealed header is longer */
+#define AEAD_TRAILER 48 /* bytes that sealing appends to a header */
 
-/* On the wire. A program that names a higher number knows the lower ones, too. */
+/* These numbers are part of the protocol. A program that offers a cipher also supports
+ * all ciphers with lower numbers. */
 enum aead_cipher {
-    AEAD_NONE = 0, /* frames are not sealed: CURVE, or no security */
+    AEAD_NONE = 0, /* frames use CURVE, or security is off */
     AEAD_AES_256_GCM = 1,
     AEAD_CHACHA20_POLY1305 = 2,
 };
 
-/* What both ends have to know. */
+/* The secret that both ends of a connection share. */
 typedef struct aead_key {
     uint8_t cipher; /* enum aead_cipher */
     uint8_t secret[32];
@@ -29,52 +33,55 @@ typedef struct aead_key {
 
 /* The preferred cipher of this machine: AES-GCM if the CPU has instructions for it. */
 enum aead_cipher aead_best (void);
-/* Which one two programs use that offer A and B, each its best. */
+/* Returns the cipher for two programs whose preferred ciphers are A and B. */
 enum aead_cipher aead_choose (uint32_t a, uint32_t b);
-/* As people write it; AEAD_NONE is "curve". */
+/* Returns the display name of CIPHER, which is "curve" for AEAD_NONE. */
 const char *aead_name (uint32_t cipher);
 
-/* A new key, never seen before. */
+/* Generates a random key. */
 void aead_new_key (enum aead_cipher cipher, aead_key_t *key);
-/* Lets its owner through the handshake of that connection; says nothing of the key. */
+/* Derives the token that authenticates the handshake of the connection. The token
+ * reveals nothing about the key. */
 void aead_token (const aead_key_t *key, uint8_t token[32]);
 
-/* A key as a message: the first on a CURVE connection to an ingest. */
+/* Encodes a key as the first message on a CURVE connection to a worker's ingest
+ * port. */
 #define AEAD_KEY_MESSAGE 36
 void aead_key_pack (const aead_key_t *key, uint8_t out[AEAD_KEY_MESSAGE]);
-/* DFS_EPROTO: LEN bytes of DATA are none, or of a cipher that is not known here. */
+/* Returns DFS_EPROTO if DATA is not a key message or names an unsupported cipher. */
 int aead_key_unpack (const void *data, size_t len, aead_key_t *key, dfs_error_t *err);
 
 typedef struct aead aead_t;
 
-/* NULL: this program does not know the cipher. */
+/* Returns NULL if this program does not support the cipher. */
 aead_t *aead_new (const aead_key_t *key);
 void aead_destroy (aead_t **self_p);
-/* Tells streams from each other, and stands in each sealed header. */
+/* Returns the stream ID, which every sealed header contains. */
 uint64_t aead_stream (const aead_t *self);
 
-/* Seals N bytes from IN to OUT (may be the same) and adds AEAD_TRAILER bytes to the LEN
- * bytes of HEADER. */
+/* Encrypts N bytes from IN to OUT, which may be the same buffer. Appends AEAD_TRAILER
+ * bytes to the LEN bytes of HEADER. */
 void aead_seal (aead_t *self, uint8_t *header, size_t len, const void *in, void *out,
                 size_t n);
 
-/* What opens one body. */
+/* Everything that is needed to decrypt and verify one body. */
 typedef struct aead_body {
-    aead_key_t key; /* of the cipher itself */
+    aead_key_t key; /* the derived key that the cipher uses */
     uint64_t number;
     uint8_t tag[AEAD_TAG];
 } aead_body_t;
 
-/* The stream that a header names, without believing anything; 0: too short. */
+/* Returns the stream ID in a header without authenticating it, or 0 if the header is
+ * too short. */
 uint64_t aead_stream_of (const void *header, size_t len);
-/* Checks a sealed header of LEN bytes, which is AEAD_TRAILER bytes longer than what was
- * packed. DFS_EAUTH: not by this key; DFS_ESTALE: it, or a later one, was here before.
- */
+/* Verifies a sealed header of LEN bytes, which include the trailer, and fills BODY.
+ * Returns DFS_EAUTH if this key did not seal the header, and DFS_ESTALE if this frame
+ * or a later one has already been received. */
 int aead_open (aead_t *self, const void *header, size_t len, aead_body_t *body,
                dfs_error_t *err);
-/* Opens the body in place; DFS_EAUTH when it is not what was sealed. */
+/* Decrypts the body in place. Returns DFS_EAUTH if it fails authentication. */
 int aead_open_body (const aead_body_t *body, void *bytes, size_t len, dfs_error_t *err);
-/* Frames that never came, by the counter. */
+/* Returns the number of frames that were skipped in the sequence. */
 uint64_t aead_missed (const aead_t *self);
 
 #endif

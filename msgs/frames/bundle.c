@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Packs and unpacks bundles. Unpacking treats the body as untrusted input. */
 #include "msgs/frames/bundle.h"
 
 #include <assert.h>

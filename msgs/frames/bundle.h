@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A bundle: short frames in the body of one, each its packed header and then its bytes.
- * They share a message, a seal and the wake-ups on their way. Only sealed connections
- * carry bundles: both their ends know them. Plain functions. */
+/* A bundle is a frame whose body holds several short frames, each as a packed header
+ * followed by its data. The frames share one message, one encryption and the thread
+ * wake-ups along the way. Only AEAD connections carry bundles, because both ends of
+ * such a connection are known to support them. A bundle belongs to one thread. */
 #ifndef MSGS_FRAMES_BUNDLE_H
 #define MSGS_FRAMES_BUNDLE_H
 
@@ -10,25 +11,25 @@
 
 #include "msgs/frames/frame.h"
 
-#define BUNDLE_MEMBER ((size_t)32 * 1024) /* bytes of a frame in a bundle, at most */
+#define BUNDLE_MEMBER ((size_t)32 * 1024) /* longest data of a bundled frame */
 
-/* One that is being filled, in memory of its owner. */
+/* A bundle that is being filled. The caller owns the memory. */
 typedef struct bundle {
     uint8_t *data;
     size_t cap, len;
 } bundle_t;
 
-/* The room that a frame of LENGTH bytes needs at most. */
+/* Returns the most bytes that a frame with LENGTH bytes of data takes in a bundle. */
 size_t bundle_room (size_t length);
-/* A frame of LENGTH bytes is short, and there is room for it. */
+/* Returns true if a frame with LENGTH bytes of data may be bundled and fits. */
 bool bundle_takes (const bundle_t *self, size_t length);
 void bundle_add (bundle_t *self, const frame_t *frame, const void *bytes);
-/* The header that goes with it. */
+/* Returns the header of the frame that carries the bundle. */
 frame_t bundle_header (const bundle_t *self);
 
-/* The frame at *AT of the LEN bytes of a bundle's BODY; *AT goes behind it. 1: BYTES,
- * which is initialised, has a copy of its bytes. 0: that was all. Else the rest is not
- * to be read. */
+/* Reads the frame at offset *AT of BODY, which has LEN bytes, and advances *AT. Returns
+ * 1 after copying the frame's data into BYTES, which must be initialized. Returns 0 at
+ * the end. After a negative result, the rest of BODY must not be read. */
 int bundle_next (const void *body, size_t len, size_t *at, frame_t *frame,
                  zmq_msg_t *bytes, dfs_error_t *err);
 

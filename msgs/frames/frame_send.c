@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Encrypts a frame if required, and sends it without blocking. */
 #include "msgs/frames/frame_send.h"
 
 #include <string.h>

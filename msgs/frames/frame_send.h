@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A chunk frame on its way out: header and bytes as one message. Plain function. */
+/* Sends a chunk frame as one ZeroMQ message of two parts, the header and the data. The
+ * caller must be the thread that owns the socket. */
 #ifndef MSGS_FRAMES_FRAME_SEND_H
 #define MSGS_FRAMES_FRAME_SEND_H
 
@@ -9,11 +10,13 @@
 #include "msgs/frames/aead.h"
 #include "msgs/frames/frame.h"
 
-/* Sends FRAME's header and BODY (taken) to SOCKET, a PUSH that is writable: it counts
- * whole messages against its mark, so the second part goes where the first went. Sealed
- * by AEAD unless that is NULL: in place, or in a copy when somebody may read BODY's
- * bytes later (SHARED). DFS_EAGAIN: nothing was sent, and what BODY holds now is only
- * good for zmq_msg_close. */
+/* Sends FRAME and BODY to SOCKET, which must be a writable PUSH socket, and takes over
+ * BODY. The high-water mark counts complete messages, so the socket accepts the body
+ * once it has accepted the header.
+ *
+ * Unless AEAD is NULL, the body is encrypted: in place, or in a copy if SHARED says
+ * that other code may still read it. After DFS_EAGAIN, nothing was sent, and the caller
+ * may only pass BODY to zmq_msg_close. */
 int frame_send (void *socket, aead_t *aead, const frame_t *frame, zmq_msg_t *body,
                 bool shared);
 

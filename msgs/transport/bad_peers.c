@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Tracks the connections of unknown outcome in a fixed array, oldest first. */
 #include <string.h>
 
 #include "common/log.h"
@@ -17,7 +18,7 @@ static void forget (bad_peers_t *self, unsigned at)
 static void came (bad_peers_t *self, int fd)
 {
     if (self->n_open == BAD_PEERS_OPEN) {
-        /* The oldest is the likeliest to be through. */
+        /* The oldest connection is the most likely to have finished its handshake. */
         forget (self, 0);
         self->succeeded -= self->succeeded > 0;
     }
@@ -71,7 +72,7 @@ void bad_peers_event (bad_peers_t *self, const char *door,
         came (self, event->value);
         break;
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
-    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: /* the ZAP handler has said it */
+    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: /* the ZAP handler has logged it */
         if (++self->succeeded >= self->n_open)
             self->n_open = self->succeeded = 0;
         break;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A state machine sends the key, connects to the AEAD port, and falls back to CURVE if
+ * that port is unreachable. */
 #include "msgs/transport/frame_link.h"
 
 #include <assert.h>
@@ -14,15 +16,15 @@
      ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |                        \
      ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |      \
      ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
-#define REACH_NS     (500 * MS) /* a sealed port that is not reached by then is blocked */
-#define AGAIN_NS     (10 * MS)            /* the key was not taken yet */
-#define BUNDLE_BYTES ((size_t)120 * 1024) /* from 128 KiB on malloc asks the kernel */
+#define REACH_NS     (500 * MS)           /* then the AEAD port counts as blocked */
+#define AGAIN_NS     (10 * MS)            /* the worker did not have the key yet */
+#define BUNDLE_BYTES ((size_t)120 * 1024) /* malloc uses mmap from 128 KiB on */
 
 enum state {
-    STATE_CURVE,   /* frames go by CURVE */
-    STATE_TELL,    /* the key has to go first */
-    STATE_DIAL,    /* it has gone: the sealed connection is being made */
-    STATE_REFUSED, /* it came before the key: again in a moment */
+    STATE_CURVE,   /* frames use the CURVE connection */
+    STATE_TELL,    /* the key must be sent first */
+    STATE_DIAL,    /* the AEAD connection is being established */
+    STATE_REFUSED, /* connect at `due`, when the worker may have the key */
     STATE_SEALED,
 };
 
@@ -36,9 +38,9 @@ struct frame_link {
     void *sealed, *sealed_monitor;
     aead_key_t key;
     aead_t *aead;
-    bundle_t bundle; /* has memory while frames wait in it; SEALED has room for it */
-    bool reached;    /* the sealed port takes connections */
-    uint64_t due;    /* of the next attempt, or the end of this one */
+    bundle_t bundle; /* allocated while it holds frames; SEALED has space for it */
+    bool reached;    /* the AEAD port has accepted a TCP connection */
+    uint64_t due;    /* start of the next attempt, or timeout of this one */
 };
 
 static void hang_up (void **sock, void **monitor)
@@ -144,7 +146,7 @@ static void dial_sealed (frame_link_t *self, uint64_t now)
     self->due = now + REACH_NS;
 }
 
-/* What happened to the sealed connection; true when its owner has to know. */
+/* Handles an event of the AEAD connection. Returns true if the owner must see it. */
 static bool take_event (frame_link_t *self, const sock_event_t *event, uint64_t now)
 {
     if (self->state != STATE_DIAL)
@@ -185,7 +187,8 @@ bool frame_link_writable (frame_link_t *self, uint64_t now)
 
     if (self->bundle.data)
         return true;
-    /* On a busy machine what happened in time may be read late. */
+    /* On a busy machine, an event that occurred before the timeout may be read after
+     * it. */
     while (self->state == STATE_DIAL &&
            sock_monitor_read (self->sealed_monitor, &event))
         take_event (self, &event, now);
@@ -216,7 +219,8 @@ void frame_link_flush (frame_link_t *self)
                                 NULL);
     assert (rc == 0);
     self->bundle = (bundle_t){0};
-    /* Refused only when the connection is gone, which the owner hears of. */
+    /* The send fails only if the connection is gone, and an event tells the owner
+     * so. */
     if (frame_send (self->sealed, self->aead, &header, &body, false) < 0)
         zmq_msg_close (&body);
 }

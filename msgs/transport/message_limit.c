@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each check samples the byte counters of a bounded number of connections, in
+ * rotation. */
 #include <assert.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -14,18 +16,18 @@
 #include "msgs/transport/sock.h"
 
 enum {
-    LOOKS_MAX = 512,  /* connections in one look: 1 ms */
-    FREE_RATE = 1024, /* bytes a second that are no message: ZeroMQ's heartbeats */
-    SMALL = 64 * 1024 /* on their way from one connection: no reason to hurry */
+    LOOKS_MAX = 512,  /* connections per check, which takes 1 ms */
+    FREE_RATE = 1024, /* bytes per second allowed for ZeroMQ's heartbeats */
+    SMALL = 64 * 1024 /* a connection with no more in flight is idle */
 };
 
 typedef struct caller {
     int fd;
-    size_t place;     /* in `callers` */
-    bool heard;       /* a message of it was read since `brought` was set */
-    uint64_t brought; /* bytes, up to the end of its last message or later */
-    uint64_t at;      /* when that was */
-    uint64_t now;     /* bytes at this look */
+    size_t place;     /* index in `conns` */
+    bool heard;       /* a message was read since `baseline` was set */
+    uint64_t brought; /* byte count at or after the end of the last message */
+    uint64_t at;      /* time at which `baseline` was set */
+    uint64_t now;     /* byte count at the current check */
     char from[64];
 } caller_t;
 
@@ -35,16 +37,16 @@ struct endless {
     caller_t **callers;
     size_t n;
     size_t cap;
-    size_t next;      /* to be looked at */
-    uint64_t soon_at; /* the next look may be now … */
-    uint64_t look_at; /* … and is due now */
+    size_t next;      /* index of the next connection to check */
+    uint64_t soon_at; /* earliest time of the next check */
+    uint64_t look_at; /* time at which the next check is due */
 };
 
 endless_t *endless_new (const char *door)
 {
     endless_t *self = memory_zalloc (sizeof *self);
     self->door = door;
-    self->by_fd = map_new (0); /* the kernel chooses descriptors */
+    self->by_fd = map_new (0); /* the kernel chooses the descriptors */
     return self;
 }
 
@@ -111,7 +113,7 @@ static bool readable (void *sock)
     return zmq_getsockopt (sock, ZMQ_EVENTS, &events, &len) != 0 || events & ZMQ_POLLIN;
 }
 
-/* The descriptor may be another's by now. */
+/* The descriptor may have been reused for another connection. */
 static bool is_there (const caller_t *caller)
 {
     char from[sizeof caller->from];
@@ -126,7 +128,8 @@ void endless_end (const endless_t *self, int fd)
         arrived_shut (fd);
 }
 
-/* False: much is on its way from this one. */
+/* Disconnects CONN if it exceeds the limit. Returns false if much of its data is in
+ * flight. */
 static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
 {
     uint64_t free_bytes = (now - caller->at) / SEC * FREE_RATE;
@@ -148,7 +151,8 @@ static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
     return false;
 }
 
-/* One that is due and did not come about, as there was something to read, may wait. */
+/* An overdue check, which was skipped because the socket was readable, may wait for
+ * another interval. */
 uint64_t endless_next (const endless_t *self, uint64_t now)
 {
     if (!self->n)
@@ -167,13 +171,14 @@ void endless_look (endless_t *self, void *sock, uint64_t now)
         if (!arrived_bytes (caller->fd, &caller->now))
             caller->now = caller->brought;
     }
-    /* What became whole before it was counted can be read now. */
+    /* A message may have become complete before the counters were sampled. */
     if (readable (sock))
         return;
     bool quiet = n == self->n;
     for (size_t i = 0; i < n; i++)
         quiet &= judge (self, self->callers[(self->next + i) % self->n], now);
-    /* Who watches several sockets looks at all of them at once. */
+    /* The range of times lets a thread with several sockets check them all in one
+     * wake-up. */
     if (quiet) {
         self->soon_at = now + ENDLESS_QUIET / 2;
         self->look_at = now + ENDLESS_QUIET;

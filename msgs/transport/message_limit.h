@@ -1,37 +1,39 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Ends connections that send a message without end. libzmq bounds each part of a
- * message and how many messages wait, but not the parts of one that is not whole yet,
- * and it holds them all.
+/* Disconnects peers that send an unbounded multipart message. libzmq limits the size of
+ * each part and the number of queued messages, but it buffers any number of parts of an
+ * incomplete message.
  *
- * What a connection has brought when its socket has nothing to read, since a message of
- * its own was read, belongs to one that is not whole. The kernel counts the bytes. One
- * endless_t for each listening socket; threads: that of the socket. */
+ * The kernel counts the bytes of each connection. When the socket has nothing to read,
+ * all bytes that a connection has delivered since its last complete message belong to
+ * an incomplete one. Each listening socket has one message_limit_t, which belongs to
+ * the socket's thread. */
 #ifndef MSGS_TRANSPORT_MESSAGE_LIMIT_H
 #define MSGS_TRANSPORT_MESSAGE_LIMIT_H
 
 #include <stdint.h>
 
-/* sock.h; not included here: it and <sys/socket.h> name the same things. */
+/* sock.h is not included here, because its names conflict with <sys/socket.h>. */
 struct sock_event;
 
-#define ENDLESS_MAX   (4 * 1024 * 1024) /* no message of dfs is half as long */
-#define ENDLESS_EVERY 100000000ULL      /* ns between two looks … */
-#define ENDLESS_QUIET 500000000ULL      /* … while hardly anything is on its way */
+#define ENDLESS_MAX   (4 * 1024 * 1024) /* twice any dfs message */
+#define ENDLESS_EVERY 100000000ULL      /* ns between checks */
+#define ENDLESS_QUIET 500000000ULL      /* the same, when idle */
 
 typedef struct endless endless_t;
 
-/* DOOR names the socket in the log; it is borrowed. */
+/* SOCKET_NAME identifies the socket in the log, and is borrowed. */
 endless_t *endless_new (const char *door);
 void endless_destroy (endless_t **self_p);
-/* Takes each event of the socket's monitor. */
+/* Processes an event of the socket's monitor. Pass every event. */
 void endless_event (endless_t *self, const struct sock_event *event, uint64_t now);
-/* A whole message was read that came by the connection FD. */
+/* Records that a complete message was read from the connection FD. */
 void endless_heard (endless_t *self, int fd);
-/* Ends the connection FD: libzmq has no call for that. */
+/* Shuts down the connection FD. libzmq has no function for this. */
 void endless_end (const endless_t *self, int fd);
-/* To be called after SOCK was read: looks when it is time. */
+/* Checks the connections if a check is due. Call it after reading from SOCK. */
 void endless_look (endless_t *self, void *sock, uint64_t now);
-/* When to call it next at the latest; UINT64_MAX while nobody is connected. */
+/* Returns the latest time for the next message_limit_check, or UINT64_MAX if there are
+ * no connections. */
 uint64_t endless_next (const endless_t *self, uint64_t now);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements sock_poll with ppoll on the notification descriptors of the ZeroMQ
+ * sockets. The calling thread must own all the sockets. */
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -8,10 +10,10 @@
 #include "common/units.h"
 #include "msgs/transport/sock.h"
 
-#define FEW 1024 /* items that need no memory of their own */
+#define FEW 1024 /* items that fit on the stack */
 
-/* To ask a socket takes up all that has come for it: from then on its descriptor
- * becomes readable with the next thing that comes. */
+/* Reading ZMQ_EVENTS processes the socket's pending notifications. Its descriptor then
+ * becomes readable with the next notification. */
 static int ask (zmq_pollitem_t *item)
 {
     int events = 0;
@@ -75,7 +77,8 @@ static int wait_for (zmq_pollitem_t *items, struct pollfd *fds, int n,
         int ready = count (items, n);
         if (ready || rc == 0 || wait == 0)
             return ready;
-        /* What came was nothing to read: a connection, or room to send. */
+        /* The wake-up was for another event, such as a new connection or space to
+         * send. */
         uint64_t now = timeout_ns > 0 ? clock_mono () : 0;
         if (timeout_ns > 0)
             wait = until > now ? (int64_t)(until - now) : 0;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each chunk has a queue of frames. One step hashes the first frame of as many chunks
+ * as there are lanes. */
 #include "worker/flow/hasher.h"
 
 #include <assert.h>
@@ -12,11 +14,11 @@ typedef struct unhashed {
 } unhashed_t;
 
 struct hash {
-    TAILQ_ENTRY (hash) link; /* while it has frames */
+    TAILQ_ENTRY (hash) link; /* in `waiting` while it has frames */
     STAILQ_HEAD (, unhashed) frames;
     hasher_t *owner;
     digest_t *digest;
-    uint64_t left; /* bytes that are not hashed */
+    uint64_t left; /* bytes that are not hashed yet */
     void *cookie;
 };
 
@@ -24,10 +26,10 @@ struct hasher {
     size_t lanes;
     hash_done_f *done;
     void *arg;
-    TAILQ_HEAD (, hash) waiting; /* who has had frames longest is first */
+    TAILQ_HEAD (, hash) waiting; /* chunks with frames, longest wait first */
     size_t n_waiting;
-    uint64_t bytes;    /* of their frames */
-    uint64_t quiet_at; /* no frame is expected any more */
+    uint64_t bytes;    /* total size of the waiting frames */
+    uint64_t quiet_at; /* no further frame is expected after this time */
 };
 
 hasher_t *hasher_new (size_t lanes, hash_done_f *done, void *arg)
@@ -110,7 +112,7 @@ void hash_destroy (hash_t **self_p)
     *self_p = NULL;
 }
 
-/* The next frame of each of the first chunks. */
+/* Hashes the next frame of the first waiting chunks, one for each lane. */
 static void hash_frames (hasher_t *self)
 {
     hash_t *hashes[DIGEST_LANES];

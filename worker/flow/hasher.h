@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* SHA-256 of chunks that arrive in several frames. While more frames come they wait for
- * those of other chunks: several are hashed side by side for little more than one.
- * Owned by one thread. */
+/* Computes the SHA-256 of chunks that arrive in several frames. While frames keep
+ * arriving, they wait for the frames of other chunks, because hashing several chunks in
+ * SIMD lanes costs little more than hashing one. A hasher belongs to one thread. */
 #ifndef WORKER_FLOW_HASHER_H
 #define WORKER_FLOW_HASHER_H
 
@@ -12,31 +12,35 @@
 #include "common/hash/digest.h"
 #include "common/units.h"
 
-#define HASHER_BYTES   (32 * MIB) /* of frames that wait, at most */
-#define HASHER_LONGEST (200 * MS) /* that any waits */
-/* None waits longer for the next frame; for each other lane if more were announced. */
+#define HASHER_BYTES   (32 * MIB) /* hashing starts when this many bytes wait */
+#define HASHER_LONGEST (200 * MS) /* longest wait of any frame */
+/* Hashing starts when no frame has arrived for HASHER_QUIET. If the sender has
+ * announced more chunks, the timeout is HASHER_MORE for each additional lane. */
 #define HASHER_QUIET (2 * MS)
 #define HASHER_MORE  (6 * MS)
 
 typedef struct hasher hasher_t;
-typedef struct hash hash_t; /* of one chunk */
+typedef struct hash hash_t; /* the hash of one chunk */
 
-/* The chunk of COOKIE has SUM. It may destroy that hash. */
+/* Receives the digest SUM of the chunk with COOKIE. The callback may destroy that
+ * chunk's hasher_chunk_t. */
 typedef void hash_done_f (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg);
 
-/* LANES: so many chunks are worth waiting for (digest_lanes). */
+/* LANES is the number of chunks that are worth waiting for (see digest_lanes). */
 hasher_t *hasher_new (size_t lanes, hash_done_f *done, void *arg);
-/* After its hashes. */
+/* All chunks of the hasher must be destroyed first. */
 void hasher_destroy (hasher_t **self_p);
-/* Hashes what need not or must not wait any longer; only this calls DONE. Call it after
- * frames were added, and at the time that it returns (UINT64_MAX: nothing waits). */
+/* Hashes the frames that are due. Only this function calls DONE. Call it after adding
+ * frames, and again at the time that it returns, which is UINT64_MAX if no frame
+ * waits. */
 uint64_t hasher_run (hasher_t *self, uint64_t now);
 
-/* Of a chunk of LENGTH bytes. */
+/* Starts the hash of a chunk of LENGTH bytes. */
 hash_t *hash_new (hasher_t *owner, uint64_t length, void *cookie);
 void hash_destroy (hash_t **self_p);
-/* The chunk goes on with BODY, of which a reference is kept for a while. MORE: its
- * sender has other chunks, and does not wait for this one. */
+/* Queues BODY as the next frame of the chunk, and keeps a reference to it until it is
+ * hashed. MORE means that the sender has other chunks and is not waiting for this
+ * one. */
 void hash_add (hash_t *self, zmq_msg_t *body, bool more, uint64_t now);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of a session: session.c has its life and its queue, session_send.c makes
- * frames of what is queued. */
+/* The state of a session, which streams chunk data to one client. session.c manages its
+ * lifetime and its queue of pieces, and session_send.c turns the pieces into frames. A
+ * session belongs to the streams thread. */
 #ifndef WORKER_FLOW_SESSION_PRIVATE_H
 #define WORKER_FLOW_SESSION_PRIVATE_H
 
@@ -9,10 +10,11 @@
 #include "msgs/transport/message_limit.h"
 #include "worker/flow/session.h"
 
-/* A piece is taken when its last buffer has come back. */
+/* A piece that has been sent. It counts as delivered when ZeroMQ returns its last
+ * buffer. */
 typedef struct flying {
     uint64_t piece;
-    uint64_t last; /* number of that buffer */
+    uint64_t last; /* sequence number of that buffer */
 } flying_t;
 
 struct session {
@@ -24,32 +26,32 @@ struct session {
     bad_peers_t bad_peers;
     endless_t *endless;
     uint16_t port;
-    aead_key_t seal; /* of the frames */
-    aead_t *aead;    /* NULL: they go by CURVE, or there is no security */
+    aead_key_t seal; /* the key that encrypts the frames */
+    aead_t *aead;    /* NULL if frames use CURVE or security is off */
     share_t *share;
-    int orderer;        /* link that asked last */
-    bool connected;     /* the client was seen on the socket */
-    uint64_t announced; /* when its place was told, 0 never */
-    uint64_t progress;  /* when something was last taken, or asked while idle */
-    uint64_t returned;  /* of the share, as last looked at */
+    int orderer;        /* the broker link that sent the last order */
+    bool connected;     /* the client has connected to the socket */
+    uint64_t announced; /* when the port was last announced, or 0 */
+    uint64_t progress;  /* time of the last delivery, or of an order while idle */
+    uint64_t returned;  /* share_returned at the last check */
 
-    stream_piece_t *queue; /* ring of SESSION_PIECES, made on first use */
+    stream_piece_t *queue; /* ring of SESSION_PIECES, allocated on first use */
     size_t head;
     size_t n;
-    flying_t *flying; /* ring of SESSION_PIECES: sent whole, perhaps not taken yet */
+    flying_t *flying; /* ring of SESSION_PIECES: sent, perhaps not delivered */
     size_t flying_head;
     size_t n_flying;
-    uint64_t lent;       /* buffers had so far */
-    uint64_t queued;     /* bytes asked for by the queue */
-    size_t refusals;     /* the socket may hold: they lend nothing */
-    uint64_t refused_at; /* buffers had when the last of them was sent */
+    uint64_t lent;   /* total number of buffers leased */
+    uint64_t queued; /* total length of the queued pieces */
+    size_t refusals; /* refusals that the socket may still hold; they use no buffer */
+    uint64_t refused_at; /* value of `lent` when the last refusal was sent */
 
-    bool started; /* of the piece at the head */
-    int failed;   /* why it cannot be read; its refusal waits for its turn */
+    bool started; /* the first queued piece has been opened */
+    int failed;   /* read error of that piece, whose refusal is still to be sent */
     uint64_t started_at;
     uint64_t position;
     uint64_t end;
-    store_chunk_t *chunk; /* last one read; kept for a next piece of it */
+    store_chunk_t *chunk; /* the last chunk read, kept open for further pieces */
 };
 
 static inline stream_piece_t *piece_at (session_t *self, size_t i)
@@ -62,7 +64,7 @@ static inline flying_t *flying_at (session_t *self, size_t i)
     return &self->flying[(self->flying_head + i) % SESSION_PIECES];
 }
 
-/* Forgets flying pieces that were taken. */
+/* Removes the delivered pieces from the in-flight ring. */
 static inline void land (session_t *self)
 {
     uint64_t returned = share_returned (self->share);
@@ -81,7 +83,7 @@ static inline void piece_done (session_t *self)
     self->failed = 0;
 }
 
-/* The socket takes a message now. */
+/* Returns true if the socket accepts a message now. */
 bool session_writable (session_t *self);
 
 #endif

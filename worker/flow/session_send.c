@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Pieces of a session become frames: read into a buffer of the window, sealed, sent. */
+/* Sends the queued pieces of a session, on the streams thread. Each frame is read into
+ * a buffer of the send window, encrypted if required, and sent. Pieces and refusals
+ * leave in the order of the queue. */
 #include <inttypes.h>
 
 #include "common/clock.h"
@@ -10,7 +12,7 @@
 #include "msgs/frames/frame_send.h"
 #include "worker/flow/session_private.h"
 
-#define BUNDLE_BYTES ((size_t)256 * 1024) /* a class of the window's buffers */
+#define BUNDLE_BYTES ((size_t)256 * 1024) /* one of the window's buffer sizes */
 
 static enum session_result send_refusal (session_t *self, uint64_t now)
 {
@@ -38,7 +40,7 @@ static enum session_result send_refusal (session_t *self, uint64_t now)
     return SESSION_SENT;
 }
 
-/* Opens the chunk of the piece at the head and rounds its range to blocks. */
+/* Opens the chunk of the first queued piece, and rounds the piece's range to blocks. */
 static int start_piece (session_t *self, dfs_error_t *err)
 {
     const stream_piece_t *piece = piece_at (self, 0);
@@ -70,7 +72,7 @@ static int start_piece (session_t *self, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* PIECE went out whole. */
+/* Reports the timing of a completely sent PIECE if it is traced or was slow. */
 static void tell_time (session_t *self, const stream_piece_t *piece)
 {
     uint64_t now = clock_mono (), wait = self->started_at - piece->queued_at;
@@ -91,7 +93,7 @@ static void tell_time (session_t *self, const stream_piece_t *piece)
     }
 }
 
-/* There is a piece at the head, and it can be read as far as is known. */
+/* Returns true if a piece is queued and has had no read error so far. */
 static bool head_is_ready (session_t *self)
 {
     dfs_error_t err = {0};
@@ -101,7 +103,8 @@ static bool head_is_ready (session_t *self)
     return self->n > 0 && !self->failed;
 }
 
-/* The next LEN bytes of the piece at the head into BUF; FRAME becomes their header. */
+/* Reads the next LEN bytes of the first piece into BUF, and fills FRAME with their
+ * header. */
 static bool read_frame (session_t *self, void *buf, size_t len, frame_t *frame)
 {
     const stream_piece_t *piece = piece_at (self, 0);
@@ -128,7 +131,8 @@ static bool read_frame (session_t *self, void *buf, size_t len, frame_t *frame)
     return false;
 }
 
-/* LEN more bytes of the piece at the head go with the buffer that was lent last. */
+/* Records that LEN more bytes of the first piece are in the most recently leased
+ * buffer. */
 static void advance (session_t *self, size_t len)
 {
     const stream_piece_t *piece = piece_at (self, 0);
@@ -146,7 +150,8 @@ static void advance (session_t *self, size_t len)
         store_close_chunk (&self->chunk);
 }
 
-/* Room for a bundle of the pieces at the head, up to LIMIT; 0: they make none. */
+/* Returns the buffer size, up to LIMIT, for a bundle of the first pieces, or 0 if they
+ * cannot be bundled. */
 static size_t bundle_size (session_t *self, size_t limit)
 {
     size_t left = (size_t)(self->end - self->position), size = bundle_room (left),
@@ -161,8 +166,8 @@ static size_t bundle_size (session_t *self, size_t limit)
     return n == 1 ? 0 : size < limit ? size : limit;
 }
 
-/* Each returns the bytes of chunks that it has put into LEASE, and makes FRAME the
- * header of it all. */
+/* This function and the next return the bytes of chunk data that they put into LEASE,
+ * and fill FRAME with the header for the entire buffer. */
 static size_t fill_with_bundle (session_t *self, lease_t *lease, frame_t *frame)
 {
     bundle_t bundle = {.data = lease_data (lease), .cap = lease_size (lease)};
@@ -206,7 +211,7 @@ enum session_result session_send (session_t *self, size_t frame_limit, size_t sh
     size_t held = share_held (self->share);
     if (held > 0 && held + want > share)
         return SESSION_NO_ROOM;
-    /* Somebody who has nothing yet gets even a small frame when memory is short. */
+    /* When memory is short, a session that holds no buffer accepts a smaller one. */
     size_t least = want < DIGEST_BLOCK ? want : DIGEST_BLOCK;
     lease_t *lease =
         window_take (self->config->window, self->share, want, held ? want : least);
@@ -223,13 +228,15 @@ enum session_result session_send (session_t *self, size_t frame_limit, size_t sh
     }
     zmq_msg_t body;
     lease_message (&lease, frame.length, &body);
-    /* It was writable: the client has gone, and asks again if it comes back. */
+    /* The socket was writable, so a failure means that the client has disconnected. The
+     * client repeats its request if it reconnects. */
     if (frame_send (self->socket, self->aead, &frame, &body, false) < 0) {
         zmq_msg_close (&body);
         return SESSION_FULL;
     }
     *bytes = len;
-    /* What the socket queues is not taken yet: only buffers that come back count. */
+    /* Data in the socket's queue is not delivered yet. Only returned buffers count as
+     * progress. */
     if (held == 0)
         self->progress = now;
     return SESSION_SENT;

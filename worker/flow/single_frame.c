@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Passes the chunk to the store with one store_put. */
 #include "worker/flow/single_frame.h"
 
 #include "common/clock.h"
@@ -19,8 +20,9 @@ int small_store (const assemble_config_t *config, digest_t *digest,
     if (rc < 0)
         return rc;
     settle_t *settle = settle_arriving (config->settler, frame, grant);
-    /* Verified: its bytes may go on before they are durable here. After store_put the
-     * commit thread may own the settle, so the item is taken out before. */
+    /* The chunk is verified, so it may be forwarded before it is durable here. The
+     * commit thread may own SETTLE after store_put, so the item is removed from it
+     * first. */
     forward_item_t *item = NULL;
     if (settle->item && forward_item_reserve (settle->item)) {
         item = settle->item;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The keys are indexed by stream ID and by descriptor. Both maps have secret seeds. */
 #include "worker/flow/stream_keys.h"
 
 #include <assert.h>
@@ -16,10 +17,10 @@
 
 typedef struct sender_key {
     aead_t *aead;
-    sender_t sender; /* on the connection that brought it */
+    sender_t sender; /* the CURVE connection that delivered the key */
     uint8_t token[32];
-    uint64_t gone_at;         /* 0: that one lasts */
-    struct sender_key *older; /* that arrived under the same descriptor */
+    uint64_t gone_at;         /* when that connection closed; 0 while it is open */
+    struct sender_key *older; /* previous key from the same descriptor */
 } sender_key_t;
 
 struct senders {

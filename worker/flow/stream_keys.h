@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who sends sealed frames: keys that came over CURVE, each good for one connection to
- * the sealed door of the ingest and for as long as the one that brought it lasts. Owned
- * by the ingest thread. */
+/* Holds the AEAD keys that senders have registered over CURVE. Each key admits one
+ * connection to the ingest's AEAD port, and is valid as long as the CURVE connection
+ * that delivered it. The table belongs to the ingest thread. */
 #ifndef WORKER_FLOW_STREAM_KEYS_H
 #define WORKER_FLOW_STREAM_KEYS_H
 
@@ -11,22 +11,24 @@
 
 typedef struct senders senders_t;
 
-/* ZAP is borrowed: it lets in whose key is here. */
+/* ZAP is borrowed. It admits the connections whose keys are in the table. */
 senders_t *senders_new (zap_t *zap);
 void senders_destroy (senders_t **self_p);
 
-/* MESSAGE came over CURVE from SENDER. DFS_EPROTO: it is no key, or a known one;
- * DFS_EAGAIN: there are too many. */
+/* Registers the key in MESSAGE, which SENDER sent over CURVE. Returns DFS_EPROTO if the
+ * key is invalid or already registered, and DFS_EAGAIN if the table is full. */
 int senders_add (senders_t *self, const void *message, size_t len,
                  const sender_t *sender, dfs_error_t *err);
-/* Checks a sealed header; SENDER gets the key that its sender has proved. */
+/* Verifies the header of an encrypted frame, and stores the authenticated CURVE key of
+ * its sender in SENDER. */
 int senders_open (senders_t *self, const void *header, size_t len, sender_t *sender,
                   aead_body_t *body, dfs_error_t *err);
-/* The CURVE connection FD is gone: its key goes when what was sent by it is read. */
+/* Records that the CURVE connection FD has closed. Its keys expire after a grace
+ * period, in which frames that were already sent can still be read. */
 void senders_lost (senders_t *self, int fd, uint64_t now);
-/* There are keys, which may have to go. */
+/* Returns true if the table has keys, so that stream_keys_expire must be called. */
 bool senders_any (const senders_t *self);
-/* Call about once a second. */
+/* Removes the expired keys. Call it about once a second. */
 void senders_expire (senders_t *self, uint64_t now);
 
 #endif

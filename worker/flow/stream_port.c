@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Tries each port of the range at most once. */
 #include "worker/flow/stream_port.h"
 
 int stream_port_bind (const session_config_t *config, uint64_t id, void *socket,
@@ -6,8 +7,8 @@ int stream_port_bind (const session_config_t *config, uint64_t id, void *socket,
 {
     if (config->port_lo == 0)
         return sock_bind (socket, config->bind, 0, bound, err);
-    /* Each session starts elsewhere in the range, so that a port just left is not the
-     * first one tried. */
+    /* Each session starts at a different point in the range, so that a port that was
+     * just released is not tried first. */
     uint32_t count = (uint32_t)config->port_hi - config->port_lo + 1u;
     uint32_t first = (uint32_t)(id % count);
     int rc = DFS_EINUSE;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The link thread sends one request at a time. The job thread writes each reply to the
+ * file, and then schedules the next request. */
 #include "worker/links/metadata_backup.h"
 
 #include <errno.h>
@@ -18,30 +20,31 @@
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 
-#define EVERY_NS  (10 * SEC)
-#define SOON_NS   SEC /* the first retry; the delay then doubles up to EVERY_NS */
-#define FAILED    UINT64_MAX
-#define LOST_NS   (30 * SEC) /* a question without an answer */
-/* Entries take so much more than the state: then it is better begun anew. */
+#define EVERY_NS (10 * SEC)
+#define SOON_NS  SEC /* the first retry; the delay doubles up to POLL_NS */
+#define FAILED   UINT64_MAX
+#define LOST_NS  (30 * SEC) /* then a request is repeated */
+/* The backup starts again when the file exceeds twice its initial size by this
+ * amount. */
 #define GROWN (64 * MIB)
 
 struct names {
     const char *const *dirs;
     size_t n;
     thread_pool_t *jobs;
-    pthread_mutex_t lock; /* guards what the link looks at */
+    pthread_mutex_t lock; /* guards the members that the link thread reads */
     Dfs__Backup next;
     uint64_t next_at;
-    bool asked; /* and no answer came */
-    bool resting; /* the thread has no reply to process */
+    bool asked;   /* a request is waiting for its reply */
+    bool resting; /* the job thread has no reply to process */
     bool busy;
-    /* the thread's: */
+    /* The members below belong to the job thread. */
     char path[PATH_MAX], part[PATH_MAX + 8];
-    int fd; /* -1: none is open */
+    int fd; /* -1 if no file is open */
     backup_t *backup;
-    bool whole;     /* it is PATH, and not PART */
-    uint64_t retry; /* the last delay after a failure; 0: the last request succeeded */
-    uint64_t state; /* bytes it had when it became whole */
+    bool whole;     /* the open file is PATH rather than PART */
+    uint64_t retry; /* the last delay after a failure; 0 after a success */
+    uint64_t state; /* file size when the backup was completed or resumed */
 };
 
 /* --- the file --- */
@@ -65,7 +68,7 @@ static int begin (names_t *self, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* Goes on with the one of the last run, where there is one. */
+/* Resumes the backup of the previous run if there is one, or else starts a new one. */
 static int open_file (names_t *self, dfs_error_t *err)
 {
     int rc = DFS_ENOENT;
@@ -87,7 +90,8 @@ static int open_file (names_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* All that there was is here: it is safe, and takes the place of an older one. */
+/* Syncs a backup that has caught up with the leader. A new backup then replaces the
+ * previous file. */
 static int keep (names_t *self, dfs_error_t *err)
 {
     int rc = io_fdatasync (self->fd, err);
@@ -123,7 +127,7 @@ static int set_aside (names_t *self, dfs_error_t *err)
     return begin (self, err);
 }
 
-/* --- the thread --- */
+/* --- the job thread --- */
 
 /* Returns the delay until the next request, or FAILED. */
 static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
@@ -153,7 +157,7 @@ static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t 
     const bool first = !self->whole;
     if (rc == 0)
         rc = keep (self, err);
-    if (rc < 0) { /* it is looked at again: the next question is for what it has */
+    if (rc < 0) { /* reopen the file, so that the next request matches its content */
         dfs_error_t why;
         shut (self);
         open_file (self, &why);
@@ -173,7 +177,7 @@ static void work (void *job, void *arg)
 
     if (self->backup && !reply->has_code && !backup_expects (self->backup, reply)) {
         dfs__backup_reply__free_unpacked (reply, NULL);
-        return; /* the answer to the last question is still to come */
+        return; /* the reply to the latest request is still to come */
     }
     uint64_t wait =
         take (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
@@ -201,7 +205,7 @@ static void free_reply (void *job)
     dfs__backup_reply__free_unpacked (job, NULL);
 }
 
-/* --- the link's --- */
+/* --- the link thread --- */
 
 bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask)
 {
@@ -230,7 +234,7 @@ void names_answer (names_t *self, const Dfs__BackupReply *reply)
     uint8_t *packed = memory_zalloc (len + 1);
 
     pthread_mutex_lock (&self->lock);
-    self->asked = false; /* it is written now: the next question comes behind it */
+    self->asked = false; /* the job thread schedules the next request */
     self->resting = false;
     pthread_mutex_unlock (&self->lock);
     dfs__backup_reply__pack (reply, packed);
@@ -264,7 +268,7 @@ names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
         names_destroy (&self);
         return NULL;
     }
-    /* Looks at what is there before anything is asked. */
+    /* A dummy reply makes the job thread open the file before the first request. */
     first.cluster_id.data = nobody;
     first.cluster_id.len = sizeof nobody;
     first.has_code = true;

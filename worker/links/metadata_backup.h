@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A copy of all names on this worker's disk: when every broker is lost, somebody still
- * knows which file a chunk belongs to. The leader decides which workers have one, and
- * gives it away as to anybody who writes a backup (doc/format/backup.md).
+/* Keeps a backup of the metadata on this worker's disk, so that chunks can still be
+ * mapped to files after the loss of all brokers. The leader decides which workers keep
+ * one, and serves them like any other backup client (doc/format/backup.md). A new
+ * backup replaces the previous file only when it is complete and synced.
  *
- * Threads: all calls are the link's; the file is written on a thread of its own. */
+ * Only the link thread calls these functions. A job thread writes the file. */
 #ifndef WORKER_LINKS_METADATA_BACKUP_H
 #define WORKER_LINKS_METADATA_BACKUP_H
 
@@ -16,17 +17,19 @@
 
 typedef struct names names_t;
 
-/* DIRS: the N data directories (borrowed); the first that can be written gets it. */
+/* DIRS holds the N data directories, and is borrowed. The backup is stored in the first
+ * writable one. */
 names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err);
 void names_destroy (names_t **self_p);
-/* True with a question for the leader when it is time for one. */
+/* Returns true and fills REQUEST if a request to the leader is due. */
 bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask);
-/* Somebody else leads now, and is asked what the one before did not answer: should it
- * answer yet, that is not for names_answer. */
+/* Reports a new leader, which then receives any unanswered request. A late reply from
+ * the previous leader must not be passed to metadata_backup_reply. */
 void names_elsewhere (names_t *self);
-/* The leader's answer. */
+/* Queues a copy of the leader's reply for the job thread. */
 void names_answer (names_t *self, const Dfs__BackupReply *reply);
-/* More comes at once. */
+/* Returns true while a transfer is in progress, so that the next request is due at
+ * once. */
 bool names_busy (names_t *self);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Large reads go past the kernel's cache unless the disk is clearly quicker through it.
- * To put a GiB into the cache, page by page, takes ten times the processor; a disk that
- * turns has more to win by what the kernel read ahead or remembers. */
+/* Chooses between direct and cached I/O for each large read. Direct I/O is the default,
+ * because filling the page cache takes ten times as much CPU time. Reads use the cache
+ * only if that is clearly faster, as on a rotating disk that gains from read-ahead and
+ * cached pages. Any thread may read, and the timing statistics need no lock. */
 #include <fcntl.h>
 
 #include "common/io.h"
@@ -9,9 +10,9 @@
 #include "worker/store/disk/disk.h"
 
 #define LARGE      (256 * KIB)
-#define RUN        4  /* reads that go by one way: the kernel is told of the next */
-#define LEARN      32 /* reads at first go by both ways in turns */
-#define LOOK_EVERY 32 /* later one run of so many goes by the other one */
+#define RUN        4  /* consecutive reads in one mode, so that read-ahead can work */
+#define LEARN      32 /* initial reads, whose runs alternate between the modes */
+#define LOOK_EVERY 32 /* later, one run in this many uses the other mode */
 
 static bool goes_direct (disk_t *self)
 {
@@ -25,7 +26,8 @@ static bool goes_direct (disk_t *self)
     return (direct < cached + cached / 4) != look;
 }
 
-/* Follows the median: on a machine with much to do single reads take any time. */
+/* Tracks the median time per MiB, because single reads on a busy machine can take
+ * arbitrarily long. */
 static void note_time (disk_t *self, enum read_way way, uint64_t ns, size_t len)
 {
     uint64_t now = ns * MIB / len, was = atomic_load (&self->read_ns[way]);
@@ -36,7 +38,7 @@ static void note_time (disk_t *self, enum read_way way, uint64_t ns, size_t len)
                                                    : was - step);
 }
 
-/* The last bytes of a file that are no whole page come by the cache. */
+/* Reads whole pages directly, and a final partial page through the cache. */
 static ssize_t read_direct (const read_fds_t *fds, uint8_t *buf, size_t len,
                             uint64_t offset, dfs_error_t *err)
 {
@@ -61,11 +63,12 @@ ssize_t disk_read (disk_t *self, const read_fds_t *fds, void *buf, size_t len,
     if (able && goes_direct (self)) {
         ssize_t n = read_direct (fds, buf, len, offset, err);
         note_time (self, READ_DIRECT, clock_mono () - began, len);
-        /* Else the file system wants it otherwise, or the file ends within a page. */
+        /* DFS_ESYS means that the file system needs another alignment, or that the file
+         * ends within a page. The read is then repeated through the cache. */
         if (n != DFS_ESYS)
             return n;
     }
-    if (rest) /* a stream: the next piece comes meanwhile */
+    if (rest) /* prefetch the next part of a sequential read */
         posix_fadvise (fds->cached, (off_t)(offset + len),
                        (off_t)(rest < len ? rest : len), POSIX_FADV_WILLNEED);
     ssize_t n = io_pread_some (fds->cached, buf, len, offset, err);

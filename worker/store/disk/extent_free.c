@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Gives the space of one extent back to the file system. */
+/* Returns the space of extents to the file system by punching holes. The extent of a
+ * replaced replica is freed only after its last reader has closed it. Any thread may
+ * call these functions while it holds the disk's lock. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,7 +10,7 @@
 #include "worker/store/disk/disk.h"
 #include "worker/store/records/scan.h"
 
-/* The bytes that the file holds. */
+/* Returns the bytes that the file system has allocated to the volume. */
 static uint64_t held_by (const volume_t *vol)
 {
     struct stat st;
@@ -28,7 +30,8 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
 {
     if (disk_writable (self, NULL) < 0)
         return;
-    /* After a crash this may have been done before: then it counts as what it gives. */
+    /* The extent may have been freed before a crash. In that case, only the space that
+     * the hole actually releases is counted. */
     bool again = was_freed (vol, head);
     uint64_t before = again ? held_by (vol) : 0;
     extent_head_t freed = *head;
@@ -36,7 +39,7 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
     uint8_t packed[EXTENT_HEAD_PACKED];
     extent_head_pack (&freed, packed);
     if (io_pwrite (vol->fd, packed, sizeof packed, head->offset, NULL) < 0)
-        return; /* the space stays taken until the volume is compacted */
+        return; /* the space stays allocated until the volume is compacted */
     uint64_t len = head->length - EXTENT_DATA;
     if (len && io_punch (vol->fd, head->offset + EXTENT_DATA, len, NULL) == 0) {
         uint64_t after = again ? held_by (vol) : 0;
@@ -87,7 +90,7 @@ void disk_let_go (disk_t *disk, const copykey_t *key, const entry_t *entry)
     }
     if (!vol || !volume_use (disk, vol->number, NULL))
         return;
-    /* After a crash this may have been done before. */
+    /* The extent may have been freed before a crash. */
     scan_item_t item;
     extent_head_t head;
     if (scan_at (vol->fd, disk->id, vol->number, entry->offset, &item, NULL) == 0 &&

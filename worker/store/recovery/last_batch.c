@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the data of the last batch to verify it, and rewrites the data before syncing
+ * it. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -34,7 +36,7 @@ int tail_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err
     }
     free (block);
     volume_done (disk, vol);
-    /* A bad sector was written once: the chunk is found damaged by who reads it. */
+    /* A bad sector does not indicate a torn write. A later read finds the damage. */
     return error_kind (rc) == ERROR_DEVICE ? DFS_OK : rc;
 }
 
@@ -55,8 +57,8 @@ int tail_whole (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
     return n == head->count && batch->lost == 0;
 }
 
-/* After an fdatasync that failed the kernel takes the pages for clean, and a second one
- * succeeds without them: what is to be durable is written again first. */
+/* After a failed fdatasync, the kernel marks the pages as clean, and a second fdatasync
+ * succeeds without writing them. The data must therefore be written again first. */
 static int write_again (const volume_t *vol, uint64_t offset, uint64_t len,
                         dfs_error_t *err)
 {
@@ -97,7 +99,7 @@ int tail_settle (disk_t *disk, scan_batch_t *batch, const volume_t *home,
             rc = io_fdatasync (vol->fd, err);
         volume_done (disk, vol);
     }
-    /* The first batch of a volume makes its header durable, too. */
+    /* The first batch of a volume also makes the volume's header durable. */
     if (rc == 0)
         rc = write_again (home, 0, VOLUME_HEAD_LEN, err);
     if (rc == 0)

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The last batch before a crash: the only one that may be torn, or stand in the page
- * cache alone. For recovery, before any other thread of the disk runs. */
+/* Verifies and syncs the last batch that was written before a crash. Only this batch
+ * can be torn, or exist only in the page cache. Recovery calls these functions before
+ * the threads of the disk start. */
 #ifndef WORKER_STORE_RECOVERY_LAST_BATCH_H
 #define WORKER_STORE_RECOVERY_LAST_BATCH_H
 
 #include "worker/store/disk/disk.h"
 #include "worker/store/records/scan.h"
 
-/* Is the extent that REC seals there (with BYTES: and sound)? DFS_EDAMAGED when not;
- * other codes say nothing of it. */
+/* Checks that the extent that REC completes exists and, with BYTES, that its data
+ * matches the CRCs. Returns DFS_EDAMAGED if not. Any other error says nothing about the
+ * extent. */
 int tail_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err);
-/* Is BATCH sound down to the last byte that it names? 1, 0, or negative when that
- * cannot be found out. */
+/* Returns 1 if BATCH and all data that it refers to are intact, 0 if not, and a
+ * negative error code if that cannot be determined. */
 int tail_whole (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
                 dfs_error_t *err);
-/* Makes BATCH, which stands in HOME, and the extents that it seals durable. */
+/* Makes BATCH, which is stored in BATCH_VOLUME, and the extents that it completes
+ * durable. */
 int tail_settle (disk_t *disk, scan_batch_t *batch, const volume_t *home,
                  const batch_head_t *head, dfs_error_t *err);
 
