@@ -87,7 +87,7 @@ void broker_destroy (broker_t **self_p)
 
 static void give_up (const dfs_error_t *err, void *arg)
 {
-    fatal_say (((broker_t *)arg)->fatal, err);
+    fatal_report (((broker_t *)arg)->fatal, err);
 }
 
 static void on_committed (const journal_entry_t *entries, size_t n, void *arg)

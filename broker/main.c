@@ -137,7 +137,7 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
     return fflush (stdout) == 0 ? 0 : 1;
 }
 
-static const figures_family_t families[] = {
+static const metrics_server_family_t families[] = {
     {"dfs_journal_sync_duration_seconds",
      "Time to write a batch of metadata log entries to disk.", &histogram_journal_sync},
     {"dfs_commit_duration_seconds",
@@ -150,7 +150,7 @@ static const figures_family_t families[] = {
 static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
                 int signal_fd)
 {
-    figures_t *figures = NULL;
+    metrics_server_t *figures = NULL;
     char ready_path[4200];
     dfs_error_t err;
 
@@ -162,16 +162,16 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
               node->name);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
     if (rc == DFS_OK || rc == DFS_EEXIST)
-        rc = figures_start (&figures, node->metrics, families, &err);
+        rc = metrics_server_start (&figures, node->metrics, families, &err);
     if (rc == DFS_OK)
         rc = daemon_run (broker_modules, broker, signal_fd,
                          fatal_fd (broker_fatal (broker)), ready_path, broker_ready,
                          broker_reload, &err);
     if (rc < 0)
-        rc = fatal_why (broker_fatal (broker), &err);
+        rc = fatal_first_error (broker_fatal (broker), &err);
     if (rc == 0)
         daemon_end_in_time ();
-    figures_stop (&figures);
+    metrics_server_stop (&figures);
     broker_destroy (&broker);
     broker_context_close ();
     return rc < 0 ? failure (&err) : 0;

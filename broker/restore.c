@@ -128,9 +128,9 @@ static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err
 static int load_backup (load_t *load, int fd, const char *file, const char *dir,
                         restore_result_t *out, dfs_error_t *err)
 {
-    const backup_use_t use = {begin_state, write_state, apply_entry, load};
+    const backup_visitor_t use = {begin_state, write_state, apply_entry, load};
     uint32_t incarnation;
-    backup_found_t found;
+    backup_summary_t found;
 
     *load = (load_t){.dir = dir, .fd = -1, .arena = arena_new (RESULT_ARENA)};
     snprintf (load->data, sizeof load->data, "%s/namespace/data.mdb", dir);

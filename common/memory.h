@@ -18,7 +18,7 @@ uint64_t memory_resident (void);
 
 /* Ensures that the heap array ITEMS has capacity for one more element. CAP is its
  * capacity, and N elements are in use. */
-#define ARRAY_ROOM(items, cap, n)                                                      \
+#define ARRAY_GROW(items, cap, n)                                                      \
     ((items) = memory_grow ((items), &(cap), (n), sizeof *(items)))
 
 #endif

@@ -48,7 +48,7 @@ static void put (void *to, size_t size, uint64_t value)
             size);
 }
 
-size_t figures_read (const ProtobufCMessage *message, figure_t *out, size_t max)
+size_t counters_read (const ProtobufCMessage *message, named_counter_t *out, size_t max)
 {
     const ProtobufCMessageDescriptor *type = message->descriptor;
     size_t n = 0;
@@ -59,7 +59,7 @@ size_t figures_read (const ProtobufCMessage *message, figure_t *out, size_t max)
     return n;
 }
 
-void figures_write (ProtobufCMessage *message, const figure_t *figures, size_t n)
+void counters_write (ProtobufCMessage *message, const named_counter_t *figures, size_t n)
 {
     static const protobuf_c_boolean has = true;
     char *base = (char *)message;
@@ -80,8 +80,8 @@ void figures_write (ProtobufCMessage *message, const figure_t *figures, size_t n
     }
 }
 
-void figures_place (const ProtobufCMessage *message, void *to,
-                    const figure_place_t *places, size_t n)
+void counters_to_struct (const ProtobufCMessage *message, void *to,
+                    const counter_field_t *places, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         const ProtobufCFieldDescriptor *field =

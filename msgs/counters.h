@@ -14,29 +14,29 @@
 typedef struct figure {
     const char *name; /* a static string */
     uint64_t value;
-} figure_t;
+} named_counter_t;
 
 /* Stores up to MAX of the unsigned integer and boolean fields that are set in MESSAGE,
  * and returns their number. */
-size_t figures_read (const ProtobufCMessage *message, figure_t *out, size_t max);
+size_t counters_read (const ProtobufCMessage *message, named_counter_t *out, size_t max);
 /* Sets the fields of MESSAGE that have the names of COUNTERS. Other counters are
  * ignored. */
-void figures_write (ProtobufCMessage *message, const figure_t *figures, size_t n);
+void counters_write (ProtobufCMessage *message, const named_counter_t *figures, size_t n);
 
 /* Describes a member of a C struct, whose type is uint64_t, uint32_t or bool. */
-typedef struct figure_place {
+typedef struct counter_field {
     const char *name;
     size_t at, size;
-} figure_place_t;
+} counter_field_t;
 
-#define FIGURE_PLACE(type, field)                                                      \
+#define COUNTER_FIELD(type, field)                                                      \
     {                                                                                  \
 #field, offsetof(type, field), sizeof(((type *)0)->field)                      \
     }
 
 /* Sets the N members FIELDS of the struct TO from the fields of MESSAGE with the same
  * names. A member without such a field becomes 0. */
-void figures_place (const ProtobufCMessage *message, void *to,
-                    const figure_place_t *places, size_t n);
+void counters_to_struct (const ProtobufCMessage *message, void *to,
+                    const counter_field_t *places, size_t n);
 
 #endif

@@ -21,12 +21,12 @@ const char *level_version (uint32_t level)
     return levels[level <= LEVEL_MAX ? level : LEVEL_MAX].version;
 }
 
-const char *level_brings (uint32_t level)
+const char *level_features (uint32_t level)
 {
     return levels[level <= LEVEL_MAX ? level : LEVEL_MAX].brings;
 }
 
-int level_known (uint32_t level, const char *needs, const char *where, dfs_error_t *err)
+int level_check_supported (uint32_t level, const char *needs, const char *where, dfs_error_t *err)
 {
     if (level >= LEVEL_FIRST && level <= LEVEL_MAX)
         return DFS_OK;
@@ -260,7 +260,7 @@ int level_check_entry (uint32_t level, const Dfs__Entry *entry, dfs_error_t *err
     return level_check (level_of_op (level, entry->op), &entry->base, err);
 }
 
-const ProtobufCMessage *level_fit (uint32_t level, const ProtobufCMessage *message,
+const ProtobufCMessage *level_downgrade (uint32_t level, const ProtobufCMessage *message,
                                    arena_t *arena)
 {
     walk_t self = {.level = level};

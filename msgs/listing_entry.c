@@ -32,7 +32,7 @@ static size_t xattrs_size (const Dfs__Attr *attr)
     return size;
 }
 
-size_t row_size (size_t path_len, const Dfs__Attr *attr)
+size_t listing_entry_size (size_t path_len, const Dfs__Attr *attr)
 {
     return FIXED + path_len + xattrs_size (attr);
 }
@@ -60,7 +60,7 @@ void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t
     }
 }
 
-bool row_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row)
+bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row)
 {
     size_t left = rows->len - *at;
 
@@ -92,7 +92,7 @@ bool row_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row)
     return true;
 }
 
-const void *row_xattr (const row_t *row, const char *name, size_t *size)
+const void *listing_entry_xattr (const row_t *row, const char *name, size_t *size)
 {
     const uint8_t *p = row->xattrs.data;
 

@@ -100,7 +100,7 @@ int mark_read (const char *dir, mark_t *mark, dfs_error_t *err)
         sscanf ((const char *)data + end, "needs %23s\n%n", needs, &more) == 1)
         end += more;
     if (n >= 1)
-        rc = level_known (mark->level, needs[0] ? needs : NULL, dir, err);
+        rc = level_check_supported (mark->level, needs[0] ? needs : NULL, dir, err);
     if (rc == DFS_OK && (n != 5 || end != (int)len ||
                          digest_unhex (cluster, mark->cluster_id, 16) < 0 ||
                          digest_unhex (disk, mark->disk_id, 16) < 0))

@@ -107,7 +107,7 @@ static int failure (const dfs_error_t *err)
     return dfs_error_status (err->code);
 }
 
-static const figures_family_t families[] = {
+static const metrics_server_family_t families[] = {
     {"dfs_store_sync_duration_seconds",
      "Time taken to sync a volume's chunks to disk, in seconds.",
      &histogram_store_sync},
@@ -117,23 +117,23 @@ static const figures_family_t families[] = {
 static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t *node,
                 int signal_fd)
 {
-    figures_t *figures = NULL;
+    metrics_server_t *figures = NULL;
     char ready_path[4200];
     dfs_error_t err = {0};
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
     if (rc == DFS_OK || rc == DFS_EEXIST)
-        rc = figures_start (&figures, node->metrics, families, &err);
+        rc = metrics_server_start (&figures, node->metrics, families, &err);
     if (rc == DFS_OK)
         rc = daemon_run (worker_modules, worker, signal_fd,
                          fatal_fd (worker_fatal (worker)), ready_path, worker_ready,
                          worker_reload, &err);
     if (rc < 0)
-        rc = fatal_why (worker_fatal (worker), &err);
+        rc = fatal_first_error (worker_fatal (worker), &err);
     if (rc == 0)
         daemon_end_in_time ();
-    figures_stop (&figures);
+    metrics_server_stop (&figures);
     return rc < 0 ? failure (&err) : 0;
 }
 

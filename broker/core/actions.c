@@ -51,7 +51,7 @@ void actions_reset (actions_t *self)
 
 action_t *actions_add (actions_t *self, enum action_type type)
 {
-    ARRAY_ROOM (self->items, self->cap, self->n);
+    ARRAY_GROW (self->items, self->cap, self->n);
     self->items[self->n] = (action_t){.type = type};
     return &self->items[self->n++];
 }

@@ -80,7 +80,7 @@ typedef struct event_heartbeat {
     uint64_t stream_queued;
     uint64_t interval_ns;           /* 0: the configured one */
     uint64_t away_ns;               /* it stops in order and is back so soon; 0: no */
-    figure_t figures[CORE_METRICS]; /* all that the message says, for people */
+    named_counter_t figures[CORE_METRICS]; /* all that the message says, for people */
     size_t n_figures;
     char trouble[CORE_TROUBLE_MAX]; /* of a disk, for a person; empty: none */
     const core_store_t *stores;     /* last_seq of each, may be NULL */

@@ -29,7 +29,7 @@ typedef struct internal_event {
 
 static inline void internal_event_add (core_t *core, internal_event_t internal)
 {
-    ARRAY_ROOM (core->notes, core->cap_notes, core->n_notes);
+    ARRAY_GROW (core->notes, core->cap_notes, core->n_notes);
     core->notes[core->n_notes++] = internal;
 }
 

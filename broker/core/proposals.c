@@ -44,7 +44,7 @@ static proposal_queue_t *get_queue (core_t *core, enum core_proposal what,
            (self->queues[i].what != what || self->queues[i].done != done))
         i++;
     if (i == self->n) {
-        ARRAY_ROOM (self->queues, self->cap, self->n);
+        ARRAY_GROW (self->queues, self->cap, self->n);
         self->queues[self->n++] = (proposal_queue_t){.what = what, .done = done};
     }
     self->queues[i].wanted = true;
@@ -58,7 +58,7 @@ void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t 
 
     if (!row)
         return;
-    ARRAY_ROOM (queue->rows, queue->cap, queue->n);
+    ARRAY_GROW (queue->rows, queue->cap, queue->n);
     queue->rows[queue->n++] = *row;
 }
 

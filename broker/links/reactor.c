@@ -275,8 +275,8 @@ static int next_wait (const links_t *self)
     uint64_t next = self->core_wake, look = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof doors / sizeof doors[0]; i++)
-        if (endless_next (doors[i]->endless, now) < look)
-            look = endless_next (doors[i]->endless, now);
+        if (message_limit_next_check (doors[i]->endless, now) < look)
+            look = message_limit_next_check (doors[i]->endless, now);
     /* Connections are looked at twice a second: one of these wake-ups is the tick's. */
     if (look == UINT64_MAX)
         look = self->tick_at;
@@ -304,7 +304,7 @@ static void watch_doors (links_t *self)
     link_t *doors[] = {&self->front, &self->back, &self->heartbeats, &self->announce};
 
     for (size_t i = 0; i < sizeof doors / sizeof doors[0]; i++)
-        endless_look (doors[i]->endless, doors[i]->sock, self->now);
+        message_limit_check (doors[i]->endless, doors[i]->sock, self->now);
 }
 
 /* Of heartbeats and announcements, whose connections nobody else follows. */

@@ -147,7 +147,7 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
  */
 static const Dfs__Op *readable (op_t *op, const Dfs__Op *what)
 {
-    const ProtobufCMessage *fit = level_fit (
+    const ProtobufCMessage *fit = level_downgrade (
         level_of_op (namespace_level (op->ns), what), &what->base, op->scratch);
     const Dfs__Op *out = (const Dfs__Op *)fit;
     bool lacks = !out || (out->op_case == DFS__OP__OP__NOT_SET &&

@@ -21,8 +21,8 @@
  * valid backup. */
 static uint64_t index_of (const char *path)
 {
-    static const backup_use_t none = {0};
-    backup_found_t found = {0};
+    static const backup_visitor_t none = {0};
+    backup_summary_t found = {0};
     dfs_error_t err = {0};
     int fd = io_open (path, O_RDONLY, 0, &err);
 

@@ -41,7 +41,7 @@ int fatal_fd (const fatal_t *self)
     return self->fd;
 }
 
-void fatal_say (fatal_t *self, const dfs_error_t *err)
+void fatal_report (fatal_t *self, const dfs_error_t *err)
 {
     uint64_t one = 1;
     char quoted[600];
@@ -55,7 +55,7 @@ void fatal_say (fatal_t *self, const dfs_error_t *err)
     (void)rc;
 }
 
-int fatal_why (fatal_t *self, dfs_error_t *err)
+int fatal_first_error (fatal_t *self, dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
     if (self->first.code)

@@ -58,7 +58,7 @@ static bool has_block (const digest_input_t *input)
 }
 
 /* As many blocks of several inputs as the shortest has; false when too few have any. */
-static bool side_by_side (const sha256_way_t *way, digest_input_t *inputs, size_t n)
+static bool side_by_side (const sha256_impl_t *way, digest_input_t *inputs, size_t n)
 {
     digest_input_t *taken[DIGEST_LANES];
     uint32_t *states[DIGEST_LANES], unused[8] = {0};
@@ -89,7 +89,7 @@ static bool side_by_side (const sha256_way_t *way, digest_input_t *inputs, size_
 
 void digest_update_all (digest_input_t *inputs, size_t n)
 {
-    const sha256_way_t *way = sha256_way_best ();
+    const sha256_impl_t *way = sha256_impl_best ();
 
     while (way && side_by_side (way, inputs, n))
         ;
@@ -99,7 +99,7 @@ void digest_update_all (digest_input_t *inputs, size_t n)
 
 size_t digest_lanes (void)
 {
-    const sha256_way_t *way = sha256_way_best ();
+    const sha256_impl_t *way = sha256_impl_best ();
 
     return way ? way->lanes : 1;
 }

@@ -22,7 +22,7 @@
 /* The data that one thread wants hashed. The struct is on that thread's stack. */
 typedef struct input {
     struct input *next;
-    const beside_kind_t *kind;
+    const hash_batch_kind_t *kind;
     void *state;
     const uint8_t *data;
     size_t len; /* bytes that are not hashed yet */
@@ -44,9 +44,9 @@ struct beside {
     unsigned left;        /* remaining waits that settle for `inputs_at_timeout` */
 };
 
-beside_t *beside_new (void)
+hash_batch_t *hash_batch_new (void)
 {
-    beside_t *self = calloc (1, sizeof *self);
+    hash_batch_t *self = calloc (1, sizeof *self);
     long cpus = sysconf (_SC_NPROCESSORS_ONLN);
     assert (self);
     self->most = cpus < 4 ? 1 : (unsigned)cpus / 2;
@@ -54,9 +54,9 @@ beside_t *beside_new (void)
     return self;
 }
 
-void beside_destroy (beside_t **self_p)
+void hash_batch_destroy (hash_batch_t **self_p)
 {
-    beside_t *self = *self_p;
+    hash_batch_t *self = *self_p;
     if (!self)
         return;
     assert (!self->first && self->hashing == 0);
@@ -65,14 +65,14 @@ void beside_destroy (beside_t **self_p)
     *self_p = NULL;
 }
 
-void beside_enter (beside_t *self)
+void hash_batch_enter (hash_batch_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->entered++;
     pthread_mutex_unlock (&self->lock);
 }
 
-void beside_leave (beside_t *self)
+void hash_batch_leave (hash_batch_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->entered--;
@@ -82,7 +82,7 @@ void beside_leave (beside_t *self)
 }
 
 /* Removes and returns the first queued input of KIND, or NULL. */
-static input_t *take (beside_t *self, const beside_kind_t *kind)
+static input_t *take (hash_batch_t *self, const hash_batch_kind_t *kind)
 {
     input_t **at = &self->first;
     while (*at && (*at)->kind != kind)
@@ -93,7 +93,7 @@ static input_t *take (beside_t *self, const beside_kind_t *kind)
     return found;
 }
 
-static void hashed (beside_t *self, input_t *input, size_t len)
+static void hashed (hash_batch_t *self, input_t *input, size_t len)
 {
     input->data += len;
     input->len -= len;
@@ -108,9 +108,9 @@ static void hashed (beside_t *self, input_t *input, size_t len)
 
 /* Hashes one step of up to one input per lane. The caller holds the lock, which is
  * released during the hashing. */
-static void hash_some (beside_t *self)
+static void hash_some (hash_batch_t *self)
 {
-    const beside_kind_t *kind = self->first->kind;
+    const hash_batch_kind_t *kind = self->first->kind;
     input_t *inputs[DIGEST_LANES];
     void *states[DIGEST_LANES];
     const uint8_t *data[DIGEST_LANES];
@@ -131,14 +131,14 @@ static void hash_some (beside_t *self)
 
 /* Returns true if WANTED inputs are present, or one from every thread that has
  * entered. */
-static bool have_come (const beside_t *self, unsigned most)
+static bool have_come (const hash_batch_t *self, unsigned most)
 {
     return self->inputs >= most || self->inputs >= self->entered;
 }
 
 /* Waits for a full batch. The thread that completes the batch hashes OWN together with
  * its own input. The caller holds the lock. */
-static void wait_for_others (beside_t *self, input_t *own)
+static void wait_for_others (hash_batch_t *self, input_t *own)
 {
     const size_t len = own->len;
     const unsigned enough = self->left > 0 ? self->met : ENOUGH;
@@ -158,7 +158,7 @@ static void wait_for_others (beside_t *self, input_t *own)
     }
 }
 
-void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
+void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void *state,
                     const void *data, size_t len)
 {
     input_t own = {.kind = kind, .state = state, .data = data, .len = len};
@@ -192,11 +192,11 @@ static void digest_all (void *const states[], const uint8_t *const data[], size_
     digest_update_all (inputs, n);
 }
 
-void beside_digest (beside_t *self, digest_t *digest, const void *data, size_t len)
+void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data, size_t len)
 {
-    static const beside_kind_t kind = {DIGEST_LANES, digest_all};
+    static const hash_batch_kind_t kind = {DIGEST_LANES, digest_all};
     if (digest_lanes () > 1 && len > 0)
-        beside_update (self, &kind, digest, data, len);
+        hash_batch_update (self, &kind, digest, data, len);
     else
         digest_update (digest, data, len);
 }

@@ -8,31 +8,31 @@
 
 #include "common/hash/digest.h"
 
-typedef struct beside beside_t;
+typedef struct beside hash_batch_t;
 
-beside_t *beside_new (void);
+hash_batch_t *hash_batch_new (void);
 /* No thread may be using the batcher. */
-void beside_destroy (beside_t **self_p);
+void hash_batch_destroy (hash_batch_t **self_p);
 
 /* A thread that will submit data repeatedly calls hash_batch_enter first and
  * hash_batch_leave at the end. A batch waits only for such threads. */
-void beside_enter (beside_t *self);
-void beside_leave (beside_t *self);
+void hash_batch_enter (hash_batch_t *self);
+void hash_batch_leave (hash_batch_t *self);
 
 /* A hash algorithm. Its function hashes LEN bytes of each of N inputs, where N is at
  * most LANES. */
-typedef struct beside_kind {
+typedef struct hash_batch_kind {
     size_t lanes; /* at most DIGEST_LANES */
     void (*all) (void *const states[], const uint8_t *const data[], size_t n,
                  size_t len);
-} beside_kind_t;
+} hash_batch_kind_t;
 
 /* Hashes LEN bytes of DATA into STATE, possibly together with data of the same KIND
  * from other threads. The call may wait briefly for such data. It returns when all of
  * DATA is hashed. */
-void beside_update (beside_t *self, const beside_kind_t *kind, void *state,
+void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void *state,
                     const void *data, size_t len);
 /* Has the same effect as digest_update. */
-void beside_digest (beside_t *self, digest_t *digest, const void *data, size_t len);
+void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data, size_t len);
 
 #endif

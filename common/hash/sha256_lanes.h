@@ -12,18 +12,18 @@
 typedef void sha256_step_f (uint32_t *const states[], const uint8_t *const data[],
                             size_t blocks);
 
-typedef struct sha256_way {
+typedef struct sha256_impl {
     sha256_step_f *step;
     size_t lanes;
     size_t least; /* fewer messages are faster in sequence */
-} sha256_way_t;
+} sha256_impl_t;
 
 /* The instruction sets, fastest first. */
-enum sha256_instructions { SHA256_SHA_NI, SHA256_AVX512, SHA256_AVX2, SHA256_WAYS };
+enum sha256_instructions { SHA256_SHA_NI, SHA256_AVX512, SHA256_AVX2, SHA256_IMPLS };
 
 /* These return NULL if the CPU lacks INSTRUCTIONS, or all of the instruction sets,
  * respectively. */
-const sha256_way_t *sha256_way_by (enum sha256_instructions instructions);
-const sha256_way_t *sha256_way_best (void);
+const sha256_impl_t *sha256_impl_for (enum sha256_instructions instructions);
+const sha256_impl_t *sha256_impl_best (void);
 
 #endif

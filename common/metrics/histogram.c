@@ -42,11 +42,11 @@ void histogram_write (histogram_t *self, FILE *file, const char *name,
             snprintf (le, sizeof le, "%g", bounds[i]);
         else
             snprintf (le, sizeof le, "+Inf");
-        metrics_labelled (file, whole, (double)n, with);
+        metrics_labeled (file, whole, (double)n, with);
     }
     snprintf (whole, sizeof whole, "%s_sum", name);
-    metrics_labelled (file, whole, (double)atomic_load (&self->ns) / (double)SEC,
+    metrics_labeled (file, whole, (double)atomic_load (&self->ns) / (double)SEC,
                       labels);
     snprintf (whole, sizeof whole, "%s_count", name);
-    metrics_labelled (file, whole, (double)n, labels);
+    metrics_labeled (file, whole, (double)n, labels);
 }

@@ -32,7 +32,7 @@ static void write_label (FILE *file, const char *value)
         }
 }
 
-void metrics_labelled (FILE *file, const char *name, double value,
+void metrics_labeled (FILE *file, const char *name, double value,
                        const char *const *labels)
 {
     const char *before = "{";
@@ -55,10 +55,10 @@ void metrics_value (FILE *file, const char *name, double value, ...)
     for (size_t i = 0; i < LABELS_MAX && (labels[i] = va_arg (list, const char *)); i++)
         ;
     va_end (list);
-    metrics_labelled (file, name, value, labels);
+    metrics_labeled (file, name, value, labels);
 }
 
-void metrics_one (FILE *file, const char *name, const char *type, const char *help,
+void metrics_single (FILE *file, const char *name, const char *type, const char *help,
                   double value)
 {
     metrics_family (file, name, type, help);
@@ -101,15 +101,15 @@ void metrics_process (FILE *file)
 {
     struct rusage used;
     getrusage (RUSAGE_SELF, &used);
-    metrics_one (file, "process_cpu_seconds_total", "counter",
+    metrics_single (file, "process_cpu_seconds_total", "counter",
                  "Total user and system CPU time in seconds.",
                  (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
                      (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
-    metrics_one (file, "process_resident_memory_bytes", "gauge",
+    metrics_single (file, "process_resident_memory_bytes", "gauge",
                  "Resident memory size in bytes.", (double)memory_resident ());
-    metrics_one (file, "process_open_fds", "gauge", "Number of open file descriptors.",
+    metrics_single (file, "process_open_fds", "gauge", "Number of open file descriptors.",
                  open_descriptors ());
-    metrics_one (file, "process_start_time_seconds", "gauge",
+    metrics_single (file, "process_start_time_seconds", "gauge",
                  "Start time of the process in seconds since the Unix epoch.",
                  start_time ());
 }

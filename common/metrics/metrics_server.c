@@ -18,11 +18,11 @@
 #define TIMEOUT     10 /* seconds until an idle connection is closed */
 
 struct figures {
-    const figures_family_t *families;
+    const metrics_server_family_t *families;
     struct MHD_Daemon *http;
 };
 
-static char *write_all (const figures_t *self, size_t *len)
+static char *write_all (const metrics_server_t *self, size_t *len)
 {
     static const char *const none[] = {NULL};
     char *text = NULL;
@@ -30,7 +30,7 @@ static char *write_all (const figures_t *self, size_t *len)
     assert (file);
     metrics_family (file, "dfs_build_info", "gauge", "The version of this program.");
     metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
-    for (const figures_family_t *f = self->families; f->name; f++) {
+    for (const metrics_server_family_t *f = self->families; f->name; f++) {
         metrics_family (file, f->name, "histogram", f->help);
         histogram_write (f->histogram, file, f->name, none);
     }
@@ -70,8 +70,8 @@ static enum MHD_Result answer (void *arg, struct MHD_Connection *connection,
     return rc;
 }
 
-int figures_start (figures_t **self_p, const char *address,
-                   const figures_family_t *families, dfs_error_t *err)
+int metrics_server_start (metrics_server_t **self_p, const char *address,
+                   const metrics_server_family_t *families, dfs_error_t *err)
 {
     uint16_t port;
     *self_p = NULL;
@@ -84,7 +84,7 @@ int figures_start (figures_t **self_p, const char *address,
     free (host);
     if (fd < 0)
         return wrap (err, "metrics");
-    figures_t *self = calloc (1, sizeof *self);
+    metrics_server_t *self = calloc (1, sizeof *self);
     assert (self);
     self->families = families;
     self->http = MHD_start_daemon (
@@ -101,7 +101,7 @@ int figures_start (figures_t **self_p, const char *address,
     return 0;
 }
 
-void figures_stop (figures_t **self_p)
+void metrics_server_stop (metrics_server_t **self_p)
 {
     if (!*self_p)
         return;

@@ -8,18 +8,18 @@
 #include "common/error.h"
 #include "common/metrics/histogram.h"
 
-typedef struct figures_family {
+typedef struct metrics_server_family {
     const char *name, *help;
     histogram_t *histogram;
-} figures_family_t;
+} metrics_server_family_t;
 
-typedef struct figures figures_t;
+typedef struct figures metrics_server_t;
 
 /* Serves FAMILIES at ADDRESS, which has the form "HOST:PORT", and logs the port.
  * FAMILIES is borrowed and ends with a NULL name. If ADDRESS is NULL, no server starts
  * and *SELF_P is NULL. */
-int figures_start (figures_t **self_p, const char *address,
-                   const figures_family_t *families, dfs_error_t *err);
-void figures_stop (figures_t **self_p);
+int metrics_server_start (metrics_server_t **self_p, const char *address,
+                   const metrics_server_family_t *families, dfs_error_t *err);
+void metrics_server_stop (metrics_server_t **self_p);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "common/net/tcp_conn.h"
 
-bool arrived_bytes (int fd, uint64_t *bytes)
+bool tcp_conn_bytes_read (int fd, uint64_t *bytes)
 {
     struct tcp_info info;
     socklen_t len = sizeof info;
@@ -22,7 +22,7 @@ bool arrived_bytes (int fd, uint64_t *bytes)
     return true;
 }
 
-void arrived_shut (int fd)
+void tcp_conn_shutdown (int fd)
 {
     shutdown (fd, SHUT_RDWR);
 }

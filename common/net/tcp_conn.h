@@ -10,8 +10,8 @@
 
 /* Stores in *BYTES the number of bytes that have been read from FD so far. Returns
  * false if FD is not a TCP connection or the kernel does not count its bytes. */
-bool arrived_bytes (int fd, uint64_t *bytes);
+bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
 /* Shuts down both directions of FD, so that its owner sees a closed connection. */
-void arrived_shut (int fd);
+void tcp_conn_shutdown (int fd);
 
 #endif

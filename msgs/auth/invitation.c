@@ -19,7 +19,7 @@
 
 enum { TEXT_MAX = 8192, SUM = 4, BROKERS_MAX = 64, HOST_MAX = 253 };
 
-char *invitation_text (const Dfs__Invitation *invitation)
+char *invitation_encode (const Dfs__Invitation *invitation)
 {
     size_t len = dfs__invitation__get_packed_size (invitation);
     uint8_t *packed = malloc (len + SUM);
@@ -106,7 +106,7 @@ static int check (const Dfs__Invitation *invitation, dfs_error_t *err)
     return rc;
 }
 
-Dfs__Invitation *invitation_read (const char *text, dfs_error_t *err)
+Dfs__Invitation *invitation_decode (const char *text, dfs_error_t *err)
 {
     uint8_t packed[TEXT_MAX];
     size_t len = decode (text, packed);

@@ -8,11 +8,11 @@
 #include "msgs/control.pb-c.h"
 
 /* Returns the token, which the caller frees. */
-char *invitation_text (const Dfs__Invitation *invitation);
+char *invitation_encode (const Dfs__Invitation *invitation);
 /* Decodes and validates TEXT, ignoring pasted spaces, line breaks and quotes. An
  * invitation for remote users (the field `guests`) has no user and no secret. Returns
  * NULL on failure. Free the result with invitation_free. */
-Dfs__Invitation *invitation_read (const char *text, dfs_error_t *err);
+Dfs__Invitation *invitation_decode (const char *text, dfs_error_t *err);
 /* Erases the secret and frees INVITATION, which may be NULL. */
 void invitation_free (Dfs__Invitation *invitation);
 

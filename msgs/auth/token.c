@@ -67,7 +67,7 @@ static void purpose_of (const char *purpose, uint32_t user, char out[PURPOSE])
     snprintf (out, PURPOSE, "%s of user %" PRIu32, purpose, user);
 }
 
-void token_of_user (const uint8_t key[32], const char *purpose, uint32_t user,
+void token_make_for_user (const uint8_t key[32], const char *purpose, uint32_t user,
                     uint64_t expires, char text[TOKEN_USER])
 {
     char own[PURPOSE];
@@ -76,7 +76,7 @@ void token_of_user (const uint8_t key[32], const char *purpose, uint32_t user,
     token_make (key, own, expires, text + USER);
 }
 
-uint32_t token_user (const uint8_t key[32], const char *purpose, const char *text,
+uint32_t token_check_user (const uint8_t key[32], const char *purpose, const char *text,
                      uint64_t now)
 {
     char own[PURPOSE];
@@ -89,7 +89,7 @@ uint32_t token_user (const uint8_t key[32], const char *purpose, const char *tex
     return token_check (key, own, text + USER, now, &id) ? user : 0;
 }
 
-bool token_read (const char *text, uint64_t *id, uint64_t *expires)
+bool token_parse (const char *text, uint64_t *id, uint64_t *expires)
 {
     return strlen (text) > USER &&
            sscanf (text + USER, "%16" SCNx64 "-%16" SCNx64, expires, id) == 2;

@@ -31,14 +31,14 @@ bool token_check (const uint8_t key[32], const char *purpose, const char *text,
 /* Creates a token that also names USER. Brokers create these tokens with a key that
  * only they have. */
 #define TOKEN_USER (TOKEN_TEXT + 9)
-void token_of_user (const uint8_t key[32], const char *purpose, uint32_t user,
+void token_make_for_user (const uint8_t key[32], const char *purpose, uint32_t user,
                     uint64_t expires, char text[TOKEN_USER]);
 /* Returns the user that TEXT names, or 0 if TEXT is not a valid token at NOW. */
-uint32_t token_user (const uint8_t key[32], const char *purpose, const char *text,
+uint32_t token_check_user (const uint8_t key[32], const char *purpose, const char *text,
                      uint64_t now);
 /* Extracts the ID and expiry of a user's token without verifying it. Returns false if
  * TEXT is malformed. */
-bool token_read (const char *text, uint64_t *id, uint64_t *expires);
+bool token_parse (const char *text, uint64_t *id, uint64_t *expires);
 
 /* Derives the secret of the access key ID from KEY. */
 #define TOKEN_SECRET 41

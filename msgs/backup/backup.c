@@ -48,8 +48,8 @@ backup_t *backup_new (int fd)
 
 backup_t *backup_resume (int fd, dfs_error_t *err)
 {
-    static const backup_use_t none = {0};
-    backup_found_t found;
+    static const backup_visitor_t none = {0};
+    backup_summary_t found;
     int rc = backup_read (fd, &none, &found, err);
 
     if (rc < 0)
@@ -98,7 +98,7 @@ uint64_t backup_written (const backup_t *self)
     return self->written;
 }
 
-void backup_ask (const backup_t *self, Dfs__Backup *ask)
+void backup_next_request (const backup_t *self, Dfs__Backup *ask)
 {
     dfs__backup__init (ask);
     ask->has_after = self->index > 0;
@@ -252,7 +252,7 @@ static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
     return reply->index < reply->last;
 }
 
-int backup_take (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
 {
     if (reply->cluster_id.len != sizeof self->cluster_id)
         return fail (err, DFS_EPROTO,

@@ -38,13 +38,13 @@ backup_t *backup_new (int fd);
  * at its end. */
 backup_t *backup_resume (int fd, dfs_error_t *err);
 void backup_destroy (backup_t **self_p);
-void backup_ask (const backup_t *self, Dfs__Backup *ask);
+void backup_next_request (const backup_t *self, Dfs__Backup *ask);
 /* Returns true if REPLY holds the next expected data. A request that was repeated to a
  * slow broker produces two replies. */
 bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply);
 /* Appends the data in REPLY. Returns 1 if more can be requested at once, 0 if the
  * backup has caught up with the broker, or a negative error code. */
-int backup_take (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err);
+int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err);
 /* Returns the last log index in the backup, or 0 while the state is incomplete. */
 uint64_t backup_index (const backup_t *self);
 /* Returns the bytes written so far, including those of an incomplete state. */
@@ -58,27 +58,27 @@ typedef struct backup_head {
     uint64_t size;  /* length of the state in bytes */
 } backup_head_t;
 
-typedef struct backup_found {
+typedef struct backup_summary {
     backup_head_t head;
     uint64_t index;    /* of the last entry; 0 if the state is incomplete */
     uint64_t end;      /* file offset after the last valid block */
     uint64_t cut;      /* bytes after END, normally from an interrupted write */
     bool damaged;      /* more bytes follow END than one write explains */
     uint8_t chain[32]; /* SHA-256 of the last block's header */
-} backup_found_t;
+} backup_summary_t;
 
 /* Callbacks for the parts of a backup, which are called in file order and may be NULL.
  * A nonzero result ends backup_read with that result. A head starts the backup again
  * and invalidates all earlier parts. */
-typedef struct backup_use {
+typedef struct backup_visitor {
     int (*head) (const backup_head_t *head, void *arg, dfs_error_t *err);
     int (*state) (const void *data, size_t len, void *arg, dfs_error_t *err);
     int (*entry) (const backup_entry_t *entry, void *arg, dfs_error_t *err);
     void *arg;
-} backup_use_t;
+} backup_visitor_t;
 
 /* Reads FD from its start. Returns DFS_EINVAL if the file is not a backup. */
-int backup_read (int fd, const backup_use_t *use, backup_found_t *found,
+int backup_read (int fd, const backup_visitor_t *use, backup_summary_t *found,
                  dfs_error_t *err);
 
 #endif

@@ -47,8 +47,8 @@ size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out)
 }
 
 typedef struct scan {
-    const backup_use_t *use;
-    backup_found_t *found;
+    const backup_visitor_t *use;
+    backup_summary_t *found;
     uint64_t state; /* bytes of the state that have been read */
 } scan_t;
 
@@ -126,7 +126,7 @@ static bool read_block (int fd, uint64_t at, uint64_t size, const uint8_t chain[
            memcmp (block->before, block->kind == BLOCK_HEADER ? first : chain, 32) == 0;
 }
 
-int backup_read (int fd, const backup_use_t *use, backup_found_t *found,
+int backup_read (int fd, const backup_visitor_t *use, backup_summary_t *found,
                  dfs_error_t *err)
 {
     scan_t scan = {.use = use, .found = found};

@@ -5,19 +5,19 @@
 #include <assert.h>
 #include <string.h>
 
-size_t bundle_room (size_t length)
+size_t bundle_frame_size (size_t length)
 {
     return FRAME_HEADER_MAX + length;
 }
 
-bool bundle_takes (const bundle_t *self, size_t length)
+bool bundle_fits (const bundle_t *self, size_t length)
 {
-    return length <= BUNDLE_MEMBER && bundle_room (length) <= self->cap - self->len;
+    return length <= BUNDLE_FRAME_MAX && bundle_frame_size (length) <= self->cap - self->len;
 }
 
 void bundle_add (bundle_t *self, const frame_t *frame, const void *bytes)
 {
-    assert (frame->kind == FRAME_DATA && bundle_takes (self, frame->length));
+    assert (frame->kind == FRAME_DATA && bundle_fits (self, frame->length));
     self->len += frame_pack (frame, self->data + self->len);
     memcpy (self->data + self->len, bytes, frame->length);
     self->len += frame->length;
@@ -38,7 +38,7 @@ int bundle_next (const void *body, size_t len, size_t *at, frame_t *frame,
     if (rc < 0)
         return rc;
     size_t skip = frame_header_length (header);
-    if (frame->kind != FRAME_DATA || frame->length > BUNDLE_MEMBER)
+    if (frame->kind != FRAME_DATA || frame->length > BUNDLE_FRAME_MAX)
         return fail (err, DFS_EPROTO,
                      "bundle contains a frame that is not a small data frame");
     if (frame->length > len - *at - skip)

@@ -11,7 +11,7 @@
 
 #include "msgs/frames/frame.h"
 
-#define BUNDLE_MEMBER ((size_t)32 * 1024) /* longest data of a bundled frame */
+#define BUNDLE_FRAME_MAX ((size_t)32 * 1024) /* longest data of a bundled frame */
 
 /* A bundle that is being filled. The caller owns the memory. */
 typedef struct bundle {
@@ -20,9 +20,9 @@ typedef struct bundle {
 } bundle_t;
 
 /* Returns the most bytes that a frame with LENGTH bytes of data takes in a bundle. */
-size_t bundle_room (size_t length);
+size_t bundle_frame_size (size_t length);
 /* Returns true if a frame with LENGTH bytes of data may be bundled and fits. */
-bool bundle_takes (const bundle_t *self, size_t length);
+bool bundle_fits (const bundle_t *self, size_t length);
 void bundle_add (bundle_t *self, const frame_t *frame, const void *bytes);
 /* Returns the header of the frame that carries the bundle. */
 frame_t bundle_header (const bundle_t *self);

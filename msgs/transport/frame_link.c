@@ -230,12 +230,12 @@ int frame_link_send (frame_link_t *self, const frame_t *frame, zmq_msg_t *body,
 {
     if (self->state != STATE_SEALED)
         return frame_send (self->curve, NULL, frame, body, shared);
-    if (self->bundle.data && !bundle_takes (&self->bundle, frame->length)) {
+    if (self->bundle.data && !bundle_fits (&self->bundle, frame->length)) {
         frame_link_flush (self);
         if (!can_write (self->sealed))
             return DFS_EAGAIN;
     }
-    if (frame->length > BUNDLE_MEMBER)
+    if (frame->length > BUNDLE_FRAME_MAX)
         return frame_send (self->sealed, self->aead, frame, body, shared);
     if (!self->bundle.data)
         self->bundle = (bundle_t){.data = malloc (BUNDLE_BYTES), .cap = BUNDLE_BYTES};
@@ -251,7 +251,7 @@ bool frame_link_sealed (const frame_link_t *self)
     return self->state == STATE_SEALED;
 }
 
-bool frame_link_waits (const frame_link_t *self)
+bool frame_link_connecting (const frame_link_t *self)
 {
     return self->state == STATE_DIAL || self->state == STATE_REFUSED;
 }

@@ -47,7 +47,7 @@ void frame_link_flush (frame_link_t *self);
 /* Returns true if frames use the AEAD connection. */
 bool frame_link_sealed (const frame_link_t *self);
 /* Returns true while the AEAD connection is being established. */
-bool frame_link_waits (const frame_link_t *self);
+bool frame_link_connecting (const frame_link_t *self);
 /* Fills ITEMS with the sockets to poll, and returns their number. Set WRITE if frames
  * are waiting for the link to become writable. */
 int frame_link_poll (const frame_link_t *self, bool write, zmq_pollitem_t *items);

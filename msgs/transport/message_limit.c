@@ -42,17 +42,17 @@ struct endless {
     uint64_t look_at; /* time at which the next check is due */
 };
 
-endless_t *endless_new (const char *door)
+message_limit_t *message_limit_new (const char *door)
 {
-    endless_t *self = memory_zalloc (sizeof *self);
+    message_limit_t *self = memory_zalloc (sizeof *self);
     self->door = door;
     self->by_fd = map_new (0); /* the kernel chooses the descriptors */
     return self;
 }
 
-void endless_destroy (endless_t **self_p)
+void message_limit_destroy (message_limit_t **self_p)
 {
-    endless_t *self = *self_p;
+    message_limit_t *self = *self_p;
     if (!self)
         return;
     map_destroy (&self->by_fd, free);
@@ -61,7 +61,7 @@ void endless_destroy (endless_t **self_p)
     *self_p = NULL;
 }
 
-static void drop (endless_t *self, caller_t *caller)
+static void drop (message_limit_t *self, caller_t *caller)
 {
     caller_t *last = self->callers[--self->n];
     self->callers[caller->place] = last;
@@ -70,7 +70,7 @@ static void drop (endless_t *self, caller_t *caller)
     free (caller);
 }
 
-static caller_t *add (endless_t *self, int fd)
+static caller_t *add (message_limit_t *self, int fd)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 4;
@@ -84,7 +84,7 @@ static caller_t *add (endless_t *self, int fd)
     return caller;
 }
 
-void endless_event (endless_t *self, const struct sock_event *event, uint64_t now)
+void message_limit_event (message_limit_t *self, const struct sock_event *event, uint64_t now)
 {
     caller_t *caller = map_get (self->by_fd, (uint64_t)event->value);
     if (event->event == ZMQ_EVENT_DISCONNECTED && caller)
@@ -93,13 +93,13 @@ void endless_event (endless_t *self, const struct sock_event *event, uint64_t no
         return;
     if (!caller)
         caller = add (self, event->value);
-    if (self->look_at > now + ENDLESS_EVERY)
-        self->soon_at = self->look_at = now + ENDLESS_EVERY;
+    if (self->look_at > now + MESSAGE_LIMIT_INTERVAL)
+        self->soon_at = self->look_at = now + MESSAGE_LIMIT_INTERVAL;
     *caller = (caller_t){.fd = event->value, .place = caller->place, .at = now};
     peername_text (caller->fd, caller->from, sizeof caller->from);
 }
 
-void endless_heard (endless_t *self, int fd)
+void message_limit_received (message_limit_t *self, int fd)
 {
     caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
     if (caller)
@@ -121,16 +121,16 @@ static bool is_there (const caller_t *caller)
     return strcmp (from, caller->from) == 0;
 }
 
-void endless_end (const endless_t *self, int fd)
+void message_limit_disconnect (const message_limit_t *self, int fd)
 {
     const caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
     if (caller && is_there (caller))
-        arrived_shut (fd);
+        tcp_conn_shutdown (fd);
 }
 
 /* Disconnects CONN if it exceeds the limit. Returns false if much of its data is in
  * flight. */
-static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
+static bool judge (const message_limit_t *self, caller_t *caller, uint64_t now)
 {
     uint64_t free_bytes = (now - caller->at) / SEC * FREE_RATE;
     if (caller->heard || caller->now < caller->brought) {
@@ -139,7 +139,7 @@ static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
         caller->at = now;
         return true;
     }
-    if (caller->now - caller->brought <= ENDLESS_MAX + free_bytes)
+    if (caller->now - caller->brought <= MESSAGE_LIMIT_BYTES + free_bytes)
         return caller->now - caller->brought <= SMALL + free_bytes;
     if (!is_there (caller))
         return true;
@@ -147,28 +147,28 @@ static bool judge (const endless_t *self, caller_t *caller, uint64_t now)
               "door=%s peer=%s text=\"the peer is sending a message that exceeds the "
               "size limit\"",
               self->door, caller->from);
-    arrived_shut (caller->fd);
+    tcp_conn_shutdown (caller->fd);
     return false;
 }
 
 /* An overdue check, which was skipped because the socket was readable, may wait for
  * another interval. */
-uint64_t endless_next (const endless_t *self, uint64_t now)
+uint64_t message_limit_next_check (const message_limit_t *self, uint64_t now)
 {
     if (!self->n)
         return UINT64_MAX;
-    return self->look_at > now ? self->look_at : now + ENDLESS_EVERY;
+    return self->look_at > now ? self->look_at : now + MESSAGE_LIMIT_INTERVAL;
 }
 
-void endless_look (endless_t *self, void *sock, uint64_t now)
+void message_limit_check (message_limit_t *self, void *sock, uint64_t now)
 {
     size_t n = self->n < LOOKS_MAX ? self->n : LOOKS_MAX;
     if (now < self->soon_at || readable (sock))
         return;
-    self->soon_at = self->look_at = now + ENDLESS_EVERY;
+    self->soon_at = self->look_at = now + MESSAGE_LIMIT_INTERVAL;
     for (size_t i = 0; i < n; i++) {
         caller_t *caller = self->callers[(self->next + i) % self->n];
-        if (!arrived_bytes (caller->fd, &caller->now))
+        if (!tcp_conn_bytes_read (caller->fd, &caller->now))
             caller->now = caller->brought;
     }
     /* A message may have become complete before the counters were sampled. */
@@ -180,8 +180,8 @@ void endless_look (endless_t *self, void *sock, uint64_t now)
     /* The range of times lets a thread with several sockets check them all in one
      * wake-up. */
     if (quiet) {
-        self->soon_at = now + ENDLESS_QUIET / 2;
-        self->look_at = now + ENDLESS_QUIET;
+        self->soon_at = now + MESSAGE_LIMIT_IDLE_INTERVAL / 2;
+        self->look_at = now + MESSAGE_LIMIT_IDLE_INTERVAL;
     }
     self->next = n ? (self->next + n) % self->n : 0;
 }

@@ -15,25 +15,25 @@
 /* sock.h is not included here, because its names conflict with <sys/socket.h>. */
 struct sock_event;
 
-#define ENDLESS_MAX   (4 * 1024 * 1024) /* twice any dfs message */
-#define ENDLESS_EVERY 100000000ULL      /* ns between checks */
-#define ENDLESS_QUIET 500000000ULL      /* the same, when idle */
+#define MESSAGE_LIMIT_BYTES   (4 * 1024 * 1024) /* twice any dfs message */
+#define MESSAGE_LIMIT_INTERVAL 100000000ULL      /* ns between checks */
+#define MESSAGE_LIMIT_IDLE_INTERVAL 500000000ULL      /* the same, when idle */
 
-typedef struct endless endless_t;
+typedef struct endless message_limit_t;
 
 /* SOCKET_NAME identifies the socket in the log, and is borrowed. */
-endless_t *endless_new (const char *door);
-void endless_destroy (endless_t **self_p);
+message_limit_t *message_limit_new (const char *door);
+void message_limit_destroy (message_limit_t **self_p);
 /* Processes an event of the socket's monitor. Pass every event. */
-void endless_event (endless_t *self, const struct sock_event *event, uint64_t now);
+void message_limit_event (message_limit_t *self, const struct sock_event *event, uint64_t now);
 /* Records that a complete message was read from the connection FD. */
-void endless_heard (endless_t *self, int fd);
+void message_limit_received (message_limit_t *self, int fd);
 /* Shuts down the connection FD. libzmq has no function for this. */
-void endless_end (const endless_t *self, int fd);
+void message_limit_disconnect (const message_limit_t *self, int fd);
 /* Checks the connections if a check is due. Call it after reading from SOCK. */
-void endless_look (endless_t *self, void *sock, uint64_t now);
+void message_limit_check (message_limit_t *self, void *sock, uint64_t now);
 /* Returns the latest time for the next message_limit_check, or UINT64_MAX if there are
  * no connections. */
-uint64_t endless_next (const endless_t *self, uint64_t now);
+uint64_t message_limit_next_check (const message_limit_t *self, uint64_t now);
 
 #endif

@@ -387,7 +387,7 @@ static void back_up (const char *file, const char *copy)
         uint64_t left = size - reply.offset;
         reply.piece.len = left < sizeof piece ? left : sizeof piece;
         check (io_pread (from, piece, reply.piece.len, reply.offset, &err), &err);
-        check (backup_take (backup, &reply, &err), &err);
+        check (backup_append_reply (backup, &reply, &err), &err);
     }
     check (io_fsync (to, &err), &err);
     backup_destroy (&backup);

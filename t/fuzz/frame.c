@@ -82,7 +82,7 @@ static size_t good_bundle (uint8_t *out, rng_t *rng)
     static const uint8_t bytes[300];
     bundle_t bundle = {.data = out, .cap = INPUT_MAX};
 
-    while (bundle_takes (&bundle, sizeof bytes)) {
+    while (bundle_fits (&bundle, sizeof bytes)) {
         const frame_t frame = good_frame (sizeof bytes, rng);
         bundle_add (&bundle, &frame, bytes);
     }

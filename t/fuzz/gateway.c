@@ -380,7 +380,7 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
         try_words (text);
         break;
     case LINK:
-        taken[LINK] += token_read (text, &offset, &length);
+        taken[LINK] += token_parse (text, &offset, &length);
         break;
     case GOAL:
         if (multipart_parse_target (text, &goal)) {

@@ -24,15 +24,15 @@ static uint64_t taken, refused;
 static void read_one (const char *text)
 {
     dfs_error_t err = {0};
-    Dfs__Invitation *one = invitation_read (text, &err);
+    Dfs__Invitation *one = invitation_decode (text, &err);
 
     if (!one) {
         assert (err.code == DFS_EINVAL && *err.text);
         refused++;
         return;
     }
-    char *again = invitation_text (one);
-    Dfs__Invitation *other = invitation_read (again, &err);
+    char *again = invitation_encode (one);
+    Dfs__Invitation *other = invitation_decode (again, &err);
     assert (other && strcmp (one->user, other->user) == 0 &&
             one->n_brokers == other->n_brokers);
     dfs__invitation__free_unpacked (other, NULL);

@@ -82,7 +82,7 @@ static bool read_as (broker_t *b, const logged_t *at, const uint8_t **data, size
     assert_non_null (entry);
     if (entry->op->op_case == DFS__OP__OP_LEVEL)
         return false;
-    const ProtobufCMessage *known = level_fit (b->program, &entry->base, b->fx.arena);
+    const ProtobufCMessage *known = level_downgrade (b->program, &entry->base, b->fx.arena);
     uint8_t *packed = arena_alloc (b->fx.arena, at->len + 1);
     *len = protobuf_c_message_pack (known, packed);
     *data = packed;

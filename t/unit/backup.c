@@ -54,7 +54,7 @@ static void give_state (backup_t *backup, uint64_t copy, size_t from, size_t to)
         Dfs__BackupReply reply = answer (100, STATE, from, state + from, n);
         reply.has_copy = true;
         reply.copy = copy;
-        assert_int_equal (backup_take (backup, &reply, &err), 1);
+        assert_int_equal (backup_append_reply (backup, &reply, &err), 1);
     }
 }
 
@@ -72,7 +72,7 @@ static int give_entry (backup_t *backup, uint64_t index, size_t len, size_t piec
     for (size_t at = 0, n; rc >= 0 && at < size; at += n) {
         n = size - at < piece ? size - at : piece;
         Dfs__BackupReply reply = answer (index, size, at, packed + at, n);
-        rc = backup_take (backup, &reply, &err);
+        rc = backup_append_reply (backup, &reply, &err);
     }
     free (data);
     free (packed);
@@ -116,10 +116,10 @@ static int see_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
     return 0;
 }
 
-static backup_found_t look (int fd, seen_t *seen)
+static backup_summary_t look (int fd, seen_t *seen)
 {
-    const backup_use_t use = {see_head, see_state, see_entry, seen};
-    backup_found_t found;
+    const backup_visitor_t use = {see_head, see_state, see_entry, seen};
+    backup_summary_t found;
     dfs_error_t err;
 
     memset (seen, 0, sizeof *seen);
@@ -142,7 +142,7 @@ static void test_whole (void **arg)
     assert_int_equal (give_entry (backup, 103, 1000 * 1000, 512 * 1024), 0);
     assert_int_equal (give_entry (backup, 105, 5, 100),
                       DFS_EPROTO); /* 104 is missing */
-    backup_found_t found = look (fd, &seen);
+    backup_summary_t found = look (fd, &seen);
     assert_int_equal (found.index, 103);
     assert_int_equal (found.cut, 0);
     assert_int_equal (seen.state, STATE);
@@ -162,7 +162,7 @@ static void test_other_copy (void **arg)
     (void)arg;
     backup = backup_new (fd);
     give_state (backup, 7, 0, 140000);
-    backup_ask (backup, &ask);
+    backup_next_request (backup, &ask);
     assert_int_equal (ask.offset, 140000);
     assert_int_equal (look (fd, &seen).index, 0);
     give_state (backup, 8, 0, STATE);

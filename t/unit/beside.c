@@ -21,14 +21,14 @@
 
 typedef struct worker {
     pthread_t thread;
-    beside_t *beside;
+    hash_batch_t *beside;
     unsigned number;
     bool right;
 } worker_t;
 
 static void run_all (void *(*main_of) (void *), size_t n)
 {
-    beside_t *beside = beside_new ();
+    hash_batch_t *beside = hash_batch_new ();
     worker_t *workers = calloc (n, sizeof *workers);
     assert_non_null (workers);
     for (unsigned i = 0; i < n; i++) {
@@ -41,7 +41,7 @@ static void run_all (void *(*main_of) (void *), size_t n)
     for (size_t i = 0; i < n; i++)
         assert_true (workers[i].right);
     free (workers);
-    beside_destroy (&beside);
+    hash_batch_destroy (&beside);
     assert_null (beside);
 }
 
@@ -63,7 +63,7 @@ static void *hash_much (void *arg)
         for (size_t at = 0, n; at < LEN; at += n) {
             n = 64 * rng_below (&rng, 4000) + rng_below (&rng, 2);
             n = n < LEN - at ? n : LEN - at;
-            beside_digest (self->beside, digest, data + at, n);
+            hash_batch_digest (self->beside, digest, data + at, n);
         }
         digest_finish (digest, sum);
         digest_sha256 (data, LEN, due);
@@ -104,21 +104,21 @@ static void add_all (void *const states[], const uint8_t *const data[], size_t n
 
 static void *add_until_two (void *arg)
 {
-    static const beside_kind_t kind = {2, add_all};
+    static const hash_batch_kind_t kind = {2, add_all};
     worker_t *self = arg;
     uint8_t *data = malloc (LEN);
     uint64_t sum = 0, due = 0;
     self->right = data != NULL;
     if (data)
         memset (data, (int)self->number, LEN);
-    beside_enter (self->beside);
+    hash_batch_enter (self->beside);
     while (self->right && pairs == 0) {
         size_t len = LEN - self->number;
-        beside_update (self->beside, &kind, &sum, data, len);
+        hash_batch_update (self->beside, &kind, &sum, data, len);
         add (&due, data, len);
         self->right = sum == due;
     }
-    beside_leave (self->beside);
+    hash_batch_leave (self->beside);
     free (data);
     return NULL;
 }

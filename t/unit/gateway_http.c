@@ -331,17 +331,17 @@ static void tokens_name_their_user (void **state)
     uint8_t key[32] = {1}, other[32] = {2};
     char text[TOKEN_USER];
     uint64_t id, expires;
-    token_of_user (key, "login at g1", 0x1234, 1000, text);
-    assert_int_equal (token_user (key, "login at g1", text, 999), 0x1234);
-    assert_int_equal (token_user (key, "login at g1", text, 1000), 0);
-    assert_int_equal (token_user (key, "login at g2", text, 999), 0);
-    assert_int_equal (token_user (other, "login at g1", text, 999), 0);
-    assert_true (token_read (text, &id, &expires));
+    token_make_for_user (key, "login at g1", 0x1234, 1000, text);
+    assert_int_equal (token_check_user (key, "login at g1", text, 999), 0x1234);
+    assert_int_equal (token_check_user (key, "login at g1", text, 1000), 0);
+    assert_int_equal (token_check_user (key, "login at g2", text, 999), 0);
+    assert_int_equal (token_check_user (other, "login at g1", text, 999), 0);
+    assert_true (token_parse (text, &id, &expires));
     assert_int_equal (expires, 1000);
     text[7] = '5'; /* somebody else */
-    assert_int_equal (token_user (key, "login at g1", text, 999), 0);
-    assert_int_equal (token_user (key, "login at g1", "", 999), 0);
-    assert_false (token_read ("DFSABCDEFGHIJKLMNOPQ", &id, &expires));
+    assert_int_equal (token_check_user (key, "login at g1", text, 999), 0);
+    assert_int_equal (token_check_user (key, "login at g1", "", 999), 0);
+    assert_false (token_parse ("DFSABCDEFGHIJKLMNOPQ", &id, &expires));
 }
 
 int main (void)

@@ -398,13 +398,13 @@ static void test_figures (void **state)
         bool drained;
         uint64_t memory;
     } shown_t;
-    static const figure_place_t places[] = {
-        FIGURE_PLACE (shown_t, streams), FIGURE_PLACE (shown_t, cache_hits),
-        FIGURE_PLACE (shown_t, drained), FIGURE_PLACE (shown_t, memory)};
+    static const counter_field_t places[] = {
+        COUNTER_FIELD (shown_t, streams), COUNTER_FIELD (shown_t, cache_hits),
+        COUNTER_FIELD (shown_t, drained), COUNTER_FIELD (shown_t, memory)};
     Dfs__Heartbeat beat = DFS__HEARTBEAT__INIT;
     Dfs__WorkerStatus status = DFS__WORKER_STATUS__INIT;
     shown_t shown = {.memory = 5};
-    figure_t figures[32];
+    named_counter_t figures[32];
     size_t n;
 
     (void)state;
@@ -413,15 +413,15 @@ static void test_figures (void **state)
     beat.streams = 3;
     beat.cache_hits = 1ULL << 40;
     beat.memory = 9; /* not said */
-    assert_int_equal (figures_read (&beat.base, figures, 2), 2);
-    n = figures_read (&beat.base, figures, 32);
-    figures_write (&status.base, figures, n);
-    figures_write (&status.base, &(figure_t){"drained", 2}, 1);
+    assert_int_equal (counters_read (&beat.base, figures, 2), 2);
+    n = counters_read (&beat.base, figures, 32);
+    counters_write (&status.base, figures, n);
+    counters_write (&status.base, &(named_counter_t){"drained", 2}, 1);
     assert_int_equal (status.chunks, 7);
     assert_true (status.has_streams && status.has_cache_hits && !status.has_memory);
     assert_int_equal (status.streams, 3);
     assert_true (status.cache_hits == 1ULL << 40);
-    figures_place (&status.base, &shown, places, 4);
+    counters_to_struct (&status.base, &shown, places, 4);
     assert_int_equal (shown.streams, 3);
     assert_int_equal (shown.cache_hits, UINT32_MAX);
     assert_true (shown.drained);

@@ -122,7 +122,7 @@ static void what_waits_is_named (void **state)
     assert_non_null (strstr (err.text, "Extent.kind"));
     /* what is left out of a copy stays in the message */
     set_field (op.commit->extents[0], domain, 3);
-    const Dfs__Op *fit = (const Dfs__Op *)level_fit (1, &op.base, fx->arena);
+    const Dfs__Op *fit = (const Dfs__Op *)level_downgrade (1, &op.base, fx->arena);
     assert_ptr_not_equal (fit, &op);
     assert_false (fit->commit->extents[0]->has_domain);
     assert_true (op.commit->extents[0]->has_domain);

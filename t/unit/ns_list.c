@@ -45,7 +45,7 @@ static int next_page (lister_t *l)
     for (size_t i = 0; i < l->page->n_entries; i++)
         note_path (l, &l->page->entries[i]->path);
     for (size_t at = 0; at < l->page->rows.len; note_path (l, &l->row.path))
-        assert_true (row_unpack (&l->page->rows, &at, &l->row));
+        assert_true (listing_entry_unpack (&l->page->rows, &at, &l->row));
     assert_true (dfs__listing__get_packed_size (l->page) <= 900 * 1024 + 5000);
     l->asked.has_cursor = l->page->has_cursor;
     l->asked.cursor = l->page->cursor;
@@ -143,7 +143,7 @@ static void less_is_told_where_less_is_wanted (void **state)
     assert_int_not_equal (l.page->self->inode, directory);
     ProtobufCBinaryData cut = {.data = l.page->rows.data};
     for (; cut.len < l.page->rows.len / 2; cut.len++) /* the first row */
-        assert_false (row_unpack (&cut, &(size_t){0}, &l.row));
+        assert_false (listing_entry_unpack (&cut, &(size_t){0}, &l.row));
     set_field (&l.asked, limit, 1);
     assert_string_equal (all (&l), "a b ");
     assert_int_equal (l.pages, 2);

@@ -25,7 +25,7 @@ static uint8_t *message (size_t len, rng_t *rng)
 
 static void agrees (enum sha256_instructions instructions)
 {
-    const sha256_way_t *way = sha256_way_by (instructions);
+    const sha256_impl_t *way = sha256_impl_for (instructions);
     SHA256_CTX got[DIGEST_LANES], due[DIGEST_LANES];
     uint32_t *states[DIGEST_LANES];
     rng_t rng;

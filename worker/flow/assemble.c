@@ -367,7 +367,7 @@ static arrival_t *first_frame (assemble_t *self, const frame_t *frame,
     memset (&grant, 0, sizeof grant);
     int rc = admit_frame (&self->config.admit, frame, sender, now, &grant, err);
     if (rc == DFS_OK && frame->length == frame->stored_len) {
-        rc = small_store (&self->config, self->digest, frame, &grant, body, err);
+        rc = single_frame_store (&self->config, self->digest, frame, &grant, body, err);
         if (rc < 0)
             refuse (self, frame, grant.upload, err);
         else if (frame->flags & FRAME_CREDIT)

@@ -29,7 +29,7 @@ typedef struct door {
     void *socket; /* NULL: there is none */
     void *monitor;
     bad_peers_t bad_peers;
-    endless_t *endless;
+    message_limit_t *endless;
     uint16_t port;
 } door_t;
 
@@ -152,7 +152,7 @@ static void read_monitor (ingest_t *self, door_t *door, uint64_t now)
     sock_event_t event;
     while (sock_monitor_read (door->monitor, &event)) {
         bad_peers_event (&door->bad_peers, "ingest", &event, now);
-        endless_event (door->endless, &event, now);
+        message_limit_event (door->endless, &event, now);
         if (event.event != ZMQ_EVENT_DISCONNECTED)
             continue;
         assemble_lost (self->assemble, event.value, now);
@@ -173,7 +173,7 @@ static void drain (ingest_t *self, door_t *door, uint64_t now)
         }
         /* The disconnect of an earlier connection with this descriptor comes first. */
         read_monitor (self, door, now);
-        endless_heard (door->endless, zmq_msg_get (&header, ZMQ_SRCFD));
+        message_limit_received (door->endless, zmq_msg_get (&header, ZMQ_SRCFD));
         if (zmq_msg_more (&header))
             take_message (self, door, &header, &bytes, now);
         else
@@ -191,8 +191,8 @@ static long next_wait (const ingest_t *self)
 {
     uint64_t now = clock_mono (), next = self->next_hash;
     for (const door_t *door = self->doors; door < self->doors + DOORS; door++)
-        if (door->endless && endless_next (door->endless, now) < next)
-            next = endless_next (door->endless, now);
+        if (door->endless && message_limit_next_check (door->endless, now) < next)
+            next = message_limit_next_check (door->endless, now);
     bool expires = !assemble_idle (self->assemble) ||
                    (self->senders && senders_any (self->senders));
     if (expires && self->next_expire < next)
@@ -223,7 +223,7 @@ static void run (void *pipe, void *arg)
             read_monitor (self, door, now);
             if (rc > 0 && items[i + 1].revents)
                 drain (self, door, now);
-            endless_look (door->endless, door->socket, now);
+            message_limit_check (door->endless, door->socket, now);
         }
         self->next_hash = assemble_hash (self->assemble, now);
         if (now >= self->next_expire) {
@@ -239,7 +239,7 @@ static int open_door (ingest_t *self, door_t *door, enum sock_kind kind, uint16_
                       dfs_error_t *err)
 {
     const ingest_config_t *config = &self->config;
-    door->endless = endless_new ("ingest");
+    door->endless = message_limit_new ("ingest");
     door->socket = sock_new (config->ctx, kind, config->identity, NULL, err);
     if (door->socket)
         door->monitor = sock_monitor (config->ctx, door->socket, BAD_PEERS_EVENTS, err);
@@ -250,7 +250,7 @@ static int open_door (ingest_t *self, door_t *door, enum sock_kind kind, uint16_
 
 static void close_door (door_t *door)
 {
-    endless_destroy (&door->endless);
+    message_limit_destroy (&door->endless);
     if (door->monitor)
         sock_monitor_close (door->socket, &door->monitor);
     sock_close (&door->socket);

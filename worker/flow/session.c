@@ -39,7 +39,7 @@ session_t *session_open (const session_config_t *config, uint64_t id,
     self->id = id;
     self->progress = now;
     self->share = share_new (config->window);
-    self->endless = endless_new ("stream");
+    self->endless = message_limit_new ("stream");
     snprintf (self->domain, sizeof self->domain, "stream-%016" PRIx64, id);
     if (client_key && cipher != AEAD_NONE) {
         aead_new_key (aead_choose (aead_best (), cipher), &self->seal);
@@ -97,7 +97,7 @@ void session_close (session_t **self_p, int code)
     store_close_chunk (&self->chunk);
     share_close (&self->share);
     aead_destroy (&self->aead);
-    endless_destroy (&self->endless);
+    message_limit_destroy (&self->endless);
     log_debug ("stream_closed", "session=%016" PRIx64 " err=%d", self->id, code);
     free (self->queue);
     free (self->flying);
@@ -209,11 +209,11 @@ int session_watch (session_t *self, uint64_t now)
      * the socket may still have its pipe. */
     while (sock_monitor_read (self->monitor, &event)) {
         bad_peers_event (&self->bad_peers, "stream", &event, now);
-        endless_event (self->endless, &event, now);
+        message_limit_event (self->endless, &event, now);
         if (event.event == ZMQ_EVENT_DISCONNECTED)
             self->refusals = 0;
     }
-    endless_look (self->endless, self->socket, now);
+    message_limit_check (self->endless, self->socket, now);
     uint64_t returned = share_returned (self->share);
     if (returned != self->returned) {
         self->returned = returned;

@@ -24,7 +24,7 @@ struct session {
     void *socket;
     void *monitor;
     bad_peers_t bad_peers;
-    endless_t *endless;
+    message_limit_t *endless;
     uint16_t port;
     aead_key_t seal; /* the key that encrypts the frames */
     aead_t *aead;    /* NULL if frames use CURVE or security is off */

@@ -154,15 +154,15 @@ static void advance (session_t *self, size_t len)
  * cannot be bundled. */
 static size_t bundle_size (session_t *self, size_t limit)
 {
-    size_t left = (size_t)(self->end - self->position), size = bundle_room (left),
+    size_t left = (size_t)(self->end - self->position), size = bundle_frame_size (left),
            n = 1;
 
-    if (!self->aead || left > BUNDLE_MEMBER)
+    if (!self->aead || left > BUNDLE_FRAME_MAX)
         return 0;
     limit = limit < BUNDLE_BYTES ? limit : BUNDLE_BYTES;
-    for (; n < self->n && size < limit && piece_at (self, n)->length <= BUNDLE_MEMBER;
+    for (; n < self->n && size < limit && piece_at (self, n)->length <= BUNDLE_FRAME_MAX;
          n++)
-        size += bundle_room ((size_t)piece_at (self, n)->length);
+        size += bundle_frame_size ((size_t)piece_at (self, n)->length);
     return n == 1 ? 0 : size < limit ? size : limit;
 }
 
@@ -171,10 +171,10 @@ static size_t bundle_size (session_t *self, size_t limit)
 static size_t fill_with_bundle (session_t *self, lease_t *lease, frame_t *frame)
 {
     bundle_t bundle = {.data = lease_data (lease), .cap = lease_size (lease)};
-    uint8_t bytes[BUNDLE_MEMBER];
+    uint8_t bytes[BUNDLE_FRAME_MAX];
     size_t all = 0;
 
-    while (head_is_ready (self) && bundle_takes (&bundle, self->end - self->position) &&
+    while (head_is_ready (self) && bundle_fits (&bundle, self->end - self->position) &&
            read_frame (self, bytes, self->end - self->position, frame)) {
         bundle_add (&bundle, frame, bytes);
         advance (self, frame->length);

@@ -4,7 +4,7 @@
 
 #include "common/clock.h"
 
-int small_store (const assemble_config_t *config, digest_t *digest,
+int single_frame_store (const assemble_config_t *config, digest_t *digest,
                  const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
                  dfs_error_t *err)
 {

@@ -467,7 +467,7 @@ int target_poll (const target_t *self, bool write, zmq_pollitem_t *items)
 
 bool target_waits (const target_t *self)
 {
-    return self->link && frame_link_waits (self->link);
+    return self->link && frame_link_connecting (self->link);
 }
 
 bool target_sealed (const target_t *self)

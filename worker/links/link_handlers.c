@@ -294,7 +294,7 @@ static int dispatch (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env
         /* Nothing here is to be used by a program that does not know the format. */
         if (env->status->code == DFS_EVERSION && !peer->welcomed) {
             fail (err, DFS_EVERSION, "%s", env->status->text ? env->status->text : "");
-            fatal_say (self->config.fatal, err);
+            fatal_report (self->config.fatal, err);
         }
         /* "Say hello first", "not ready yet" pass; a refusal stays for a while. */
         bool passes = env->status->code == DFS_ESTALE ||

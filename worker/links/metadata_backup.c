@@ -151,7 +151,7 @@ static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t 
                    : 0;
     if (self->whole && reply->last < backup_index (self->backup))
         return set_aside (self, err) < 0 ? FAILED : 0;
-    rc = backup_take (self->backup, reply, err);
+    rc = backup_append_reply (self->backup, reply, err);
     if (rc > 0)
         return 0;
     const bool first = !self->whole;
@@ -190,7 +190,7 @@ static void work (void *job, void *arg)
     } else if (wait > 0)
         self->retry = 0;
     if (self->backup)
-        backup_ask (self->backup, &next);
+        backup_next_request (self->backup, &next);
     pthread_mutex_lock (&self->lock);
     self->next = next;
     self->next_at = clock_mono () + wait;

@@ -106,7 +106,7 @@ void sweep_check (core_t *core, const copykey_t *key)
         self->all_wanted = true;
         return;
     }
-    ARRAY_ROOM (self->checks, self->cap_checks, self->n_checks);
+    ARRAY_GROW (self->checks, self->cap_checks, self->n_checks);
     self->checks[self->n_checks++] = *key;
 }
 

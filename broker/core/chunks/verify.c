@@ -155,7 +155,7 @@ static void settle (verification_t *verification, uint32_t worker, int code)
 static void add_result (verification_t *verification, const core_chunk_t *chunk,
                         uint32_t worker, int code)
 {
-    ARRAY_ROOM (verification->results, verification->cap, verification->n);
+    ARRAY_GROW (verification->results, verification->cap, verification->n);
     verification->results[verification->n++] =
         (core_verified_t){.key = chunk->key,
                           .worker = worker,

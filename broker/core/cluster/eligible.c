@@ -41,7 +41,7 @@ void eligible_add (core_t *core, worker_t *worker)
     members_t *self = core->members;
     size_t at = position (self, &worker->path, DOMAIN_DEPTH, worker->member.id);
 
-    ARRAY_ROOM (self->eligible, self->cap_eligible, self->n_eligible);
+    ARRAY_GROW (self->eligible, self->cap_eligible, self->n_eligible);
     memmove (self->eligible + at + 1, self->eligible + at,
              (self->n_eligible - at) * sizeof (worker_t *));
     self->eligible[at] = worker;

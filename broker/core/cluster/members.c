@@ -354,7 +354,7 @@ static worker_t *add_worker (core_t *core, const core_member_t *member)
     worker->member = *member;
     worker->state = WORKER_JOINING;
     worker->since = core->now;
-    ARRAY_ROOM (self->all, self->cap_all, self->n_all);
+    ARRAY_GROW (self->all, self->cap_all, self->n_all);
     self->all[self->n_all++] = worker;
     self->in_state[worker->state]++;
     map_put (self->by_id, member->id, worker);

@@ -53,7 +53,7 @@ static void add_reader (core_session_t *session, uint32_t worker)
 {
     if (is_among (worker, session->readers, session->n_readers))
         return;
-    ARRAY_ROOM (session->readers, session->cap_readers, session->n_readers);
+    ARRAY_GROW (session->readers, session->cap_readers, session->n_readers);
     session->readers[session->n_readers++] = worker;
 }
 

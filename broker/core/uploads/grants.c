@@ -133,7 +133,7 @@ static void notify_client (core_t *core, const pin_t *pin, uint32_t copies, int 
         return;
     if (session->n_durables == 0)
         list_push (&core->place->notify, &session->notify);
-    ARRAY_ROOM (session->durables, session->cap_durables, session->n_durables);
+    ARRAY_GROW (session->durables, session->cap_durables, session->n_durables);
     session->durables[session->n_durables++] =
         (core_durable_t){.upload = pin->upload->id,
                          .key = pin->chunk->key,

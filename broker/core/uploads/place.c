@@ -61,7 +61,7 @@ static core_placed_t *add_reply (core_t *core, place_request_t *request,
 {
     core_placed_t *placed;
 
-    ARRAY_ROOM (request->ready, request->cap_ready, request->n_ready);
+    ARRAY_GROW (request->ready, request->cap_ready, request->n_ready);
     placed = &request->ready[request->n_ready++];
     memset (placed, 0, sizeof *placed);
     placed->key = *key;

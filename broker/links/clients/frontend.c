@@ -278,7 +278,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     }
     session->invited = use == KEYRING_INVITED;
     if (target && !target->owner)
-        token_read (hello->as, &session->login_id, &session->login_expires);
+        token_parse (hello->as, &session->login_id, &session->login_expires);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
     find_location (self, conn->fd, event.u.session.location);
     memcpy (event.u.session.client_key, session->key, sizeof session->key);

@@ -33,7 +33,7 @@ struct keyring {
 
 static void add (ring_t *self, const void *key, Dfs__Role role, const char *name)
 {
-    ARRAY_ROOM (self->keys, self->cap, self->n);
+    ARRAY_GROW (self->keys, self->cap, self->n);
     zap_key_t *to = &self->keys[self->n++];
     memset (to, 0, sizeof *to);
     memcpy (to->key, key, sizeof to->key);
@@ -169,7 +169,7 @@ static void revoke_sessions (links_t *links)
         log_info ("user_shut_out", "user=%u session=%016" PRIx64, session->user,
                   session->id);
         if (session->conn) { /* the client learns the reason at its next Hello */
-            endless_end (links->front.endless, session->conn->fd);
+            message_limit_disconnect (links->front.endless, session->conn->fd);
             session->conn->session = NULL;
         }
         links_end_session (links, session);

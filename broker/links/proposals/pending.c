@@ -229,7 +229,7 @@ void change_propose (links_t *links, pending_change_t *change)
     self->in_flight += growth;
     uint8_t *at = reserve_bytes (self, len);
     dfs__entry__pack (&entry, at);
-    ARRAY_ROOM (self->batch, self->cap_batch, self->n_batch);
+    ARRAY_GROW (self->batch, self->cap_batch, self->n_batch);
     journal_proposal_t *p = &self->batch[self->n_batch++];
     p->data = NULL;
     p->len = len;

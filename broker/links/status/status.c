@@ -22,7 +22,7 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
     out->state = links_strdup (self, worker_state_name (w->state));
     out->condition = links_strdup (self, worker_condition_name (w->condition));
     out->location = links_strdup (self, w->member.location);
-    figures_write (&out->base, beat->figures, beat->n_figures);
+    counters_write (&out->base, beat->figures, beat->n_figures);
     out->chunks = beat->chunks; /* from the Hello until the first heartbeat */
     out->bytes_used = beat->used;
     out->bytes_free = beat->capacity > beat->used ? beat->capacity - beat->used : 0;
@@ -97,7 +97,7 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
 
     for (size_t i = 0; i <= CORE_REPLICAS; i++)
         no_worker += core->waiting_few[i];
-    const figure_t figures[] = {
+    const named_counter_t figures[] = {
         {"files", totals->files},
         {"directories", totals->directories},
         {"chunks", totals->chunks},
@@ -140,7 +140,7 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
         {"uptime_ns", self->now - self->started},
     };
 
-    figures_write (&out->base, figures, sizeof figures / sizeof figures[0]);
+    counters_write (&out->base, figures, sizeof figures / sizeof figures[0]);
     out->has_repair_eta_seconds = core->repair_eta_seconds != CORE_ETA_UNKNOWN;
     if (out->has_repair_eta_seconds)
         out->repair_eta_seconds = core->repair_eta_seconds;

@@ -39,7 +39,7 @@ void dispatch_messages (links_t *self, link_t *link, link_find_f *find,
         rc = envelope_recv (link->sock, true, false, job->arena, &job->from, &job->env,
                             &job->err);
         if (rc != 0) {
-            endless_heard (link->endless, job->from.fd);
+            message_limit_received (link->endless, job->from.fd);
             arena_reset (self->scratch);
             if (job->env)
                 envelope_answer (&job->answer, job->env);

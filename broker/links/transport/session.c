@@ -15,7 +15,7 @@ void link_init (link_t *link, const char *name)
 {
     memset (link, 0, sizeof *link);
     link->name = name;
-    link->endless = endless_new (name);
+    link->endless = message_limit_new (name);
     link->by_route = map_new (rng_secret_u64 ());
     link->by_fd = map_new (rng_secret_u64 ());
     link->by_number = map_new (rng_secret_u64 ());
@@ -35,7 +35,7 @@ void link_clear (link_t *link)
     map_destroy (&link->by_route, NULL);
     map_destroy (&link->by_fd, NULL);
     map_destroy (&link->by_number, NULL);
-    endless_destroy (&link->endless);
+    message_limit_destroy (&link->endless);
 }
 
 /* A routing ID that a ROUTER assigns is a zero byte followed by a 32-bit number.
@@ -106,7 +106,7 @@ conn_t *link_next_closed (link_t *link, uint64_t now)
         conn_t *conn = link_by_fd (link, event.value);
 
         bad_peers_event (&link->bad_peers, link->name, &event, now);
-        endless_event (link->endless, &event, now);
+        message_limit_event (link->endless, &event, now);
         if (event.event == ZMQ_EVENT_DISCONNECTED && conn)
             return conn;
     }

@@ -61,7 +61,7 @@ typedef struct link {
     void *sock;
     void *monitor;
     bad_peers_t bad_peers;
-    endless_t *endless;
+    message_limit_t *endless;
     map_t *by_route;
     map_t *by_fd;
     map_t *by_number;

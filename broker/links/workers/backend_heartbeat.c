@@ -37,7 +37,7 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->stream_queued = in->stream_queued;
     out->interval_ns = in->interval_ns;
     out->away_ns = in->away_ns;
-    out->n_figures = figures_read (&in->base, out->figures, CORE_METRICS);
+    out->n_figures = counters_read (&in->base, out->figures, CORE_METRICS);
     if (in->trouble &&
         check_text (in->trouble, sizeof out->trouble - 1, "trouble", NULL) == DFS_OK)
         strcpy (out->trouble, in->trouble);
@@ -60,7 +60,7 @@ void backend_receive_heartbeats (links_t *self)
                                 &from, &env, &err);
         if (rc == 0)
             return;
-        endless_heard (self->heartbeats.endless, from.fd);
+        message_limit_received (self->heartbeats.endless, from.fd);
         if (rc < 0 || env->body_case != DFS__ENVELOPE__BODY_HEARTBEAT) {
             links_log_dropped (self, "pulse", &from,
                                rc < 0 ? err.text : "the message is not a heartbeat");

@@ -31,7 +31,7 @@ void format_level_clear_counters (namespace_t *ns)
 
 int format_level_enter (op_t *op, uint32_t level, const char *needs, dfs_error_t *err)
 {
-    int rc = level_known (level, needs, "the cluster", err);
+    int rc = level_check_supported (level, needs, "the cluster", err);
 
     if (rc < 0)
         op->view->broken = true;

@@ -259,7 +259,7 @@ int table_write (op_t *op, enum table table, const void *key, size_t key_len,
                  const ProtobufCMessage *message, enum put_how how, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;
-    message = level_fit (namespace_level (ns), message, op->scratch);
+    message = level_downgrade (namespace_level (ns), message, op->scratch);
     if (!message)
         return table_broken (op->view, err, DFS_ENOMEM, table,
                              "out of memory for a record");

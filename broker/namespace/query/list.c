@@ -68,7 +68,7 @@ static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
     int rc = describe (l, l->scratch, inode, type, &attr);
     if (rc < 0)
         return rc;
-    size_t size = row_size (l->len, attr);
+    size_t size = listing_entry_size (l->len, attr);
     if (l->bytes + size > LIST_BYTES)
         return 1;
     if (rows->len + size > l->rows_capacity) {

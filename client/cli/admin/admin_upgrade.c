@@ -101,7 +101,7 @@ static void explain (const node_versions_t *versions)
         tool_say (". These features require a higher level:\n");
     for (uint32_t level = now + 1; level <= LEVEL_MAX; level++)
         tool_say ("  level %u (dfs %s): %s\n", level, level_version (level),
-                  level_brings (level));
+                  level_features (level));
     if (now < LEVEL_MAX)
         tool_say ("Raising the format level cannot be undone: older versions of dfs "
                   "can no longer open the cluster.\n");

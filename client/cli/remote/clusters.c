@@ -254,7 +254,7 @@ static int add_card (const char *operand, const char *as, bool users)
     char text[CARD_MAX], *config = own_config (), *name = NULL, *path = NULL;
     dfs_error_t err = {0};
     int status = 0, rc = read_card (operand, text, &err);
-    Dfs__Invitation *invitation = rc == 0 ? invitation_read (text, &err) : NULL;
+    Dfs__Invitation *invitation = rc == 0 ? invitation_decode (text, &err) : NULL;
 
     if (invitation) {
         name = strdup (as ? as : invitation->cluster);

@@ -46,7 +46,7 @@ static void write_totals (const dfs_status_t *s, FILE *file)
          "Current repair throughput in bytes per second.", s->repair_bytes_per_second},
     };
     for (size_t i = 0; i < COUNT (totals); i++)
-        metrics_one (file, totals[i].name, "gauge", totals[i].help,
+        metrics_single (file, totals[i].name, "gauge", totals[i].help,
                      (double)totals[i].value);
 }
 

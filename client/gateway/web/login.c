@@ -75,7 +75,7 @@ static bool read_cookie (const gateway_t *gateway, char *text, char as[TOKEN_USE
     *dot = 0;
     session_purpose (dot + 1, purpose);
     if (!token_check (gateway->key, purpose, text, clock_wall () / SEC, &id) ||
-        !token_read (dot + 1, &id, &expires) || !spend (&ended_sessions, id, 0))
+        !token_parse (dot + 1, &id, &expires) || !spend (&ended_sessions, id, 0))
         return false;
     strcpy (as, dot + 1);
     return true;
@@ -141,7 +141,7 @@ void login_begin (const gateway_t *gateway, request_t *request)
     size_t len;
     char *text = request_read_all (request, TOKEN_USER, &len);
     bool good = text && head_field (request_head (request), "x-dfs") &&
-                token_read (text, &id, &expires);
+                token_parse (text, &id, &expires);
     dfs_t *dfs = good ? backend_dfs (gateway->store, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
@@ -189,7 +189,7 @@ void login_end (const gateway_t *gateway, request_t *request)
     dfs_error_t err = {0};
 
     if (has_cookie (gateway, request_head (request), as) &&
-        token_read (as, &id, &expires))
+        token_parse (as, &id, &expires))
         spend (&ended_sessions, id, expires);
     set_cookie (gateway, request, "", 0);
     dfs_t *dfs = backend_dfs (gateway->store, &err);

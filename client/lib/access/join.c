@@ -293,7 +293,7 @@ int dfs_join (const char *text, const char *config, char **path, char **user,
     dfs_error_t local;
 
     err = err ? err : &local;
-    Dfs__Invitation *invitation = invitation_read (text, err);
+    Dfs__Invitation *invitation = invitation_decode (text, err);
     char *at = invitation ? place (config, err) : NULL;
     int rc =
         !at ? err->code

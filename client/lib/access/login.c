@@ -58,7 +58,7 @@ int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err)
     Dfs__OpLogout body = DFS__OP_LOGOUT__INIT;
     call_t call;
 
-    if (!token_read (token, &body.id, &body.expires))
+    if (!token_parse (token, &body.id, &body.expires))
         return fail (err, DFS_EINVAL, "the session has no valid token");
     int rc = call_begin (&call, dfs, err);
     if (rc < 0)

@@ -205,7 +205,7 @@ int invite_line (const cluster_t *cluster, Dfs__Invitation *invitation, char **l
     invitation->brokers = list;
     invitation->n_brokers = n;
     if (rc == 0)
-        *line = invitation_text (invitation);
+        *line = invitation_encode (invitation);
     free (brokers);
     free (list);
     free (keys);

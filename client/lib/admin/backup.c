@@ -13,13 +13,13 @@ static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
     Dfs__Backup ask;
 
-    backup_ask (backup, &ask);
+    backup_next_request (backup, &ask);
     env.body_case = DFS__ENVELOPE__BODY_BACKUP;
     env.backup = &ask;
     int rc = past_question (dfs, &env, &reply, err);
     if (rc == 0)
         rc = reply->body_case == DFS__ENVELOPE__BODY_BACKUP_REPLY
-                 ? backup_take (backup, reply->backup_reply, err)
+                 ? backup_append_reply (backup, reply->backup_reply, err)
                  : fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);

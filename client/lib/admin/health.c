@@ -12,8 +12,8 @@
 #define COPY(to, from) snprintf (to, sizeof to, "%s", (from) ? (from) : "")
 
 /* Figures that the message and the struct of dfs.h have by the same name. */
-#define WORKER(field) FIGURE_PLACE (dfs_worker_info_t, field)
-static const figure_place_t worker_places[] = {
+#define WORKER(field) COUNTER_FIELD (dfs_worker_info_t, field)
+static const counter_field_t worker_places[] = {
     WORKER (id),           WORKER (chunks),        WORKER (bytes_used),
     WORKER (bytes_free),   WORKER (memory),        WORKER (bytes_in),
     WORKER (bytes_out),    WORKER (cache_hits),    WORKER (cache_misses),
@@ -22,8 +22,8 @@ static const figure_place_t worker_places[] = {
     WORKER (scrubbed),     WORKER (scrub_damaged), WORKER (bytes_live),
     WORKER (flaps),        WORKER (damped_ns),
 };
-#define STATUS(field) FIGURE_PLACE (dfs_status_t, field)
-static const figure_place_t status_places[] = {
+#define STATUS(field) COUNTER_FIELD (dfs_status_t, field)
+static const counter_field_t status_places[] = {
     STATUS (files),
     STATUS (directories),
     STATUS (chunks),
@@ -101,7 +101,7 @@ static void take_workers (dfs_status_t *status, const Dfs__ClusterStatusReply *r
     for (size_t i = 0; i < reply->n_workers; i++) {
         const Dfs__WorkerStatus *from = reply->workers[i];
         dfs_worker_info_t *to = &status->workers[i];
-        figures_place (&from->base, to, worker_places,
+        counters_to_struct (&from->base, to, worker_places,
                        sizeof worker_places / sizeof worker_places[0]);
         COPY (to->name, from->name);
         COPY (to->endpoint, from->endpoint);
@@ -156,7 +156,7 @@ static int take_status (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
         status->n_lost_files++;
     }
     take_unmet (status, reply);
-    figures_place (&reply->base, status, status_places,
+    counters_to_struct (&reply->base, status, status_places,
                    sizeof status_places / sizeof status_places[0]);
     status->repair_eta_known = reply->has_repair_eta_seconds;
     if (reply->reclaim_why)

@@ -216,7 +216,7 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
     if (!self->page->has_rows) {
         path = &self->page->entries[self->next]->path;
         attr = self->page->entries[self->next++]->attr;
-    } else if (!row_unpack (&self->page->rows, &self->next, &self->row))
+    } else if (!listing_entry_unpack (&self->page->rows, &self->next, &self->row))
         return fail (err, DFS_EPROTO, "the broker sent a truncated directory entry");
     if (!take_text (path, self->path, sizeof self->path) ||
         (attr->has_target &&
@@ -247,7 +247,7 @@ const void *dfs_dir_xattr (const dfs_dir_t *self, const char *name, size_t *size
     if (self->next == 0)
         return NULL;
     if (self->page->has_rows)
-        return row_xattr (&self->row, name, size);
+        return listing_entry_xattr (&self->row, name, size);
     const Dfs__Attr *attr = self->page->entries[self->next - 1]->attr;
     for (size_t i = 0; i < attr->n_xattrs; i++) {
         const Dfs__Xattr *xattr = attr->xattrs[i];

@@ -209,7 +209,7 @@ size_t uplinks_poll (uplinks_t *self, zmq_pollitem_t *items, size_t cap)
 uint64_t uplinks_patience (const uplinks_t *self, uint64_t most)
 {
     for (size_t i = 0; i < self->n; i++)
-        if (self->links[i].frames && frame_link_waits (self->links[i].frames))
+        if (self->links[i].frames && frame_link_connecting (self->links[i].frames))
             return 10 * MS;
     return most;
 }

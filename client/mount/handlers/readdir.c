@@ -109,7 +109,7 @@ static int add_snapshot (const dfs_snapshot_t *snapshot, void *arg)
     char *name = strdup (snapshot->name);
 
     assert (name);
-    ARRAY_ROOM (self->snapshots, self->cap_snapshots, self->n_snapshots);
+    ARRAY_GROW (self->snapshots, self->cap_snapshots, self->n_snapshots);
     self->snapshots[self->n_snapshots++] =
         (dfs_entry_t){.path = name, .attr = {.mode = S_IFDIR | 0555}};
     return 0;
@@ -193,7 +193,7 @@ static bool add_entry (request_t *request, const dir_t *self, reply_t *reply, co
         return false;
     /* The kernel knows . and .., and looks a snapshot up. */
     if (reply->plus && next > DOT_ENTRIES && attr->inode != 0) {
-        ARRAY_ROOM (reply->nodes, reply->cap_nodes, reply->n_nodes);
+        ARRAY_GROW (reply->nodes, reply->cap_nodes, reply->n_nodes);
         reply->nodes[reply->n_nodes++] = make_entry (request, self, name, attr, &entry);
     } else if (request->node->origin.time_id != 0)
         entry_fill_history_stat (request->mount, request->node->origin, attr, &entry.attr);

@@ -23,7 +23,7 @@ static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
     for (size_t i = 0; i < self->n; i++)
         if (self->list[i].id == id && self->list[i].flock == flock)
             return &self->list[i];
-    ARRAY_ROOM (self->list, self->cap, self->n);
+    ARRAY_GROW (self->list, self->cap, self->n);
     self->list[self->n] = (lock_owner_t){.id = id, .flock = flock};
     return &self->list[self->n++];
 }
@@ -91,7 +91,7 @@ lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n)
     for (size_t i = self->n; i-- > 0;) {
         if (self->list[i].handle)
             continue;
-        ARRAY_ROOM (taken, cap, *n);
+        ARRAY_GROW (taken, cap, *n);
         taken[(*n)++] = self->list[i];
         self->list[i] = self->list[--self->n];
     }

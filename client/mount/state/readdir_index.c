@@ -78,12 +78,12 @@ void readdir_index_add (readdir_index_t *self, const char *name)
     size_t len = strlen (name) + 1;
 
     if (self->count % BLOCK_NAMES == 0) {
-        ARRAY_ROOM (self->blocks, self->cap_blocks, self->n_blocks);
+        ARRAY_GROW (self->blocks, self->cap_blocks, self->n_blocks);
         self->blocks[self->n_blocks++] = (block_t){0};
     }
     block_t *block = &self->blocks[self->n_blocks - 1];
     while (block->cap < block->len + len)
-        ARRAY_ROOM (block->names, block->cap, block->cap);
+        ARRAY_GROW (block->names, block->cap, block->cap);
     memcpy (block->names + block->len, name, len);
     block->len += len;
     if (++self->count % BLOCK_NAMES == 0 && (self->memory += block->len) > MEMORY_MAX)

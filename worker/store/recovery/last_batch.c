@@ -9,7 +9,7 @@
 
 #define REWRITE_STEP (1024 * 1024)
 
-int tail_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err)
+int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err)
 {
     dfs_error_t mine = {0};
     volume_t *vol = volume_use (disk, rec->place_volume, &mine);
@@ -40,7 +40,7 @@ int tail_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err
     return error_kind (rc) == ERROR_DEVICE ? DFS_OK : rc;
 }
 
-int tail_whole (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
+int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
                 dfs_error_t *err)
 {
     record_t rec;
@@ -50,7 +50,7 @@ int tail_whole (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
         n++;
         if (record_check_payload (&rec, batch->data + at + rec.head_len) < 0)
             return 0;
-        int rc = rec.type == RECORD_SEAL ? tail_extent (disk, &rec, true, err) : 0;
+        int rc = rec.type == RECORD_SEAL ? last_batch_check_extent (disk, &rec, true, err) : 0;
         if (rc < 0)
             return rc == DFS_EDAMAGED ? 0 : rc;
     }
@@ -78,7 +78,7 @@ static int write_again (const volume_t *vol, uint64_t offset, uint64_t len,
     return rc;
 }
 
-int tail_settle (disk_t *disk, scan_batch_t *batch, const volume_t *home,
+int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *home,
                  const batch_head_t *head, dfs_error_t *err)
 {
     record_t rec;

@@ -111,7 +111,7 @@ static int fold_batch (walk_t *walk, const batch_head_t *head, dfs_error_t *err)
         store_change_t change;
         uint32_t crc0 = rec.n_crcs ? record_crc (&rec, 0) : 0;
         int rc = disk->rebuilding && rec.type == RECORD_SEAL
-                     ? tail_extent (disk, &rec, false, err)
+                     ? last_batch_check_extent (disk, &rec, false, err)
                      : DFS_OK;
         if (rc < 0 && rc != DFS_EDAMAGED)
             return rc;
@@ -137,9 +137,9 @@ static int apply (walk_t *walk, const batch_head_t *head, bool proven, dfs_error
     int rc = scan_load (&walk->batch, vol->fd, head, err);
     int good = proven ? 1 : 0;
     if (rc == 0 && !proven) /* bad sectors say nothing about what was acknowledged */
-        good = walk->batch.unread ? 1 : tail_whole (disk, &walk->batch, head, err);
+        good = walk->batch.unread ? 1 : last_batch_is_intact (disk, &walk->batch, head, err);
     if (rc == 0 && good == 1 && !proven)
-        rc = tail_settle (disk, &walk->batch, vol, head, err);
+        rc = last_batch_sync (disk, &walk->batch, vol, head, err);
     volume_done (disk, vol);
     if (rc == 0 && good == 1)
         rc = fold_batch (walk, head, err);

@@ -105,11 +105,11 @@ static uint64_t crc64 (uint64_t crc, const uint8_t *data, size_t len)
 
 /* --- hashes --- */
 
-static beside_t *beside; /* for the contents of all requests */
+static hash_batch_t *beside; /* for the contents of all requests */
 
 static void make_beside (void)
 {
-    beside = beside_new ();
+    beside = hash_batch_new ();
 }
 
 static void md5_all (void *const states[], const uint8_t *const data[], size_t n,
@@ -133,24 +133,24 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
 /* Whole blocks, none being begun. */
 static void hash_beside (checksum_t *self, const uint8_t *data, size_t len)
 {
-    static const beside_kind_t md5_kind = {MD5_LANES, md5_all};
+    static const hash_batch_kind_t md5_kind = {MD5_LANES, md5_all};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once (&once, make_beside);
     /* A content has one MD5, whatever else it has. */
     if (self->md5 && !self->entered) {
-        beside_enter (beside);
+        hash_batch_enter (beside);
         self->entered = true;
     }
     if (self->md5)
-        beside_update (beside, &md5_kind, self->md5, data, len);
+        hash_batch_update (beside, &md5_kind, self->md5, data, len);
     else
-        beside_digest (beside, self->sha256, data, len);
+        hash_batch_digest (beside, self->sha256, data, len);
 }
 
 static void no_more_bytes (checksum_t *self)
 {
     if (self->entered)
-        beside_leave (beside);
+        hash_batch_leave (beside);
     self->entered = false;
 }
 
