@@ -37,7 +37,7 @@ size_t listing_entry_size (size_t path_len, const Dfs__Attr *attr)
     return FIXED + path_len + xattrs_size (attr);
 }
 
-void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out)
+void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out)
 {
     put_le64 (out + AT_INODE, attr->inode);
     put_le64 (out + AT_SIZE, attr->size);
@@ -60,7 +60,7 @@ void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t
     }
 }
 
-bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row)
+bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, listing_entry_t *row)
 {
     size_t left = rows->len - *at;
 
@@ -92,7 +92,7 @@ bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *r
     return true;
 }
 
-const void *listing_entry_xattr (const row_t *row, const char *name, size_t *size)
+const void *listing_entry_xattr (const listing_entry_t *row, const char *name, size_t *size)
 {
     const uint8_t *p = row->xattrs.data;
 

@@ -15,17 +15,17 @@ typedef struct row {
     ProtobufCBinaryData path;
     Dfs__Attr attr; /* only the required fields, ctime_ns, special and setuid */
     ProtobufCBinaryData xattrs;
-} row_t;
+} listing_entry_t;
 
 size_t listing_entry_size (size_t path_len, const Dfs__Attr *attr);
 /* Writes listing_entry_size bytes to OUT. */
-void row_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out);
+void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out);
 
 /* Unpacks the entry at offset *AT of ROWS, and advances *AT. Returns false if the entry
  * is truncated. */
-bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, row_t *row);
+bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, listing_entry_t *row);
 /* Returns the value of the extended attribute NAME and stores its length in *SIZE.
  * Returns NULL if the entry has no such attribute. */
-const void *listing_entry_xattr (const row_t *row, const char *name, size_t *size);
+const void *listing_entry_xattr (const listing_entry_t *row, const char *name, size_t *size);
 
 #endif

@@ -78,7 +78,7 @@ static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
             return refuse (l->err, DFS_ENOMEM);
         rows->data = rows->len ? memcpy (more, rows->data, rows->len) : more;
     }
-    row_pack (l->path, l->len, attr, rows->data + rows->len);
+    listing_entry_pack (l->path, l->len, attr, rows->data + rows->len);
     l->out->has_rows = true;
     rows->len += size;
     l->bytes += size;

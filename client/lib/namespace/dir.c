@@ -30,7 +30,7 @@ struct dfs_dir {
     arena_t *arena; /* of the page */
     Dfs__Listing *page;
     size_t next;    /* of its entries, or in its rows */
-    row_t row;      /* read last */
+    listing_entry_t row;      /* read last */
     char *cursor;   /* goes on behind it; NULL: at the start */
     uint64_t index; /* the moment that is listed; 0: now */
     bool ended;
