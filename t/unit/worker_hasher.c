@@ -14,7 +14,7 @@
 enum { CHUNKS = 11, LEN = 300032, LANES = 4 };
 
 typedef struct coming {
-    hash_t *hash;
+    hasher_chunk_t *hash;
     size_t at;
     bool done;
     uint8_t sum[DIGEST_LEN];
@@ -30,23 +30,23 @@ static void note_sum (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg)
     assert_false (chunk->done);
     chunk->done = true;
     memcpy (chunk->sum, sum, DIGEST_LEN);
-    hash_destroy (&chunk->hash);
+    hasher_chunk_destroy (&chunk->hash);
 }
 
-static void add_bytes (hash_t *hash, size_t from, size_t len, bool more, uint64_t now)
+static void add_bytes (hasher_chunk_t *hash, size_t from, size_t len, bool more, uint64_t now)
 {
     zmq_msg_t body;
 
     zmq_msg_init_size (&body, len);
     memcpy (zmq_msg_data (&body), bytes + from, len);
-    hash_add (hash, &body, more, now);
+    hasher_chunk_add (hash, &body, more, now);
     zmq_msg_close (&body);
 }
 
 /* A chunk of one frame comes. */
 static void add_whole (hasher_t *hasher, coming_t *chunk, bool more, uint64_t now)
 {
-    *chunk = (coming_t){.hash = hash_new (hasher, LEN, chunk)};
+    *chunk = (coming_t){.hash = hasher_chunk_new (hasher, LEN, chunk)};
     add_bytes (chunk->hash, 0, LEN, more, now);
 }
 
@@ -62,7 +62,7 @@ static void mixed_frames (size_t lanes)
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (uint8_t)rng_next (&rng);
     for (size_t i = 0; i < CHUNKS; i++)
-        chunks[i].hash = hash_new (hasher, LEN, &chunks[i]);
+        chunks[i].hash = hasher_chunk_new (hasher, LEN, &chunks[i]);
     for (size_t left = CHUNKS; left > 0; now += rng_below (&rng, MS)) {
         size_t i = rng_below (&rng, CHUNKS), len = 64 * rng_below (&rng, 300);
 
@@ -73,7 +73,7 @@ static void mixed_frames (size_t lanes)
         chunks[i].at += len;
         left -= chunks[i].at == LEN;
         if (i == 0 && chunks[i].at == LEN) /* given up while it waits */
-            hash_destroy (&chunks[i].hash);
+            hasher_chunk_destroy (&chunks[i].hash);
         hasher_run (hasher, now);
     }
     assert_int_equal (hasher_run (hasher, now + HASHER_LONGEST), UINT64_MAX);
@@ -126,7 +126,7 @@ static void the_last_one_waits_less (void **state)
 static void a_trickle_holds_up_nobody (void **state)
 {
     hasher_t *hasher = hasher_new (LANES, note_sum, NULL);
-    hash_t *trickle = hash_new (hasher, GIB, NULL);
+    hasher_chunk_t *trickle = hasher_chunk_new (hasher, GIB, NULL);
     coming_t chunk;
     uint64_t now = SEC;
 
@@ -138,14 +138,14 @@ static void a_trickle_holds_up_nobody (void **state)
         hasher_run (hasher, now);
     }
     assert_int_equal (now, SEC + HASHER_LONGEST);
-    hash_destroy (&trickle);
+    hasher_chunk_destroy (&trickle);
     hasher_destroy (&hasher);
 }
 
 static void memory_is_bounded (void **state)
 {
     hasher_t *hasher = hasher_new (LANES, note_sum, NULL);
-    hash_t *large = hash_new (hasher, GIB, NULL);
+    hasher_chunk_t *large = hasher_chunk_new (hasher, GIB, NULL);
     coming_t chunk;
     uint64_t added = 0;
 
@@ -156,7 +156,7 @@ static void memory_is_bounded (void **state)
         hasher_run (hasher, SEC);
     }
     assert_int_equal (added, HASHER_BYTES);
-    hash_destroy (&large);
+    hasher_chunk_destroy (&large);
     hasher_destroy (&hasher);
 }
 

@@ -16,11 +16,11 @@
 
 static uint8_t cluster[16] = {1};
 
-static bool asks_in_time (names_t *names, Dfs__Backup *ask)
+static bool asks_in_time (metadata_backup_t *names, Dfs__Backup *ask)
 {
     bool asked = false;
     for (int i = 0; i < 30000 && !asked; i++) {
-        asked = names_ask (names, clock_mono (), ask);
+        asked = metadata_backup_next_request (names, clock_mono (), ask);
         poll (NULL, 0, 10);
     }
     return asked;
@@ -46,20 +46,20 @@ static void names_are_asked_for_again_soon (void **state)
     Dfs__Backup ask;
     Dfs__BackupReply reply = new_reply (0, 0);
     assert_non_null (mkdtemp (dir));
-    names_t *names = names_new (dirs, 1, NULL);
+    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
     assert_non_null (names);
     assert_true (asks_in_time (names, &ask));
     reply.has_code = true;
     reply.code = DFS_ENOTLEADER;
-    names_answer (names, &reply);
+    metadata_backup_reply (names, &reply);
     assert_true (asks_in_time (names, &ask));
-    names_elsewhere (names); /* who was asked is dead, and will not answer */
+    metadata_backup_leader_changed (names); /* who was asked is dead, and will not answer */
     assert_true (asks_in_time (names, &ask));
-    names_destroy (&names);
+    metadata_backup_destroy (&names);
     remove_tree (dir);
 }
 
-static void give_state (names_t *names, uint64_t index)
+static void give_state (metadata_backup_t *names, uint64_t index)
 {
     static uint8_t state[] = "all that there is";
     Dfs__BackupReply reply = new_reply (index, index);
@@ -67,11 +67,11 @@ static void give_state (names_t *names, uint64_t index)
     reply.copy = 7;
     reply.size = reply.piece.len = sizeof state;
     reply.piece.data = state;
-    names_answer (names, &reply);
+    metadata_backup_reply (names, &reply);
 }
 
 /* Entries FIRST and SECOND; the broker has them up to LAST. */
-static void give_entries (names_t *names, uint64_t first, uint64_t second,
+static void give_entries (metadata_backup_t *names, uint64_t first, uint64_t second,
                           uint64_t last)
 {
     uint8_t packed[100];
@@ -80,7 +80,7 @@ static void give_entries (names_t *names, uint64_t first, uint64_t second,
     end = backup_entry_put (end, &(backup_entry_t){second, 1, 6, "second"});
     reply.size = reply.piece.len = (size_t)(end - packed);
     reply.piece.data = packed;
-    names_answer (names, &reply);
+    metadata_backup_reply (names, &reply);
 }
 
 /* A broker that copies a large state for a minute is asked again meanwhile; a disk may
@@ -93,7 +93,7 @@ static void the_copy_goes_on_where_it_was (void **state)
     const char *dirs[] = {dir};
     Dfs__Backup ask;
     assert_non_null (mkdtemp (dir));
-    names_t *names = names_new (dirs, 1, NULL);
+    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
     assert_non_null (names);
     assert_true (asks_in_time (names, &ask));
     assert_int_equal (ask.after, 0);
@@ -109,18 +109,18 @@ static void the_copy_goes_on_where_it_was (void **state)
     assert_true (asks_in_time (names, &ask)); /* this confirms the first copy */
     assert_int_equal (ask.after, 104);
     give_entries (names, 105, 106, 106);
-    while (names_busy (names))
+    while (metadata_backup_busy (names))
         poll (NULL, 0, 10);
     give_entries (names, 107, 108, 200);
-    while (!names_busy (names))
+    while (!metadata_backup_busy (names))
         poll (NULL, 0, 10);
     give_entries (names, 109, 111, 200); /* cannot be written */
-    while (names_busy (names))
+    while (metadata_backup_busy (names))
         poll (NULL, 0, 10);
     assert_true (
-        names_ask (names, clock_mono () + 2 * SEC, &ask)); /* it retries soon */
+        metadata_backup_next_request (names, clock_mono () + 2 * SEC, &ask)); /* it retries soon */
     assert_int_equal (ask.after, 108);
-    names_destroy (&names);
+    metadata_backup_destroy (&names);
     remove_tree (dir);
 }
 

@@ -61,7 +61,7 @@ typedef struct arrival {
     store_append_t *append;
     settle_t *settle;
     store_new_t what; /* PROVING */
-    hash_t *hash;     /* NULL: an earlier hop checked SHA-256 */
+    hasher_chunk_t *hash;     /* NULL: an earlier hop checked SHA-256 */
 } arrival_t;
 
 struct assemble {
@@ -79,7 +79,7 @@ struct assemble {
     size_t n_touched;
 };
 
-static hash_done_f hashed;
+static hasher_done_f hashed;
 
 static bool has_id (const void *arrival, const void *id)
 {
@@ -131,7 +131,7 @@ static void abort_append (assemble_t *self, arrival_t *arrival)
         self->bytes -= arrival->stored_len;
     }
     settle_destroy (&arrival->settle);
-    hash_destroy (&arrival->hash);
+    hasher_chunk_destroy (&arrival->hash);
 }
 
 static void forget (assemble_t *self, arrival_t *arrival)
@@ -234,7 +234,7 @@ static int begin (assemble_t *self, arrival_t *arrival, const frame_t *frame,
     arrival->settle = settle_arriving (self->config.settler, frame, grant);
     arrival->what = admit_describe (frame, grant);
     if (admit_must_hash (frame, grant)) {
-        arrival->hash = hash_new (self->hasher, frame->stored_len, arrival);
+        arrival->hash = hasher_chunk_new (self->hasher, frame->stored_len, arrival);
         /* To know its name is not to have it: nothing is said before all is hashed. */
         if (store_find (self->config.store, &frame->key, &there, NULL) == 1) {
             arrival->state = PROVING;
@@ -315,7 +315,7 @@ static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
     if (rc < 0)
         return rc;
     if (arrival->hash)
-        hash_add (arrival->hash, body, frame->flags & FRAME_MORE, now);
+        hasher_chunk_add (arrival->hash, body, frame->flags & FRAME_MORE, now);
     if (arrival->keep)
         forward_item_keep (arrival->settle->item, body, frame);
     arrival->position += frame->length;

@@ -24,7 +24,7 @@ struct hash {
 
 struct hasher {
     size_t lanes;
-    hash_done_f *done;
+    hasher_done_f *done;
     void *arg;
     TAILQ_HEAD (, hash) waiting; /* chunks with frames, longest wait first */
     size_t n_waiting;
@@ -32,7 +32,7 @@ struct hasher {
     uint64_t quiet_at; /* no further frame is expected after this time */
 };
 
-hasher_t *hasher_new (size_t lanes, hash_done_f *done, void *arg)
+hasher_t *hasher_new (size_t lanes, hasher_done_f *done, void *arg)
 {
     hasher_t *self = calloc (1, sizeof *self);
 
@@ -51,9 +51,9 @@ void hasher_destroy (hasher_t **self_p)
     *self_p = NULL;
 }
 
-hash_t *hash_new (hasher_t *owner, uint64_t length, void *cookie)
+hasher_chunk_t *hasher_chunk_new (hasher_t *owner, uint64_t length, void *cookie)
 {
-    hash_t *self = calloc (1, sizeof *self);
+    hasher_chunk_t *self = calloc (1, sizeof *self);
 
     assert (self);
     STAILQ_INIT (&self->frames);
@@ -64,7 +64,7 @@ hash_t *hash_new (hasher_t *owner, uint64_t length, void *cookie)
     return self;
 }
 
-void hash_add (hash_t *self, zmq_msg_t *body, bool more, uint64_t now)
+void hasher_chunk_add (hasher_chunk_t *self, zmq_msg_t *body, bool more, uint64_t now)
 {
     hasher_t *owner = self->owner;
     unhashed_t *frame = malloc (sizeof *frame);
@@ -83,7 +83,7 @@ void hash_add (hash_t *self, zmq_msg_t *body, bool more, uint64_t now)
     owner->bytes += zmq_msg_size (body);
 }
 
-static void drop_first (hash_t *self)
+static void drop_first (hasher_chunk_t *self)
 {
     hasher_t *owner = self->owner;
     unhashed_t *frame = STAILQ_FIRST (&self->frames);
@@ -99,9 +99,9 @@ static void drop_first (hash_t *self)
     }
 }
 
-void hash_destroy (hash_t **self_p)
+void hasher_chunk_destroy (hasher_chunk_t **self_p)
 {
-    hash_t *self = *self_p;
+    hasher_chunk_t *self = *self_p;
 
     if (!self)
         return;
@@ -115,11 +115,11 @@ void hash_destroy (hash_t **self_p)
 /* Hashes the next frame of the first waiting chunks, one for each lane. */
 static void hash_frames (hasher_t *self)
 {
-    hash_t *hashes[DIGEST_LANES];
+    hasher_chunk_t *hashes[DIGEST_LANES];
     digest_input_t inputs[DIGEST_LANES];
     size_t n = 0;
 
-    for (hash_t *hash = TAILQ_FIRST (&self->waiting); hash && n < self->lanes;
+    for (hasher_chunk_t *hash = TAILQ_FIRST (&self->waiting); hash && n < self->lanes;
          hash = TAILQ_NEXT (hash, link), n++) {
         zmq_msg_t *body = &STAILQ_FIRST (&hash->frames)->body;
 
@@ -141,7 +141,7 @@ static void hash_frames (hasher_t *self)
 
 static uint64_t due_at (const hasher_t *self)
 {
-    const hash_t *first = TAILQ_FIRST (&self->waiting);
+    const hasher_chunk_t *first = TAILQ_FIRST (&self->waiting);
 
     if (!first)
         return UINT64_MAX;

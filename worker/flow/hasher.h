@@ -20,14 +20,14 @@
 #define HASHER_MORE  (6 * MS)
 
 typedef struct hasher hasher_t;
-typedef struct hash hash_t; /* the hash of one chunk */
+typedef struct hash hasher_chunk_t; /* the hash of one chunk */
 
 /* Receives the digest SUM of the chunk with COOKIE. The callback may destroy that
  * chunk's hasher_chunk_t. */
-typedef void hash_done_f (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg);
+typedef void hasher_done_f (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg);
 
 /* LANES is the number of chunks that are worth waiting for (see digest_lanes). */
-hasher_t *hasher_new (size_t lanes, hash_done_f *done, void *arg);
+hasher_t *hasher_new (size_t lanes, hasher_done_f *done, void *arg);
 /* All chunks of the hasher must be destroyed first. */
 void hasher_destroy (hasher_t **self_p);
 /* Hashes the frames that are due. Only this function calls DONE. Call it after adding
@@ -36,11 +36,11 @@ void hasher_destroy (hasher_t **self_p);
 uint64_t hasher_run (hasher_t *self, uint64_t now);
 
 /* Starts the hash of a chunk of LENGTH bytes. */
-hash_t *hash_new (hasher_t *owner, uint64_t length, void *cookie);
-void hash_destroy (hash_t **self_p);
+hasher_chunk_t *hasher_chunk_new (hasher_t *owner, uint64_t length, void *cookie);
+void hasher_chunk_destroy (hasher_chunk_t **self_p);
 /* Queues BODY as the next frame of the chunk, and keeps a reference to it until it is
  * hashed. MORE means that the sender has other chunks and is not waiting for this
  * one. */
-void hash_add (hash_t *self, zmq_msg_t *body, bool more, uint64_t now);
+void hasher_chunk_add (hasher_chunk_t *self, zmq_msg_t *body, bool more, uint64_t now);
 
 #endif

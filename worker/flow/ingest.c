@@ -36,7 +36,7 @@ typedef struct door {
 struct ingest {
     ingest_config_t config;
     door_t doors[DOORS];
-    senders_t *senders;
+    stream_keys_t *senders;
     assemble_t *assemble;
     actor_t *actor;
     uint64_t next_expire, next_hash;
@@ -70,7 +70,7 @@ static int open_frame (ingest_t *self, zmq_msg_t *header, zmq_msg_t *body, size_
 {
     aead_body_t seal;
     int rc =
-        senders_open (self->senders, zmq_msg_data (header), *len, sender, &seal, err);
+        stream_keys_open_header (self->senders, zmq_msg_data (header), *len, sender, &seal, err);
     if (rc == DFS_OK)
         rc = aead_open_body (&seal, zmq_msg_data (body), zmq_msg_size (body), err);
     *len -= AEAD_TRAILER;
@@ -142,7 +142,7 @@ static void take_key (ingest_t *self, const door_t *door, zmq_msg_t *msg)
     sender_of (msg, &sender);
     if (door != &self->doors[DOOR_CURVE] || !self->senders)
         note_garbage (self, msg, "unexpected single-part message");
-    else if (senders_add (self->senders, zmq_msg_data (msg), zmq_msg_size (msg),
+    else if (stream_keys_add (self->senders, zmq_msg_data (msg), zmq_msg_size (msg),
                           &sender, &err) < 0)
         note_garbage (self, msg, err.text);
 }
@@ -157,7 +157,7 @@ static void read_monitor (ingest_t *self, door_t *door, uint64_t now)
             continue;
         assemble_lost (self->assemble, event.value, now);
         if (self->senders && door == &self->doors[DOOR_CURVE])
-            senders_lost (self->senders, event.value, now);
+            stream_keys_disconnected (self->senders, event.value, now);
     }
 }
 
@@ -194,7 +194,7 @@ static long next_wait (const ingest_t *self)
         if (door->endless && message_limit_next_check (door->endless, now) < next)
             next = message_limit_next_check (door->endless, now);
     bool expires = !assemble_idle (self->assemble) ||
-                   (self->senders && senders_any (self->senders));
+                   (self->senders && stream_keys_any (self->senders));
     if (expires && self->next_expire < next)
         next = self->next_expire;
     if (next == UINT64_MAX)
@@ -229,7 +229,7 @@ static void run (void *pipe, void *arg)
         if (now >= self->next_expire) {
             assemble_expire (self->assemble, now);
             if (self->senders)
-                senders_expire (self->senders, now);
+                stream_keys_expire (self->senders, now);
             self->next_expire = now + TICK_MS * MS;
         }
     }
@@ -267,7 +267,7 @@ ingest_t *ingest_new (const ingest_config_t *config, dfs_error_t *err)
     if (config->identity->secure && aead_best () != AEAD_NONE) {
         door_t *door = &self->doors[DOOR_SEALED];
         dfs_error_t why = {0};
-        self->senders = senders_new (config->assemble.admit.zap);
+        self->senders = stream_keys_new (config->assemble.admit.zap);
         /* Without it all goes by CURVE. */
         if (open_door (self, door, SOCK_SEALED_INGEST, config->sealed_port, &why) < 0) {
             log_warn ("no_sealed_ingest", "err=\"%s\"", why.text);
@@ -288,7 +288,7 @@ void ingest_stop (ingest_t *self)
 {
     actor_destroy (&self->actor);
     assemble_destroy (&self->assemble);
-    senders_destroy (&self->senders);
+    stream_keys_destroy (&self->senders);
     for (door_t *door = self->doors; door < self->doors + DOORS; door++)
         close_door (door);
 }

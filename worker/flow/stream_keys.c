@@ -32,9 +32,9 @@ struct senders {
     map_t *by_fd;
 };
 
-senders_t *senders_new (zap_t *zap)
+stream_keys_t *stream_keys_new (zap_t *zap)
 {
-    senders_t *self = calloc (1, sizeof *self);
+    stream_keys_t *self = calloc (1, sizeof *self);
 
     assert (self);
     self->zap = zap;
@@ -43,7 +43,7 @@ senders_t *senders_new (zap_t *zap)
     return self;
 }
 
-static void drop (senders_t *self, sender_key_t *key)
+static void drop (stream_keys_t *self, sender_key_t *key)
 {
     map_remove (self->by_stream, aead_stream (key->aead));
     zap_forbid (self->zap, sock_domain (SOCK_SEALED_INGEST), key->token);
@@ -51,9 +51,9 @@ static void drop (senders_t *self, sender_key_t *key)
     free (key);
 }
 
-void senders_destroy (senders_t **self_p)
+void stream_keys_destroy (stream_keys_t **self_p)
 {
-    senders_t *self = *self_p;
+    stream_keys_t *self = *self_p;
     size_t pos = 0;
     sender_key_t *key;
 
@@ -70,7 +70,7 @@ void senders_destroy (senders_t **self_p)
 }
 
 /* KEY is the newest of its descriptor. Drops the oldest one beyond the limit. */
-static void limit_keys (senders_t *self, sender_key_t *key)
+static void limit_keys (stream_keys_t *self, sender_key_t *key)
 {
     for (int n = 1; n < KEYS_PER_FD && key->older; n++)
         key = key->older;
@@ -79,7 +79,7 @@ static void limit_keys (senders_t *self, sender_key_t *key)
     key->older = NULL;
 }
 
-int senders_add (senders_t *self, const void *message, size_t len,
+int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
                  const sender_t *sender, dfs_error_t *err)
 {
     aead_key_t told;
@@ -110,7 +110,7 @@ int senders_add (senders_t *self, const void *message, size_t len,
     return DFS_OK;
 }
 
-int senders_open (senders_t *self, const void *header, size_t len, sender_t *sender,
+int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len, sender_t *sender,
                   aead_body_t *body, dfs_error_t *err)
 {
     sender_key_t *key = map_get (self->by_stream, aead_stream_of (header, len));
@@ -123,19 +123,19 @@ int senders_open (senders_t *self, const void *header, size_t len, sender_t *sen
     return aead_open (key->aead, header, len, body, err);
 }
 
-void senders_lost (senders_t *self, int fd, uint64_t now)
+void stream_keys_disconnected (stream_keys_t *self, int fd, uint64_t now)
 {
     for (sender_key_t *key = map_remove (self->by_fd, (uint64_t)fd); key;
          key = key->older)
         key->gone_at = now;
 }
 
-bool senders_any (const senders_t *self)
+bool stream_keys_any (const stream_keys_t *self)
 {
     return map_count (self->by_stream) > 0;
 }
 
-void senders_expire (senders_t *self, uint64_t now)
+void stream_keys_expire (stream_keys_t *self, uint64_t now)
 {
     size_t pos = 0;
     sender_key_t *key;

@@ -9,26 +9,26 @@
 #include "msgs/transport/zap.h"
 #include "worker/flow/admit.h"
 
-typedef struct senders senders_t;
+typedef struct senders stream_keys_t;
 
 /* ZAP is borrowed. It admits the connections whose keys are in the table. */
-senders_t *senders_new (zap_t *zap);
-void senders_destroy (senders_t **self_p);
+stream_keys_t *stream_keys_new (zap_t *zap);
+void stream_keys_destroy (stream_keys_t **self_p);
 
 /* Registers the key in MESSAGE, which SENDER sent over CURVE. Returns DFS_EPROTO if the
  * key is invalid or already registered, and DFS_EAGAIN if the table is full. */
-int senders_add (senders_t *self, const void *message, size_t len,
+int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
                  const sender_t *sender, dfs_error_t *err);
 /* Verifies the header of an encrypted frame, and stores the authenticated CURVE key of
  * its sender in SENDER. */
-int senders_open (senders_t *self, const void *header, size_t len, sender_t *sender,
+int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len, sender_t *sender,
                   aead_body_t *body, dfs_error_t *err);
 /* Records that the CURVE connection FD has closed. Its keys expire after a grace
  * period, in which frames that were already sent can still be read. */
-void senders_lost (senders_t *self, int fd, uint64_t now);
+void stream_keys_disconnected (stream_keys_t *self, int fd, uint64_t now);
 /* Returns true if the table has keys, so that stream_keys_expire must be called. */
-bool senders_any (const senders_t *self);
+bool stream_keys_any (const stream_keys_t *self);
 /* Removes the expired keys. Call it about once a second. */
-void senders_expire (senders_t *self, uint64_t now);
+void stream_keys_expire (stream_keys_t *self, uint64_t now);
 
 #endif

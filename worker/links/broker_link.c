@@ -88,7 +88,7 @@ static void keep_names (broker_link_t *self)
         peer_t *peer = &self->peers[i];
         if (!peer->welcomed || !peer->backups ||
             strcmp (peer->node->name, self->leader) != 0 ||
-            !names_ask (self->names, self->now, &ask))
+            !metadata_backup_next_request (self->names, self->now, &ask))
             continue;
         env.body_case = DFS__ENVELOPE__BODY_BACKUP;
         env.backup = &ask;
@@ -116,7 +116,7 @@ static long next_wait (const broker_link_t *self)
     for (size_t i = 0; i < self->n; i++)
         settled &= self->peers[i].welcomed;
     uint64_t next = settled ? self->beat_at : self->now + TICK_MS * MS;
-    if (names_busy (self->names))
+    if (metadata_backup_busy (self->names))
         next = self->now + NAMES_MS * MS;
     if (self->beat_at < next)
         next = self->beat_at;
@@ -231,7 +231,7 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
     if (add_peers (self, err) == DFS_OK &&
         (self->dial = thread_pool_new_serial (dial_work, free, self, err)) &&
         (self->history = thread_pool_new_serial (history_work, free, self, err)) &&
-        (self->names = names_new ((const char *const *)config->node->data,
+        (self->names = metadata_backup_new ((const char *const *)config->node->data,
                                   config->node->n_data, err))) {
         self->actor = actor_new (run, self);
         if (self->actor)
@@ -250,7 +250,7 @@ void broker_link_destroy (broker_link_t **self_p)
     actor_destroy (&self->actor);
     thread_pool_destroy (&self->dial);
     thread_pool_destroy (&self->history);
-    names_destroy (&self->names);
+    metadata_backup_destroy (&self->names);
     mailbox_destroy (&self->results, free);
     if (self->refused)
         cluster_refused_remove (self->config.cluster, self->config.node->name);

@@ -44,7 +44,7 @@ static void set_leader (broker_link_t *self, const peer_t *peer, const char *nam
         return;
     snprintf (self->leader, sizeof self->leader, "%s", name);
     self->beat_at = 0;
-    names_elsewhere (self->names);
+    metadata_backup_leader_changed (self->names);
     log_info ("leader", "peer=%s", self->leader);
 }
 
@@ -183,7 +183,7 @@ static int on_backup (broker_link_t *self, peer_t *peer, const Dfs__Envelope *en
 {
     (void)err;
     if (strcmp (peer->node->name, self->leader) == 0)
-        names_answer (self->names, env->backup_reply);
+        metadata_backup_reply (self->names, env->backup_reply);
     return DFS_OK;
 }
 

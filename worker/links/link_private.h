@@ -66,7 +66,7 @@ struct broker_link {
     char leader[64]; /* name; empty: not known */
     arena_t *arena;
     pulse_t *pulse;
-    names_t *names;
+    metadata_backup_t *names;
     thread_pool_t *dial;    /* looks names up */
     thread_pool_t *history; /* reads changes and inventories */
     mailbox_t *results; /* of both: result_t */

@@ -49,7 +49,7 @@ struct names {
 
 /* --- the file --- */
 
-static void shut (names_t *self)
+static void shut (metadata_backup_t *self)
 {
     backup_destroy (&self->backup);
     if (self->fd >= 0)
@@ -57,7 +57,7 @@ static void shut (names_t *self)
     self->fd = -1;
 }
 
-static int begin (names_t *self, dfs_error_t *err)
+static int begin (metadata_backup_t *self, dfs_error_t *err)
 {
     shut (self);
     self->whole = false;
@@ -69,7 +69,7 @@ static int begin (names_t *self, dfs_error_t *err)
 }
 
 /* Resumes the backup of the previous run if there is one, or else starts a new one. */
-static int open_file (names_t *self, dfs_error_t *err)
+static int open_file (metadata_backup_t *self, dfs_error_t *err)
 {
     int rc = DFS_ENOENT;
 
@@ -92,7 +92,7 @@ static int open_file (names_t *self, dfs_error_t *err)
 
 /* Syncs a backup that has caught up with the leader. A new backup then replaces the
  * previous file. */
-static int keep (names_t *self, dfs_error_t *err)
+static int keep (metadata_backup_t *self, dfs_error_t *err)
 {
     int rc = io_fdatasync (self->fd, err);
 
@@ -113,7 +113,7 @@ static int keep (names_t *self, dfs_error_t *err)
  * started on empty disks. Its log entries would corrupt the backup, which may be the
  * only copy of the lost metadata. So the file gets a permanent name, and a new backup
  * begins. */
-static int set_aside (names_t *self, dfs_error_t *err)
+static int set_aside (metadata_backup_t *self, dfs_error_t *err)
 {
     char aside[PATH_MAX + 24];
 
@@ -130,7 +130,7 @@ static int set_aside (names_t *self, dfs_error_t *err)
 /* --- the job thread --- */
 
 /* Returns the delay until the next request, or FAILED. */
-static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+static uint64_t take (metadata_backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
 {
     int rc = DFS_OK;
 
@@ -171,7 +171,7 @@ static uint64_t take (names_t *self, const Dfs__BackupReply *reply, dfs_error_t 
 static void work (void *job, void *arg)
 {
     Dfs__BackupReply *reply = job;
-    names_t *self = arg;
+    metadata_backup_t *self = arg;
     dfs_error_t err = {0};
     Dfs__Backup next = DFS__BACKUP__INIT;
 
@@ -207,7 +207,7 @@ static void free_reply (void *job)
 
 /* --- the link thread --- */
 
-bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask)
+bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now, Dfs__Backup *ask)
 {
     pthread_mutex_lock (&self->lock);
     bool due = now >= self->next_at;
@@ -220,7 +220,7 @@ bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask)
     return due;
 }
 
-void names_elsewhere (names_t *self)
+void metadata_backup_leader_changed (metadata_backup_t *self)
 {
     pthread_mutex_lock (&self->lock);
     if (self->asked || self->resting)
@@ -228,7 +228,7 @@ void names_elsewhere (names_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
-void names_answer (names_t *self, const Dfs__BackupReply *reply)
+void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *reply)
 {
     size_t len = dfs__backup_reply__get_packed_size (reply);
     uint8_t *packed = memory_zalloc (len + 1);
@@ -244,7 +244,7 @@ void names_answer (names_t *self, const Dfs__BackupReply *reply)
         thread_pool_submit (self->jobs, copy);
 }
 
-bool names_busy (names_t *self)
+bool metadata_backup_busy (metadata_backup_t *self)
 {
     pthread_mutex_lock (&self->lock);
     bool busy = self->busy;
@@ -252,10 +252,10 @@ bool names_busy (names_t *self)
     return busy;
 }
 
-names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
+metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n, dfs_error_t *err)
 {
     static uint8_t nobody[16];
-    names_t *self = memory_zalloc (sizeof *self);
+    metadata_backup_t *self = memory_zalloc (sizeof *self);
     Dfs__BackupReply first = DFS__BACKUP_REPLY__INIT;
 
     self->dirs = dirs;
@@ -265,7 +265,7 @@ names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
     pthread_mutex_init (&self->lock, NULL);
     self->jobs = thread_pool_new_serial (work, free_reply, self, err);
     if (!self->jobs) {
-        names_destroy (&self);
+        metadata_backup_destroy (&self);
         return NULL;
     }
     /* A dummy reply makes the job thread open the file before the first request. */
@@ -273,13 +273,13 @@ names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err)
     first.cluster_id.len = sizeof nobody;
     first.has_code = true;
     first.code = 1;
-    names_answer (self, &first);
+    metadata_backup_reply (self, &first);
     return self;
 }
 
-void names_destroy (names_t **self_p)
+void metadata_backup_destroy (metadata_backup_t **self_p)
 {
-    names_t *self = *self_p;
+    metadata_backup_t *self = *self_p;
 
     if (!self)
         return;

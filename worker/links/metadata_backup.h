@@ -15,21 +15,21 @@
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
 
-typedef struct names names_t;
+typedef struct names metadata_backup_t;
 
 /* DIRS holds the N data directories, and is borrowed. The backup is stored in the first
  * writable one. */
-names_t *names_new (const char *const *dirs, size_t n, dfs_error_t *err);
-void names_destroy (names_t **self_p);
+metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n, dfs_error_t *err);
+void metadata_backup_destroy (metadata_backup_t **self_p);
 /* Returns true and fills REQUEST if a request to the leader is due. */
-bool names_ask (names_t *self, uint64_t now, Dfs__Backup *ask);
+bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now, Dfs__Backup *ask);
 /* Reports a new leader, which then receives any unanswered request. A late reply from
  * the previous leader must not be passed to metadata_backup_reply. */
-void names_elsewhere (names_t *self);
+void metadata_backup_leader_changed (metadata_backup_t *self);
 /* Queues a copy of the leader's reply for the job thread. */
-void names_answer (names_t *self, const Dfs__BackupReply *reply);
+void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *reply);
 /* Returns true while a transfer is in progress, so that the next request is due at
  * once. */
-bool names_busy (names_t *self);
+bool metadata_backup_busy (metadata_backup_t *self);
 
 #endif
