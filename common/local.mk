@@ -47,11 +47,11 @@ common_libmetrics_server_a_SOURCES = common/metrics/metrics_server.c common/metr
 common_libmetrics_server_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
 
 
-UNIT_TESTS += t/unit/beside t/unit/common t/unit/daemon t/unit/kv t/unit/map t/unit/sha256
+UNIT_TESTS += t/unit/hash_batch t/unit/common t/unit/daemon t/unit/kv t/unit/map t/unit/sha256
 t_unit_sha256_SOURCES = t/unit/sha256.c
 t_unit_sha256_LDADD = common/libcommon.la $(CMOCKA_LIBS)
-t_unit_beside_SOURCES = t/unit/beside.c
-t_unit_beside_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_hash_batch_SOURCES = t/unit/hash_batch.c
+t_unit_hash_batch_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_map_SOURCES = t/unit/map.c
 t_unit_map_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/thread_pool
