@@ -13,11 +13,11 @@
 typedef struct gateway {
     const cluster_t *cluster;
     const cluster_node_t *node;
-    uint8_t key[32]; /* of its user: what tokens and secrets are made from */
-    backend_t *store;  /* for whom a request is; else the gateway's own */
+    uint8_t key[32];    /* of its user: what tokens and secrets are made from */
+    backend_t *backend; /* for whom a request is; else the gateway's own */
     backend_pool_t *backend_pool; /* of all who come */
     status_cache_t *status_cache;
-    request_stats_t *counts;
+    request_stats_t *stats;
     keyring_t *keyring;
     uint16_t s3_port;
 } gateway_t;

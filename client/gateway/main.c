@@ -36,12 +36,12 @@ typedef struct daemon {
 
 static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns)
 {
-    request_stats_add (((gateway_t *)arg)->counts, "web", operation, status, ns);
+    request_stats_add (((gateway_t *)arg)->stats, "web", operation, status, ns);
 }
 
 static void count_s3 (void *arg, const char *operation, unsigned status, uint64_t ns)
 {
-    request_stats_add (((gateway_t *)arg)->counts, "s3", operation, status, ns);
+    request_stats_add (((gateway_t *)arg)->stats, "s3", operation, status, ns);
 }
 
 static int start_cluster (void *ctx, dfs_error_t *err)
@@ -53,11 +53,11 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     /* Of the command line's parts the watch knows the cluster by these. */
     tool_common.config = g->cluster->path;
     tool_common.user = g->node->gateway.user;
-    g->store = backend_new (g->cluster->path, g->node->gateway.user, NULL);
+    g->backend = backend_new (g->cluster->path, g->node->gateway.user, NULL);
     g->backend_pool = backend_pool_new (g->cluster->path, g->node->gateway.user);
     g->status_cache = status_cache_new ();
-    g->counts = request_stats_new ();
-    g->keyring = keyring_new (g->store, g->key);
+    g->stats = request_stats_new ();
+    g->keyring = keyring_new (g->backend, g->key);
     return 0;
 }
 
@@ -69,8 +69,8 @@ static void stop_cluster (void *ctx)
     self->stuck = !status_cache_destroy (&self->gateway.status_cache);
     keyring_destroy (&self->gateway.keyring);
     backend_pool_destroy (&self->gateway.backend_pool);
-    backend_destroy (&self->gateway.store);
-    request_stats_destroy (&self->gateway.counts);
+    backend_destroy (&self->gateway.backend);
+    request_stats_destroy (&self->gateway.stats);
 }
 
 static server_options_t options_for (gateway_t *g, unsigned offset)

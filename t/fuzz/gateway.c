@@ -26,7 +26,7 @@
 #include "msgs/auth/token.h"
 #include "t/fuzz/good.h"
 
-#define NOW 1369353600
+#define NOW     1369353600
 #define RUN_MAX 2000
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
@@ -278,7 +278,7 @@ static void try_settings (int kind, const char *text)
     char *stored = kind == CORS
                        ? cors_from_document (text, strlen (text), &failure)
                        : tags_from_document (text, strlen (text), "Tagging/TagSet/Tag",
-                                           TAGS_MAX_OBJECT, &failure);
+                                             TAGS_MAX_OBJECT, &failure);
     char *again = stored && kind == TAGS ? tags_from_header (stored, &failure) : NULL;
 
     assert (!stored || kind == CORS || (again && strcmp (again, stored) == 0));

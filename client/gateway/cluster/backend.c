@@ -10,13 +10,13 @@
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 
-struct store {
+struct backend {
     const char *config, *user, *as;
-    atomic_ullong most_read;
+    atomic_ullong read_limit;
     pthread_mutex_t lock; /* while it is opened */
     _Atomic (dfs_t *) dfs;
-    uint64_t failed; /* when it could not be opened */
-    dfs_error_t why;
+    uint64_t last_attempt; /* when it could not be opened */
+    dfs_error_t open_err;
 };
 
 backend_t *backend_new (const char *config, const char *user, const char *as)
@@ -48,14 +48,14 @@ dfs_t *backend_dfs (backend_t *self, dfs_error_t *err)
     uint64_t began = clock_mono ();
     pthread_mutex_lock (&self->lock);
     /* Those who waited for somebody's try that failed do not each try in their turn. */
-    if (!self->dfs && self->failed < began) {
-        self->dfs = dfs_open_as (&options, self->as, &self->why);
+    if (!self->dfs && self->last_attempt < began) {
+        self->dfs = dfs_open_as (&options, self->as, &self->open_err);
         dfs_confine (self->dfs); /* its users are not known elsewhere */
-        dfs_limit_reads (self->dfs, self->most_read);
-        self->failed = clock_mono ();
+        dfs_limit_reads (self->dfs, self->read_limit);
+        self->last_attempt = clock_mono ();
     }
     if (!self->dfs && err)
-        *err = self->why;
+        *err = self->open_err;
     dfs_t *dfs = self->dfs;
     pthread_mutex_unlock (&self->lock);
     return dfs;
@@ -63,7 +63,7 @@ dfs_t *backend_dfs (backend_t *self, dfs_error_t *err)
 
 void backend_limit_reads (backend_t *self, uint64_t bytes)
 {
-    self->most_read = bytes;
+    self->read_limit = bytes;
     dfs_limit_reads (self->dfs, bytes);
 }
 
@@ -84,7 +84,7 @@ dfs_file_t *backend_open_file (backend_t *self, const char *path, dfs_error_t *e
 }
 
 dfs_upload_t *backend_upload (backend_t *self, const char *path,
-                            const backend_put_options_t *options, dfs_error_t *err)
+                              const backend_put_options_t *options, dfs_error_t *err)
 {
     const dfs_put_item_t item = {.dest = path,
                                  .mode = (options->mode ? options->mode : 0644) |

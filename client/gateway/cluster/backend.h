@@ -7,7 +7,7 @@
 #include "client/lib/dfs.h"
 #include "common/error.h"
 
-typedef struct store backend_t;
+typedef struct backend backend_t;
 
 /* AS: whom it is for (dfs_open_as); NULL: the gateway itself. All is borrowed for its
  * life. Nothing is connected yet. */
@@ -33,6 +33,6 @@ typedef struct backend_put_options {
 } backend_put_options_t;
 /* Begins the file PATH, which appears with dfs_upload_commit, or not at all. */
 dfs_upload_t *backend_upload (backend_t *self, const char *path,
-                            const backend_put_options_t *options, dfs_error_t *err);
+                              const backend_put_options_t *options, dfs_error_t *err);
 
 #endif

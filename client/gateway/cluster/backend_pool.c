@@ -9,22 +9,22 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define IDLE (60 * SEC) /* then its handle is closed */
-#define MANY 64         /* with more of them, at once */
+#define IDLE_TIMEOUT (60 * SEC) /* then its handle is closed */
+#define MAX_ENTRIES  64         /* with more of them, at once */
 /* What all together read of the workers and have not sent yet: clients may be slow. */
-#define READS (256 * MIB)
+#define READ_BUDGET (256 * MIB)
 
-typedef struct guest {
+typedef struct pool_entry {
     char *as; /* owned */
-    backend_t *store;
-    unsigned users; /* requests that have it */
-    uint64_t left;  /* when the last one gave it back */
-} guest_t;
+    backend_t *backend;
+    unsigned refs;     /* requests that have it */
+    uint64_t released; /* when the last one gave it back */
+} pool_entry_t;
 
 struct backend_pool {
     const char *config, *user;
     pthread_mutex_t lock; /* what follows */
-    guest_t *all;
+    pool_entry_t *entries;
     size_t n, cap;
 };
 
@@ -38,12 +38,12 @@ backend_pool_t *backend_pool_new (const char *config, const char *user)
     return self;
 }
 
-static void clear (guest_t *guest)
+static void clear (pool_entry_t *entry)
 {
-    backend_destroy (&guest->store);
-    if (guest->as)
-        explicit_bzero (guest->as, strlen (guest->as));
-    free (guest->as);
+    backend_destroy (&entry->backend);
+    if (entry->as)
+        explicit_bzero (entry->as, strlen (entry->as));
+    free (entry->as);
 }
 
 void backend_pool_destroy (backend_pool_t **self_p)
@@ -53,27 +53,29 @@ void backend_pool_destroy (backend_pool_t **self_p)
         return;
     *self_p = NULL;
     for (size_t i = 0; i < self->n; i++)
-        clear (&self->all[i]);
-    free (self->all);
+        clear (&self->entries[i]);
+    free (self->entries);
     pthread_mutex_destroy (&self->lock);
     free (self);
 }
 
 /* With the lock: takes out the one that has been idle for longest, if that is too long;
  * else there is none in it. */
-static guest_t take_idle (backend_pool_t *self)
+static pool_entry_t evict_idle (backend_pool_t *self)
 {
-    guest_t found = {0};
+    pool_entry_t found = {0};
     size_t oldest = self->n;
     for (size_t i = 0; i < self->n; i++)
-        if (self->all[i].users == 0 &&
-            (oldest == self->n || self->all[i].left < self->all[oldest].left))
+        if (self->entries[i].refs == 0 &&
+            (oldest == self->n ||
+             self->entries[i].released < self->entries[oldest].released))
             oldest = i;
     if (oldest == self->n ||
-        (self->n <= MANY && clock_mono () - self->all[oldest].left < IDLE))
+        (self->n <= MAX_ENTRIES &&
+         clock_mono () - self->entries[oldest].released < IDLE_TIMEOUT))
         return found;
-    found = self->all[oldest];
-    self->all[oldest] = self->all[--self->n];
+    found = self->entries[oldest];
+    self->entries[oldest] = self->entries[--self->n];
     return found;
 }
 
@@ -82,45 +84,45 @@ static void share_reads (const backend_pool_t *self)
 {
     size_t n = 0;
     for (size_t i = 0; i < self->n; i++)
-        n += self->all[i].users > 0;
+        n += self->entries[i].refs > 0;
     for (size_t i = 0; i < self->n; i++)
-        backend_limit_reads (self->all[i].store, READS / (n ? n : 1));
+        backend_limit_reads (self->entries[i].backend, READ_BUDGET / (n ? n : 1));
 }
 
 backend_t *backend_pool_acquire (backend_pool_t *self, const char *as)
 {
     size_t i = 0;
     pthread_mutex_lock (&self->lock);
-    while (i < self->n && strcmp (self->all[i].as, as) != 0)
+    while (i < self->n && strcmp (self->entries[i].as, as) != 0)
         i++;
     if (i == self->n) {
         if (self->n == self->cap) {
             self->cap = self->cap ? 2 * self->cap : 16;
-            self->all = realloc (self->all, self->cap * sizeof *self->all);
-            assert (self->all);
+            self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
+            assert (self->entries);
         }
-        guest_t *guest = &self->all[self->n++];
-        *guest = (guest_t){.as = strdup (as)};
-        assert (guest->as);
-        guest->store = backend_new (self->config, self->user, guest->as);
+        pool_entry_t *entry = &self->entries[self->n++];
+        *entry = (pool_entry_t){.as = strdup (as)};
+        assert (entry->as);
+        entry->backend = backend_new (self->config, self->user, entry->as);
     }
-    backend_t *store = self->all[i].store;
-    if (self->all[i].users++ == 0)
+    backend_t *backend = self->entries[i].backend;
+    if (self->entries[i].refs++ == 0)
         share_reads (self);
     pthread_mutex_unlock (&self->lock);
-    return store;
+    return backend;
 }
 
 void backend_pool_release (backend_pool_t *self, backend_t **backend_p)
 {
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n; i++)
-        if (self->all[i].store == *backend_p) {
-            self->all[i].left = clock_mono ();
-            if (--self->all[i].users == 0)
+        if (self->entries[i].backend == *backend_p) {
+            self->entries[i].released = clock_mono ();
+            if (--self->entries[i].refs == 0)
                 share_reads (self);
         }
-    guest_t idle = take_idle (self);
+    pool_entry_t idle = evict_idle (self);
     pthread_mutex_unlock (&self->lock);
     *backend_p = NULL;
     clear (&idle); /* it may take a while: others go on */

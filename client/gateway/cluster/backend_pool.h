@@ -12,8 +12,8 @@ typedef struct backend_pool backend_pool_t;
 backend_pool_t *backend_pool_new (const char *config, const char *user);
 /* Nobody may have one any more. */
 void backend_pool_destroy (backend_pool_t **self_p);
-/* That of AS (dfs_open_as), until backend_pool_release. Nothing is connected before it is
- * used. */
+/* That of AS (dfs_open_as), until backend_pool_release. Nothing is connected before it
+ * is used. */
 backend_t *backend_pool_acquire (backend_pool_t *self, const char *as);
 void backend_pool_release (backend_pool_t *self, backend_t **backend_p);
 

@@ -11,28 +11,28 @@
 #include "common/units.h"
 #include "msgs/auth/token.h"
 
-#define FRESH SEC
+#define MAX_AGE SEC
 
-typedef struct known_key {
+typedef struct cached_key {
     dfs_access_t access;
-    uint64_t looked;
-} known_key_t;
+    uint64_t fetched;
+} cached_key_t;
 
 struct keyring {
-    backend_t *store;
+    backend_t *backend;
     const uint8_t *master;
     pthread_mutex_t lock; /* what follows */
     access_keys_t keys;   /* of the file */
-    uint64_t looked;      /* when; 0: never yet */
-    known_key_t *known;   /* of the log */
+    uint64_t fetched;     /* when; 0: never yet */
+    cached_key_t *known;  /* of the log */
     size_t n_known;
 };
 
-keyring_t *keyring_new (backend_t *store, const uint8_t master[32])
+keyring_t *keyring_new (backend_t *backend, const uint8_t master[32])
 {
     keyring_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->store = store;
+    self->backend = backend;
     self->master = master;
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -54,11 +54,11 @@ void keyring_destroy (keyring_t **self_p)
 
 /* Loads the keys unless they are those of VERSION. There are none for a gateway that
  * may not read the file. */
-static int load (const keyring_t *self, uint64_t version, access_keys_t *keys,
-                 dfs_error_t *err)
+static int load_legacy (const keyring_t *self, uint64_t version, access_keys_t *keys,
+                        dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    dfs_t *dfs = backend_dfs (self->store, err);
+    dfs_t *dfs = backend_dfs (self->backend, err);
     if (!dfs)
         return err->code;
     int rc = dfs_stat (dfs, ACCESS_KEYS_FILE, true, &st, err);
@@ -71,20 +71,20 @@ static int load (const keyring_t *self, uint64_t version, access_keys_t *keys,
 }
 
 /* While one asks, the others go by what was known. */
-static int refresh (keyring_t *self, dfs_error_t *err)
+static int refresh_legacy (keyring_t *self, dfs_error_t *err)
 {
     access_keys_t keys = {0};
     uint64_t now = clock_mono ();
     pthread_mutex_lock (&self->lock);
-    bool known = self->looked != 0;
-    bool old = !known || now - self->looked > FRESH;
+    bool known = self->fetched != 0;
+    bool old = !known || now - self->fetched > MAX_AGE;
     uint64_t version = known ? self->keys.version : UINT64_MAX;
     if (known && old)
-        self->looked = now;
+        self->fetched = now;
     pthread_mutex_unlock (&self->lock);
     if (!old)
         return 0;
-    int rc = load (self, version, &keys, err);
+    int rc = load_legacy (self, version, &keys, err);
     if (rc != 0)
         return known ? 0 : rc;
     pthread_mutex_lock (&self->lock);
@@ -93,13 +93,13 @@ static int refresh (keyring_t *self, dfs_error_t *err)
         self->keys = keys;
         keys = before;
     }
-    self->looked = now;
+    self->fetched = now;
     pthread_mutex_unlock (&self->lock);
     access_keys_clear (&keys);
     return 0;
 }
 
-static bool find (keyring_t *self, const char *id, keyring_key_t *key)
+static bool find_legacy (keyring_t *self, const char *id, keyring_key_t *key)
 {
     const access_key_t *found = NULL;
     pthread_mutex_lock (&self->lock);
@@ -119,21 +119,21 @@ static bool find (keyring_t *self, const char *id, keyring_key_t *key)
 /* --- those of the log --- */
 
 /* What is known of the key ID, or a new place for it. */
-static known_key_t *place_of (keyring_t *self, const char *id)
+static cached_key_t *cache_slot (keyring_t *self, const char *id)
 {
     for (size_t i = 0; i < self->n_known; i++)
         if (strcmp (self->known[i].access.id, id) == 0)
             return &self->known[i];
     self->known = realloc (self->known, (self->n_known + 1) * sizeof *self->known);
     assert (self->known);
-    self->known[self->n_known] = (known_key_t){0};
+    self->known[self->n_known] = (cached_key_t){0};
     return &self->known[self->n_known++];
 }
 
-static int ask (keyring_t *self, const char *id, dfs_error_t *err)
+static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
 {
     dfs_access_t access = {0};
-    dfs_t *dfs = backend_dfs (self->store, err);
+    dfs_t *dfs = backend_dfs (self->backend, err);
     int rc = dfs ? dfs_access_find (dfs, id, &access, err) : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
@@ -144,9 +144,9 @@ static int ask (keyring_t *self, const char *id, dfs_error_t *err)
             "the owner of the access key has no permission on the key's directory");
     }
     pthread_mutex_lock (&self->lock);
-    known_key_t *known = place_of (self, id);
+    cached_key_t *known = cache_slot (self, id);
     free (known->access.dir);
-    *known = rc == 0 ? (known_key_t){access, clock_mono ()}
+    *known = rc == 0 ? (cached_key_t){access, clock_mono ()}
                      : self->known[--self->n_known]; /* it was taken back */
     pthread_mutex_unlock (&self->lock);
     explicit_bzero (access.secret, sizeof access.secret);
@@ -154,13 +154,14 @@ static int ask (keyring_t *self, const char *id, dfs_error_t *err)
 }
 
 /* What was asked in the second before BEGAN, or since, holds. */
-static bool recall (keyring_t *self, const char *id, uint64_t began, keyring_key_t *key)
+static bool find_cached (keyring_t *self, const char *id, uint64_t began,
+                         keyring_key_t *key)
 {
     bool found = false;
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n_known && !found; i++) {
-        const known_key_t *known = &self->known[i];
-        found = strcmp (known->access.id, id) == 0 && known->looked + FRESH > began;
+        const cached_key_t *known = &self->known[i];
+        found = strcmp (known->access.id, id) == 0 && known->fetched + MAX_AGE > began;
         if (!found)
             continue;
         snprintf (key->secret, sizeof key->secret, "%.*s", TOKEN_SECRET - 1,
@@ -177,13 +178,13 @@ static bool recall (keyring_t *self, const char *id, uint64_t began, keyring_key
 int keyring_find (keyring_t *self, const char *id, keyring_key_t *key, dfs_error_t *err)
 {
     uint64_t began = clock_mono ();
-    if (recall (self, id, began, key))
+    if (find_cached (self, id, began, key))
         return 0;
-    int rc = refresh (self, err);
-    if (rc < 0 || find (self, id, key))
+    int rc = refresh_legacy (self, err);
+    if (rc < 0 || find_legacy (self, id, key))
         return rc;
-    rc = ask (self, id, err);
-    return rc == 0 && !recall (self, id, began, key)
+    rc = fetch_key (self, id, err);
+    return rc == 0 && !find_cached (self, id, began, key)
                ? fail (err, DFS_EAGAIN,
                        "the access key changed during the lookup: try again")
                : rc;

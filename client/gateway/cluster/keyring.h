@@ -18,7 +18,7 @@ typedef struct keyring_key {
 } keyring_key_t;
 
 /* Borrows STORE and MASTER, from which the secrets of keys in the file follow. */
-keyring_t *keyring_new (backend_t *store, const uint8_t master[32]);
+keyring_t *keyring_new (backend_t *backend, const uint8_t master[32]);
 void keyring_destroy (keyring_t **self_p);
 /* DFS_ENOENT: there is no key ID. */
 int keyring_find (keyring_t *self, const char *id, keyring_key_t *key,

@@ -10,17 +10,17 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define INTERVAL  (1 * SEC) /* between two questions */
-#define LEADER_MS 3000      /* then any broker is asked */
-#define FRESH     (10 * SEC)
-#define TURN_MS   500
-#define WORKERS   4096
+#define INTERVAL    (1 * SEC) /* between two questions */
+#define LEADER_MS   3000      /* then any broker is asked */
+#define MAX_AGE     (10 * SEC)
+#define POLL_MS     500
+#define MAX_WORKERS 4096
 
 /* Bytes that a worker has counted so far; it begins anew when it does. */
-typedef struct count {
+typedef struct counter {
     uint32_t id;
     uint64_t in, out;
-} count_t;
+} counter_t;
 
 struct status_cache {
     look_t *look;
@@ -29,55 +29,57 @@ struct status_cache {
     bool stop;
     dfs_status_t status;
     look_news_t news;
-    count_t *counts; /* of the thread alone */
-    size_t n_counts;
+    counter_t *counters; /* of the thread alone */
+    size_t n_counters;
     uint64_t in, out, since; /* of the sample that is not full yet */
-    status_cache_sample_t speeds[STATUS_CACHE_SAMPLES];
-    size_t n_speeds, next_speed;
+    status_cache_sample_t samples[STATUS_CACHE_SAMPLES];
+    size_t n_samples, next_sample;
 };
 
-static count_t *find_count (status_cache_t *self, const dfs_worker_info_t *worker)
+static counter_t *find_counter (status_cache_t *self, const dfs_worker_info_t *worker)
 {
-    for (size_t i = 0; i < self->n_counts; i++)
-        if (self->counts[i].id == worker->id)
-            return &self->counts[i];
-    if (self->n_counts == WORKERS)
+    for (size_t i = 0; i < self->n_counters; i++)
+        if (self->counters[i].id == worker->id)
+            return &self->counters[i];
+    if (self->n_counters == MAX_WORKERS)
         return NULL;
-    self->counts = realloc (self->counts, (self->n_counts + 1) * sizeof *self->counts);
-    assert (self->counts);
-    self->counts[self->n_counts] =
-        (count_t){worker->id, worker->bytes_in, worker->bytes_out};
-    return &self->counts[self->n_counts++];
+    self->counters =
+        realloc (self->counters, (self->n_counters + 1) * sizeof *self->counters);
+    assert (self->counters);
+    self->counters[self->n_counters] =
+        (counter_t){worker->id, worker->bytes_in, worker->bytes_out};
+    return &self->counters[self->n_counters++];
 }
 
-static void add_up (status_cache_t *self, const dfs_status_t *status)
+static void update_throughput (status_cache_t *self, const dfs_status_t *status)
 {
     uint64_t now = clock_mono ();
     for (size_t i = 0; i < status->n_workers; i++) {
         const dfs_worker_info_t *worker = &status->workers[i];
         /* Of a dead one the brokers tell zeros: it goes on where it was. */
-        bool silent = worker->bytes_in == 0 && worker->bytes_out == 0;
-        count_t *count = silent ? NULL : find_count (self, worker);
-        if (!count)
+        bool no_data = worker->bytes_in == 0 && worker->bytes_out == 0;
+        counter_t *counter = no_data ? NULL : find_counter (self, worker);
+        if (!counter)
             continue;
-        bool anew = worker->bytes_in < count->in || worker->bytes_out < count->out;
-        self->in += worker->bytes_in - (anew ? 0 : count->in);
-        self->out += worker->bytes_out - (anew ? 0 : count->out);
-        *count = (count_t){worker->id, worker->bytes_in, worker->bytes_out};
+        bool restarted =
+            worker->bytes_in < counter->in || worker->bytes_out < counter->out;
+        self->in += worker->bytes_in - (restarted ? 0 : counter->in);
+        self->out += worker->bytes_out - (restarted ? 0 : counter->out);
+        *counter = (counter_t){worker->id, worker->bytes_in, worker->bytes_out};
     }
     if (!self->since)
         self->since = now;
     if (now - self->since < STATUS_CACHE_STEP * SEC)
         return;
     double seconds = (double)(now - self->since) / (double)SEC;
-    self->speeds[self->next_speed++ % STATUS_CACHE_SAMPLES] = (status_cache_sample_t){
+    self->samples[self->next_sample++ % STATUS_CACHE_SAMPLES] = (status_cache_sample_t){
         clock_wall (), (double)self->in / seconds, (double)self->out / seconds};
-    self->n_speeds += self->n_speeds < STATUS_CACHE_SAMPLES;
+    self->n_samples += self->n_samples < STATUS_CACHE_SAMPLES;
     self->in = self->out = 0;
     self->since = now;
 }
 
-static void *run_watch (void *arg)
+static void *run_thread (void *arg)
 {
     status_cache_t *self = arg;
     struct pollfd item = {.fd = look_fd (self->look), .events = POLLIN};
@@ -85,11 +87,11 @@ static void *run_watch (void *arg)
     while (!self->stop) {
         dfs_status_t status;
         pthread_mutex_unlock (&self->lock);
-        poll (&item, 1, TURN_MS);
+        poll (&item, 1, POLL_MS);
         pthread_mutex_lock (&self->lock);
         if (!look_take (self->look, &status, &self->news))
             continue;
-        add_up (self, &status);
+        update_throughput (self, &status);
         dfs_status_clear (&self->status);
         self->status = status;
     }
@@ -103,7 +105,7 @@ status_cache_t *status_cache_new (void)
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     self->look = look_new (INTERVAL, LEADER_MS);
-    int rc = pthread_create (&self->thread, NULL, run_watch, self);
+    int rc = pthread_create (&self->thread, NULL, run_thread, self);
     assert (rc == 0);
     (void)rc;
     return self;
@@ -119,18 +121,18 @@ bool status_cache_destroy (status_cache_t **self_p)
     self->stop = true;
     pthread_mutex_unlock (&self->lock);
     pthread_join (self->thread, NULL);
-    bool over = look_destroy (&self->look);
+    bool stopped = look_destroy (&self->look);
     dfs_status_clear (&self->status);
     pthread_mutex_destroy (&self->lock);
-    free (self->counts);
+    free (self->counters);
     free (self);
-    return over;
+    return stopped;
 }
 
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg)
 {
     pthread_mutex_lock (&self->lock);
-    bool fresh = self->news.at && clock_mono () - self->news.at < FRESH;
+    bool fresh = self->news.at && clock_mono () - self->news.at < MAX_AGE;
     const char *why = fresh                 ? ""
                       : self->news.err.code ? self->news.err.text
                                             : "no broker has responded yet";
@@ -138,12 +140,13 @@ void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *ar
     pthread_mutex_unlock (&self->lock);
 }
 
-size_t status_cache_samples (status_cache_t *self, status_cache_sample_t speeds[STATUS_CACHE_SAMPLES])
+size_t status_cache_samples (status_cache_t *self,
+                             status_cache_sample_t samples[STATUS_CACHE_SAMPLES])
 {
     pthread_mutex_lock (&self->lock);
-    size_t n = self->n_speeds;
+    size_t n = self->n_samples;
     for (size_t i = 0; i < n; i++)
-        speeds[i] = self->speeds[(self->next_speed - n + i) % STATUS_CACHE_SAMPLES];
+        samples[i] = self->samples[(self->next_sample - n + i) % STATUS_CACHE_SAMPLES];
     pthread_mutex_unlock (&self->lock);
     return n;
 }

@@ -9,12 +9,13 @@
 #include "client/lib/dfs.h"
 #include "client/tool/look.h"
 
-#define STATUS_CACHE_STEP   10  /* seconds of a sample */
+#define STATUS_CACHE_STEP    10  /* seconds of a sample */
 #define STATUS_CACHE_SAMPLES 360 /* samples kept: an hour */
 
 typedef struct status_cache status_cache_t;
 
-/* Bytes a second that all workers together took in and sent out, mean of STATUS_CACHE_STEP. */
+/* Bytes a second that all workers together took in and sent out, mean of
+ * STATUS_CACHE_STEP. */
 typedef struct status_cache_sample {
     uint64_t wall; /* its end, ns since 1970; 0: there is no such sample */
     double in, out;
@@ -27,10 +28,11 @@ bool status_cache_destroy (status_cache_t **self_p);
 /* Calls USE with what is known. FRESH: the brokers have answered within the last
  * seconds; else STATUS is what they said last, all zero when they never did, and WHY
  * says what is wrong. USE must be short: others wait. */
-typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, const char *why,
-                            void *arg);
+typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh,
+                                    const char *why, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
 /* The samples, oldest first; returns how many. */
-size_t status_cache_samples (status_cache_t *self, status_cache_sample_t speeds[STATUS_CACHE_SAMPLES]);
+size_t status_cache_samples (status_cache_t *self,
+                             status_cache_sample_t samples[STATUS_CACHE_SAMPLES]);
 
 #endif

@@ -14,10 +14,10 @@
 #define EXCHANGE_FIELDS 80
 
 enum exchange_phase {
-    EXCHANGE_NEW,  /* headers are not read */
-    EXCHANGE_HEAD, /* the handler has not said whether it wants the body */
-    EXCHANGE_BODY, /* the body comes */
-    EXCHANGE_RECEIVED  /* it has come */
+    EXCHANGE_NEW,     /* headers are not read */
+    EXCHANGE_HEAD,    /* the handler has not said whether it wants the body */
+    EXCHANGE_BODY,    /* the body comes */
+    EXCHANGE_RECEIVED /* it has come */
 };
 
 struct request {
@@ -25,28 +25,28 @@ struct request {
     char id[17];
     const struct server_options *server; /* who answers it */
     struct MHD_Connection *connection;
-    uint64_t begun;            /* monotonic */
+    uint64_t start_ns;         /* monotonic */
     enum exchange_phase phase; /* of the library's thread alone */
     size_t prefetch; /* likewise: the handler starts at so many bytes of the body */
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    unsigned holders; /* of the two threads */
-    bool suspended;   /* the connection is */
-    bool gone;        /* the connection is done with this request */
+    unsigned refs;  /* of the two threads */
+    bool suspended; /* the connection is */
+    bool closed;    /* the connection is done with this request */
     bool wants_body;
-    bool body_over;
+    bool body_received;
     ring_t in, out;
-    size_t wanted;       /* of the body: the handler waits until so much is in IN */
-    size_t shown;        /* of what is in IN: the handler has it */
-    const uint8_t *lent; /* behind what is in OUT: the handler's, which waits */
-    size_t n_lent;
+    size_t wanted;           /* of the body: the handler waits until so much is in IN */
+    size_t peeked;           /* of what is in IN: the handler has it */
+    const uint8_t *borrowed; /* behind what is in OUT: the handler's, which waits */
+    size_t n_borrowed;
     const char *operation;
     unsigned status; /* 0: no reply yet */
     uint64_t length;
     field_t fields[EXCHANGE_FIELDS];
     size_t n_fields;
-    void *whole; /* the reply's body, when it is short */
-    bool written, broken;
+    void *buffer; /* the reply's body, when it is short */
+    bool finished, aborted;
 };
 
 request_t *exchange_new (const char *target);

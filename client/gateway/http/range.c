@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Digits at *TEXT, which moves behind them; false when there are none, or too many. */
-static bool take_number (const char **text, uint64_t *number)
+static bool parse_number (const char **text, uint64_t *number)
 {
     char *end;
     if (**text < '0' || **text > '9')
@@ -18,7 +18,7 @@ static bool take_number (const char **text, uint64_t *number)
 }
 
 enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
-                       uint64_t *length)
+                        uint64_t *length)
 {
     uint64_t first, last = UINT64_MAX;
     *offset = 0;
@@ -28,7 +28,7 @@ enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
     text += 6;
     if (*text == '-') {
         text++;
-        if (!take_number (&text, &last) || *text)
+        if (!parse_number (&text, &last) || *text)
             return RANGE_ALL;
         if (last == 0 || size == 0)
             return RANGE_UNSATISFIABLE;
@@ -36,9 +36,9 @@ enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
         *offset = size - *length;
         return RANGE_PART;
     }
-    if (!take_number (&text, &first) || *text++ != '-')
+    if (!parse_number (&text, &first) || *text++ != '-')
         return RANGE_ALL;
-    if (*text && (!take_number (&text, &last) || *text || last < first))
+    if (*text && (!parse_number (&text, &last) || *text || last < first))
         return RANGE_ALL;
     if (first >= size)
         return RANGE_UNSATISFIABLE;

@@ -10,6 +10,6 @@ enum range { RANGE_ALL, RANGE_PART, RANGE_UNSATISFIABLE };
 /* What a Range header TEXT (may be NULL) asks of a file of SIZE bytes. One that is not
  * understood, or names several ranges, asks for all, as RFC 9110 allows. */
 enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
-                       uint64_t *length);
+                        uint64_t *length);
 
 #endif

@@ -11,12 +11,12 @@
 #include "common/clock.h"
 #include "common/rng.h"
 
-#define BODY_ROOM  (1024 * 1024)
-#define READ_MAX   (256 * 1024) /* of a body: waited for at once */
-#define REPLY_ROOM (512 * 1024)
-#define WHOLE_MAX  (64 * 1024)  /* shorter replies need no thread to be sent */
-#define LENT_MIN   (64 * 1024)  /* of a reply: sent from where it is … */
-#define LAST_MAX   (128 * 1024) /* … but for its end */
+#define BODY_BUFFER  (1024 * 1024)
+#define READ_MAX     (256 * 1024) /* of a body: waited for at once */
+#define REPLY_BUFFER (512 * 1024)
+#define DETACHED_MAX (64 * 1024)  /* shorter replies need no thread to be sent */
+#define BORROW_MIN   (64 * 1024)  /* of a reply: sent from where it is … */
+#define TAIL_MAX     (128 * 1024) /* … but for its end */
 
 request_t *exchange_new (const char *target)
 {
@@ -26,12 +26,12 @@ request_t *exchange_new (const char *target)
     self->head.path = strndup (target, path);
     self->head.query = strdup (target[path] ? target + path + 1 : "");
     assert (self->head.path && self->head.query);
-    self->begun = clock_mono ();
+    self->start_ns = clock_mono ();
     snprintf (self->id, sizeof self->id, "%016" PRIX64, rng_secret_u64 ());
-    self->in.cap = BODY_ROOM;
-    self->out.cap = REPLY_ROOM;
+    self->in.cap = BODY_BUFFER;
+    self->out.cap = REPLY_BUFFER;
     self->operation = "other";
-    self->holders = 1;
+    self->refs = 1;
     pthread_mutex_init (&self->lock, NULL);
     pthread_cond_init (&self->changed, NULL);
     return self;
@@ -49,7 +49,7 @@ static void free_request (request_t *self)
     }
     free (self->in.bytes);
     free (self->out.bytes);
-    free (self->whole);
+    free (self->buffer);
     pthread_mutex_destroy (&self->lock);
     pthread_cond_destroy (&self->changed);
     free (self);
@@ -58,7 +58,7 @@ static void free_request (request_t *self)
 void exchange_unref (request_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    bool last = --self->holders == 0;
+    bool last = --self->refs == 0;
     pthread_mutex_unlock (&self->lock);
     if (last)
         free_request (self);
@@ -67,18 +67,18 @@ void exchange_unref (request_t *self)
 size_t exchange_read_reply (request_t *self, void *buf, size_t cap)
 {
     size_t n = ring_take (&self->out, buf, cap);
-    if (n > 0 || self->n_lent == 0)
+    if (n > 0 || self->n_borrowed == 0)
         return n;
-    n = cap < self->n_lent ? cap : self->n_lent;
-    memcpy (buf, self->lent, n);
-    self->lent += n;
-    self->n_lent -= n;
-    if (self->n_lent > LAST_MAX)
+    n = cap < self->n_borrowed ? cap : self->n_borrowed;
+    memcpy (buf, self->borrowed, n);
+    self->borrowed += n;
+    self->n_borrowed -= n;
+    if (self->n_borrowed > TAIL_MAX)
         return n;
     /* The handler need not wait for the last of it, and has more when that is sent. */
-    if (self->n_lent > 0)
-        ring_put (&self->out, self->lent, self->n_lent);
-    self->n_lent = 0;
+    if (self->n_borrowed > 0)
+        ring_put (&self->out, self->borrowed, self->n_borrowed);
+    self->n_borrowed = 0;
     pthread_cond_signal (&self->changed);
     return n;
 }
@@ -124,19 +124,19 @@ uint64_t head_length (const head_t *head)
     return errno || *end ? UINT64_MAX : length;
 }
 
-ssize_t request_read (request_t *self, uint8_t **data, size_t most)
+ssize_t request_read (request_t *self, uint8_t **data, size_t limit)
 {
     pthread_mutex_lock (&self->lock);
-    ring_drop (&self->in, self->shown);
+    ring_drop (&self->in, self->peeked);
     self->wants_body = true;
     /* It comes in short pieces: this thread need not wake for each. */
-    self->wanted = most < READ_MAX ? most : READ_MAX;
-    while (self->in.len < self->wanted && !self->body_over && !self->gone) {
+    self->wanted = limit < READ_MAX ? limit : READ_MAX;
+    while (self->in.len < self->wanted && !self->body_received && !self->closed) {
         exchange_resume (self);
         pthread_cond_wait (&self->changed, &self->lock);
     }
-    size_t n = self->shown = ring_peek (&self->in, data, most);
-    bool lost = n == 0 && !self->body_over;
+    size_t n = self->peeked = ring_peek (&self->in, data, limit);
+    bool lost = n == 0 && !self->body_received;
     if (self->in.len - n < self->in.cap / 2)
         exchange_resume (self);
     pthread_mutex_unlock (&self->lock);
@@ -145,14 +145,14 @@ ssize_t request_read (request_t *self, uint8_t **data, size_t most)
 
 char *request_read_all (request_t *self, size_t max, size_t *len)
 {
-    uint64_t said = head_length (&self->head);
-    size_t room = said < max ? (size_t)said + 2 : max + 2;
-    char *text = malloc (room);
+    uint64_t declared = head_length (&self->head);
+    size_t capacity = declared < max ? (size_t)declared + 2 : max + 2;
+    char *text = malloc (capacity);
     assert (text);
     ssize_t n = 1;
-    for (*len = 0; n > 0 && *len < room - 1;) {
+    for (*len = 0; n > 0 && *len < capacity - 1;) {
         uint8_t *piece;
-        n = request_read (self, &piece, room - 1 - *len);
+        n = request_read (self, &piece, capacity - 1 - *len);
         if (n > 0)
             memcpy (text + *len, piece, (size_t)n);
         *len += n > 0 ? (size_t)n : 0;
@@ -209,14 +209,14 @@ void reply_truncate_fields (request_t *self, size_t n)
     }
 }
 
-static void begin (request_t *self, unsigned status, uint64_t length, void *whole)
+static void begin (request_t *self, unsigned status, uint64_t length, void *buffer)
 {
     pthread_mutex_lock (&self->lock);
     assert (!self->status);
     self->status = status;
     self->length = length;
-    self->whole = whole;
-    self->written = length == 0 || whole;
+    self->buffer = buffer;
+    self->finished = length == 0 || buffer;
     exchange_resume (self);
     pthread_mutex_unlock (&self->lock);
 }
@@ -227,22 +227,22 @@ void reply_begin (request_t *self, unsigned status, uint64_t length)
 }
 
 void reply_send_owned (request_t *self, unsigned status, const char *type, void *data,
-                size_t len)
+                       size_t len)
 {
     if (type)
         reply_field (self, "Content-Type", "%s", type);
     begin (self, status, len, data);
-    if (len <= WHOLE_MAX)
+    if (len <= DETACHED_MAX)
         return;
     /* Slow clients keep their threads, so there are not too many such replies. */
     pthread_mutex_lock (&self->lock);
-    while (!self->gone)
+    while (!self->closed)
         pthread_cond_wait (&self->changed, &self->lock);
     pthread_mutex_unlock (&self->lock);
 }
 
 void reply_send (request_t *self, unsigned status, const char *type, const void *data,
-                  size_t len)
+                 size_t len)
 {
     void *copy = malloc (len ? len : 1);
     assert (copy);
@@ -268,14 +268,14 @@ int reply_write (request_t *self, const void *data, size_t len)
         return 0;
     pthread_mutex_lock (&self->lock);
     /* Short pieces are gathered. What finds no room is waited for. */
-    size_t n = len < LENT_MIN && !self->gone ? ring_put (&self->out, data, len) : 0;
-    self->lent = (const uint8_t *)data + n;
-    self->n_lent = len - n;
+    size_t n = len < BORROW_MIN && !self->closed ? ring_put (&self->out, data, len) : 0;
+    self->borrowed = (const uint8_t *)data + n;
+    self->n_borrowed = len - n;
     exchange_resume (self);
-    while (self->n_lent > 0 && !self->gone)
+    while (self->n_borrowed > 0 && !self->closed)
         pthread_cond_wait (&self->changed, &self->lock);
-    bool lost = self->n_lent > 0;
-    self->n_lent = 0;
+    bool lost = self->n_borrowed > 0;
+    self->n_borrowed = 0;
     pthread_mutex_unlock (&self->lock);
     return lost ? -1 : 0;
 }
@@ -283,7 +283,7 @@ int reply_write (request_t *self, const void *data, size_t len)
 void reply_abort (request_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    self->broken = true;
+    self->aborted = true;
     exchange_resume (self);
     pthread_mutex_unlock (&self->lock);
 }
@@ -298,7 +298,7 @@ void exchange_finish (request_t *self)
     if (!self->status)
         reply_text (self, 500, "internal error: the gateway produced no response\n");
     pthread_mutex_lock (&self->lock);
-    self->written = true;
+    self->finished = true;
     exchange_resume (self);
     pthread_mutex_unlock (&self->lock);
 }

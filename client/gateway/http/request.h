@@ -35,7 +35,7 @@ uint64_t head_length (const head_t *head);
 /* Waits for MOST bytes of the body, or for many, and has some of them at *DATA: these
  * are the caller's, to change as well, until the next call. Returns how many, 0 at the
  * end, -1 when it never will come whole. */
-ssize_t request_read (request_t *self, uint8_t **data, size_t most);
+ssize_t request_read (request_t *self, uint8_t **data, size_t limit);
 /* The whole body, at most MAX bytes and a NUL behind them. Returns owned, NULL when it
  * is longer or does not come whole. */
 char *request_read_all (request_t *self, size_t max, size_t *len);
@@ -56,10 +56,10 @@ size_t reply_field_count (const request_t *self);
 void reply_truncate_fields (request_t *self, size_t n);
 /* A reply without type or body has TYPE NULL. */
 void reply_send (request_t *self, unsigned status, const char *type, const void *data,
-                  size_t len);
+                 size_t len);
 /* The same with DATA from malloc, which is the reply's from now on. */
 void reply_send_owned (request_t *self, unsigned status, const char *type, void *data,
-                size_t len);
+                       size_t len);
 void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 /* LENGTH bytes follow by reply_write. */

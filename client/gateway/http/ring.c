@@ -5,7 +5,7 @@
 
 #include "client/gateway/http/ring.h"
 
-static size_t least (size_t a, size_t b)
+static size_t min_size (size_t a, size_t b)
 {
     return a < b ? a : b;
 }
@@ -16,9 +16,9 @@ size_t ring_put (ring_t *self, const void *data, size_t len)
         self->bytes = malloc (self->cap);
         assert (self->bytes);
     }
-    len = least (len, self->cap - self->len);
+    len = min_size (len, self->cap - self->len);
     size_t end = (self->at + self->len) % self->cap;
-    size_t first = least (len, self->cap - end);
+    size_t first = min_size (len, self->cap - end);
     memcpy (self->bytes + end, data, first);
     memcpy (self->bytes, (const uint8_t *)data + first, len - first);
     self->len += len;
@@ -27,10 +27,10 @@ size_t ring_put (ring_t *self, const void *data, size_t len)
 
 size_t ring_take (ring_t *self, void *buf, size_t cap)
 {
-    size_t len = least (cap, self->len);
+    size_t len = min_size (cap, self->len);
     if (len == 0)
         return 0;
-    size_t first = least (len, self->cap - self->at);
+    size_t first = min_size (len, self->cap - self->at);
     memcpy (buf, self->bytes + self->at, first);
     memcpy ((uint8_t *)buf + first, self->bytes, len - first);
     ring_drop (self, len);
@@ -39,11 +39,11 @@ size_t ring_take (ring_t *self, void *buf, size_t cap)
 
 size_t ring_peek (const ring_t *self, uint8_t **bytes, size_t cap)
 {
-    size_t len = least (cap, self->len);
+    size_t len = min_size (cap, self->len);
     if (len == 0)
         return 0;
     *bytes = self->bytes + self->at;
-    return least (len, self->cap - self->at);
+    return min_size (len, self->cap - self->at);
 }
 
 void ring_drop (ring_t *self, size_t len)

@@ -15,7 +15,7 @@ typedef struct sending {
 } sending_t;
 
 /* The reply begins with its first bytes: what fails before them can be told. */
-static int take (const void *data, size_t len, void *arg)
+static int write_body (const void *data, size_t len, void *arg)
 {
     const sending_t *self = arg;
     if (!reply_status (self->request))
@@ -23,7 +23,7 @@ static int take (const void *data, size_t len, void *arg)
     return reply_write (self->request, data, len);
 }
 
-static void broke_off (request_t *request, int64_t n, const dfs_error_t *err)
+static void abort_reply (request_t *request, int64_t n, const dfs_error_t *err)
 {
     char text[600], path[600];
     if (n == DFS_ECANCELED) /* the client is gone */
@@ -40,13 +40,14 @@ static int send_bytes (request_t *request, dfs_file_t *file, unsigned status,
 {
     sending_t sending = {request, status, length};
     bool wanted = length > 0 && strcmp (request_head (request)->method, "HEAD") != 0;
-    int64_t n = wanted ? dfs_file_pass (file, length, offset, take, &sending, err) : 0;
+    int64_t n =
+        wanted ? dfs_file_pass (file, length, offset, write_body, &sending, err) : 0;
     if (!reply_status (request) && n < 0)
         return (int)n;
     if (!reply_status (request))
         reply_begin (request, status, length);
     if (wanted && n != (int64_t)length)
-        broke_off (request, n, err);
+        abort_reply (request, n, err);
     return 0;
 }
 
@@ -62,11 +63,11 @@ const char *send_range (const request_t *request)
 {
     const head_t *head = request_head (request);
     const char *validator = head_field (head, "if-range");
-    const char *own =
+    const char *current =
         validator ? reply_find (request, *validator == '"' ? "ETag" : "Last-Modified")
                   : NULL;
 
-    return !validator || (own && strcmp (own, validator) == 0)
+    return !validator || (current && strcmp (current, validator) == 0)
                ? head_field (head, "range")
                : NULL;
 }

@@ -21,7 +21,7 @@
 #define IDLE_SECONDS    60
 #define THREADS         2
 #define FIELDS_MAX      128
-#define END_WAIT        (5 * SEC)
+#define STOP_TIMEOUT    (5 * SEC)
 /* Of each connection: headers, and the pieces in which bodies come. A connection that
  * was used and idles keeps all of it. */
 #define CONNECTION_MEMORY (64 * 1024)
@@ -47,7 +47,7 @@ static void run_request (void *task, void *unused)
     exchange_finish (request);
     if (options->count)
         options->count (options->arg, request->operation, request->status,
-                        clock_mono () - request->begun);
+                        clock_mono () - request->start_ns);
     exchange_unref (request);
 }
 
@@ -55,16 +55,16 @@ static void run_request (void *task, void *unused)
 static bool start_request (server_t *self, request_t *request)
 {
     request->server = &self->options;
-    request->holders++;
+    request->refs++;
     bool started = thread_pool_try_submit (self->threads, request);
-    request->holders -= !started;
+    request->refs -= !started;
     return started;
 }
 
 /* --- the library's threads --- */
 
-static enum MHD_Result take_field (void *arg, enum MHD_ValueKind kind, const char *name,
-                                   const char *value)
+static enum MHD_Result add_field (void *arg, enum MHD_ValueKind kind, const char *name,
+                                  const char *value)
 {
     head_t *head = arg;
     (void)kind;
@@ -80,15 +80,15 @@ static enum MHD_Result take_field (void *arg, enum MHD_ValueKind kind, const cha
 }
 
 /* The reply's body as the library asks for it. */
-static ssize_t give_reply (void *arg, uint64_t position, char *buf, size_t cap)
+static ssize_t read_reply (void *arg, uint64_t position, char *buf, size_t cap)
 {
     request_t *request = arg;
     (void)position;
     pthread_mutex_lock (&request->lock);
     ssize_t n = (ssize_t)exchange_read_reply (request, buf, cap);
-    if (n == 0 && request->broken)
+    if (n == 0 && request->aborted)
         n = MHD_CONTENT_READER_END_WITH_ERROR;
-    else if (n == 0 && !request->written)
+    else if (n == 0 && !request->finished)
         exchange_suspend (request);
     else if (n == 0) /* of a known length no more is asked for than there should be */
         n = request->length == REPLY_UNKNOWN ? MHD_CONTENT_READER_END_OF_STREAM
@@ -100,14 +100,14 @@ static ssize_t give_reply (void *arg, uint64_t position, char *buf, size_t cap)
 static enum MHD_Result queue_reply (request_t *request)
 {
     struct MHD_Response *response;
-    if (request->whole || request->length == 0) {
-        response = MHD_create_response_from_buffer (request->length, request->whole,
+    if (request->buffer || request->length == 0) {
+        response = MHD_create_response_from_buffer (request->length, request->buffer,
                                                     MHD_RESPMEM_MUST_FREE);
-        request->whole = NULL;
+        request->buffer = NULL;
     } else
         response = MHD_create_response_from_callback (
             request->length == REPLY_UNKNOWN ? MHD_SIZE_UNKNOWN : request->length,
-            REPLY_PIECE, give_reply, request, NULL);
+            REPLY_PIECE, read_reply, request, NULL);
     assert (response);
     for (size_t i = 0; i < request->n_fields; i++) {
         const char *value = request->fields[i].value;
@@ -146,7 +146,7 @@ static bool admit (server_t *self, request_t *request,
     head->method = strdup (method);
     head->fields = calloc (FIELDS_MAX, sizeof *head->fields);
     assert (head->method && head->fields);
-    int n = MHD_get_connection_values (connection, MHD_HEADER_KIND, take_field, head);
+    int n = MHD_get_connection_values (connection, MHD_HEADER_KIND, add_field, head);
     if (n > FIELDS_MAX || head->n_fields < (size_t)n) {
         *rc = refuse (connection, 431, "too many request headers\n");
         return false;
@@ -163,19 +163,19 @@ static bool admit (server_t *self, request_t *request,
 static void end_prefetch (server_t *self, request_t *request)
 {
     if (request->prefetch == 0 ||
-        (request->in.len < request->prefetch && !request->body_over))
+        (request->in.len < request->prefetch && !request->body_received))
         return;
     request->prefetch = 0;
     if (start_request (self, request))
         return;
     request->status = 503; /* the rest of the body is discarded */
     request->length = strlen (BUSY);
-    request->whole = strdup (BUSY);
-    assert (request->whole);
+    request->buffer = strdup (BUSY);
+    assert (request->buffer);
 }
 
 /* Nothing of the body is here: before it, or behind it. */
-static enum MHD_Result between (server_t *self, request_t *request)
+static enum MHD_Result on_body_boundary (server_t *self, request_t *request)
 {
     if (request->phase == EXCHANGE_HEAD) {
         /* Who waits for "100 Continue" gets it when the handler wants the body, and may
@@ -190,8 +190,8 @@ static enum MHD_Result between (server_t *self, request_t *request)
             request->phase = EXCHANGE_BODY;
         return MHD_YES;
     }
-    if (!request->body_over) {
-        request->body_over = true;
+    if (!request->body_received) {
+        request->body_received = true;
         request->phase = EXCHANGE_RECEIVED;
         pthread_cond_signal (&request->changed);
         end_prefetch (self, request);
@@ -216,7 +216,7 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
         return rc;
     pthread_mutex_lock (&request->lock);
     if (*len == 0)
-        rc = between (arg, request);
+        rc = on_body_boundary (arg, request);
     else if (request->status)
         *len = 0; /* nobody wants it */
     else {
@@ -251,7 +251,7 @@ static void on_completed (void *arg, struct MHD_Connection *connection, void **c
         return;
     *context = NULL;
     pthread_mutex_lock (&request->lock);
-    request->gone = true;
+    request->closed = true;
     request->suspended = false;
     pthread_cond_signal (&request->changed);
     pthread_mutex_unlock (&request->lock);
@@ -319,7 +319,7 @@ bool server_destroy (server_t **self_p)
         return true;
     *self_p = NULL;
     int fd = self->daemon ? MHD_quiesce_daemon (self->daemon) : -1;
-    if (!thread_pool_stop (self->threads, END_WAIT))
+    if (!thread_pool_stop (self->threads, STOP_TIMEOUT))
         return false;
     if (self->daemon)
         MHD_stop_daemon (self->daemon);

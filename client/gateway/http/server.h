@@ -15,9 +15,9 @@
 typedef struct server server_t;
 
 typedef struct server_options {
-    const char *bind;                          /* address or name; "*": everywhere */
-    uint16_t port;                             /* 0: the kernel picks */
-    bool tls;                                  /* with the certificate of tls_load */
+    const char *bind; /* address or name; "*": everywhere */
+    uint16_t port;    /* 0: the kernel picks */
+    bool tls;         /* with the certificate of tls_load */
     /* Returns how many bytes of the body, at most 64 KiB, must arrive before the
      * request gets a thread. A client that authenticates in its body can then stall
      * without holding one. May be NULL. */

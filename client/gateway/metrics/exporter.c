@@ -47,7 +47,7 @@ static void write_totals (const dfs_status_t *s, FILE *file)
     };
     for (size_t i = 0; i < COUNT (totals); i++)
         metrics_single (file, totals[i].name, "gauge", totals[i].help,
-                     (double)totals[i].value);
+                        (double)totals[i].value);
 }
 
 typedef struct metrics_page {
@@ -96,8 +96,8 @@ static void write_workers (const dfs_status_t *s, FILE *file)
             metrics_value (file, "dfs_worker_state",
                            strcmp (s->workers[i].state, states[k]) == 0, "worker",
                            s->workers[i].name, "state", states[k], NULL);
-    enum { USED, FREE, BUSY, SENT, RECEIVED, DAMAGED, FIGURES };
-    static const char *const figures[FIGURES][3] = {
+    enum { USED, FREE, BUSY, SENT, RECEIVED, DAMAGED, METRICS };
+    static const char *const families[METRICS][3] = {
         {"dfs_worker_used_bytes", "gauge",
          "Space that replicas use on the worker, including quarantined replicas."},
         {"dfs_worker_free_bytes", "gauge",
@@ -112,11 +112,11 @@ static void write_workers (const dfs_status_t *s, FILE *file)
         {"dfs_scrub_damaged_chunks_total", "counter",
          "Corrupt replicas that scrubbing has found since the worker started."},
     };
-    for (int f = 0; f < FIGURES; f++) {
-        metrics_family (file, figures[f][0], figures[f][1], figures[f][2]);
+    for (int f = 0; f < METRICS; f++) {
+        metrics_family (file, families[f][0], families[f][1], families[f][2]);
         for (size_t i = 0; i < s->n_workers; i++) {
             const dfs_worker_info_t *w = &s->workers[i];
-            const double values[FIGURES] = {
+            const double values[METRICS] = {
                 [USED] = (double)w->bytes_used,
                 [FREE] = exporter_accepts_replicas (w) ? (double)w->bytes_free : 0,
                 [BUSY] = w->disk_permille / 1000.0,
@@ -124,7 +124,7 @@ static void write_workers (const dfs_status_t *s, FILE *file)
                 [RECEIVED] = (double)w->bytes_in,
                 [DAMAGED] = (double)w->scrub_damaged,
             };
-            metrics_value (file, figures[f][0], values[f], "worker", w->name, NULL);
+            metrics_value (file, families[f][0], values[f], "worker", w->name, NULL);
         }
     }
 }
@@ -150,13 +150,14 @@ static void write_cluster (const dfs_status_t *s, bool fresh, const char *why,
     write_workers (s, file);
 }
 
-void exporter_write (const cluster_t *cluster, status_cache_t *status_cache, request_stats_t *counts, FILE *file)
+void exporter_write (const cluster_t *cluster, status_cache_t *status_cache,
+                     request_stats_t *stats, FILE *file)
 {
     metrics_family (
         file, "dfs_build_info", "gauge",
         "Always 1. The version label holds the dfs version of this gateway.");
     metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
     status_cache_read (status_cache, write_cluster, &(metrics_page_t){cluster, file});
-    request_stats_write (counts, file);
+    request_stats_write (stats, file);
     metrics_process (file);
 }

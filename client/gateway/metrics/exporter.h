@@ -9,8 +9,8 @@
 #include "msgs/config/cluster.h"
 
 /* All that /metrics shows. */
-void exporter_write (const cluster_t *cluster, status_cache_t *status_cache, request_stats_t *counts,
-                 FILE *file);
+void exporter_write (const cluster_t *cluster, status_cache_t *status_cache,
+                     request_stats_t *stats, FILE *file);
 /* Whether a copy can be put on WORKER now. */
 bool exporter_accepts_replicas (const dfs_worker_info_t *worker);
 

@@ -12,13 +12,13 @@
 #define ROWS 512 /* operations are constants, so there are never as many */
 
 typedef struct row {
-    const char *door, *operation;
+    const char *interface, *operation;
     unsigned status;
     uint64_t count;
     histogram_t duration;
 } row_t;
 
-struct counts {
+struct request_stats {
     pthread_mutex_t lock;
     row_t rows[ROWS];
     size_t n;
@@ -41,29 +41,29 @@ void request_stats_destroy (request_stats_t **self_p)
     *self_p = NULL;
 }
 
-static row_t *find_row (request_stats_t *self, const char *door, const char *operation,
-                        unsigned status)
+static row_t *find_row (request_stats_t *self, const char *interface,
+                        const char *operation, unsigned status)
 {
     for (size_t i = 0; i < self->n; i++) {
         row_t *row = &self->rows[i];
         if (row->status == status && strcmp (row->operation, operation) == 0 &&
-            strcmp (row->door, door) == 0)
+            strcmp (row->interface, interface) == 0)
             return row;
     }
     if (self->n == ROWS)
         return &self->rows[ROWS - 1];
     row_t *row = &self->rows[self->n++];
-    row->door = door;
+    row->interface = interface;
     row->operation = operation;
     row->status = status;
     return row;
 }
 
-void request_stats_add (request_stats_t *self, const char *door, const char *operation,
-                 unsigned status, uint64_t ns)
+void request_stats_add (request_stats_t *self, const char *interface,
+                        const char *operation, unsigned status, uint64_t ns)
 {
     pthread_mutex_lock (&self->lock);
-    row_t *row = find_row (self, door, operation, status);
+    row_t *row = find_row (self, interface, operation, status);
     row->count++;
     histogram_add (&row->duration, ns);
     pthread_mutex_unlock (&self->lock);
@@ -79,7 +79,7 @@ void request_stats_write (request_stats_t *self, FILE *file)
     for (const row_t *row = self->rows; row < self->rows + self->n; row++) {
         snprintf (code, sizeof code, "%u", row->status);
         metrics_value (file, "dfs_http_requests_total", (double)row->count, "door",
-                       row->door, "operation", row->operation, "code", code, NULL);
+                       row->interface, "operation", row->operation, "code", code, NULL);
     }
     static const char name[] = "dfs_http_request_duration_seconds";
     metrics_family (
@@ -87,8 +87,8 @@ void request_stats_write (request_stats_t *self, FILE *file)
         "HTTP request latency, from the request line to the end of processing.");
     for (row_t *row = self->rows; row < self->rows + self->n; row++) {
         snprintf (code, sizeof code, "%u", row->status);
-        const char *const labels[] = {"door", row->door, "operation", row->operation,
-                                      "code", code,      NULL};
+        const char *const labels[] = {
+            "door", row->interface, "operation", row->operation, "code", code, NULL};
         histogram_write (&row->duration, file, name, labels);
     }
     pthread_mutex_unlock (&self->lock);

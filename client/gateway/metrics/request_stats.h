@@ -6,13 +6,13 @@
 #include <stdint.h>
 #include <stdio.h>
 
-typedef struct counts request_stats_t;
+typedef struct request_stats request_stats_t;
 
 request_stats_t *request_stats_new (void);
 void request_stats_destroy (request_stats_t **self_p);
 /* DOOR and OPERATION are constants. */
-void request_stats_add (request_stats_t *self, const char *door, const char *operation,
-                 unsigned status, uint64_t ns);
+void request_stats_add (request_stats_t *self, const char *interface,
+                        const char *operation, unsigned status, uint64_t ns);
 void request_stats_write (request_stats_t *self, FILE *file);
 
 #endif

@@ -26,7 +26,8 @@ static const failure_t *find_key (s3_t *s3, const char *id)
 static const failure_t *use_key (s3_t *s3)
 {
     if (s3->access.impersonate)
-        s3->gateway->store = backend_pool_acquire (s3->gateway->backend_pool, s3->key_id);
+        s3->gateway->backend =
+            backend_pool_acquire (s3->gateway->backend_pool, s3->key_id);
     return NULL;
 }
 
@@ -43,7 +44,7 @@ const failure_t *auth_request (s3_t *s3, bool by_host)
         return failure;
     if (claim.version_2)
         return signature_v2_check (s3->head, by_host ? s3->bucket : NULL, &claim,
-                            s3->access.secret)
+                                   s3->access.secret)
                    ? use_key (s3)
                    : &FAILURE_SIGNATURE;
     s3->signs_no_body = !claim.in_url && !head_field (sent, "x-amz-content-sha256");
@@ -69,21 +70,22 @@ const failure_t *auth_form (s3_t *s3)
     if (!policy || !signature || (!credential && !id) ||
         (credential &&
          !signature_parse_form (form_field (s3->form, "x-amz-algorithm"), credential,
-                          form_field (s3->form, "x-amz-date"), &claim)))
+                                form_field (s3->form, "x-amz-date"), &claim)))
         return &FAILURE_FORM_AUTH;
     const failure_t *failure = find_key (s3, credential ? claim.id : id);
     if (failure)
         return failure;
-    return (credential ? signature_check_text (&claim, s3->access.secret, policy, signature)
-                       : signature_v2_check_text (s3->access.secret, policy, signature))
+    return (credential
+                ? signature_check_text (&claim, s3->access.secret, policy, signature)
+                : signature_v2_check_text (s3->access.secret, policy, signature))
                ? use_key (s3)
                : &FAILURE_SIGNATURE;
 }
 
 /* Takes the access key of the grant that the file PATH has for the bucket or object
  * SUBJECT, if that grant has the permission NEEDED. *GRANT is owned, or NULL. */
-static const failure_t *take_grant (s3_t *s3, const char *path, const char *subject,
-                                    enum acl_level needed, char **grant)
+static const failure_t *use_grant (s3_t *s3, const char *path, const char *subject,
+                                   enum acl_level needed, char **grant)
 {
     const failure_t *failure = object_get_setting (s3, path, ACL_XATTR, grant);
 
@@ -95,18 +97,18 @@ static const failure_t *take_grant (s3_t *s3, const char *path, const char *subj
     return failure ? failure : &FAILURE_ACCESS_DENIED;
 }
 
-static const failure_t *take_object_grant (s3_t *s3)
+static const failure_t *use_object_grant (s3_t *s3)
 {
-    object_t place;
+    object_t object;
 
-    object_init (s3, s3->bucket, s3->key, &place);
-    char *inside = key_path_concat (place.bytes, "/", OBJECT_PLAIN);
+    object_init (s3, s3->bucket, s3->key, &object);
+    char *inside = key_path_concat (object.data_path, "/", OBJECT_PLAIN);
     const failure_t *failure =
-        take_grant (s3, place.bytes, place.object, ACL_READ, &s3->grant);
+        use_grant (s3, object.data_path, object.path, ACL_READ, &s3->grant);
     if (failure == &FAILURE_ACCESS_DENIED)
-        failure = take_grant (s3, inside, place.object, ACL_READ, &s3->grant);
+        failure = use_grant (s3, inside, object.path, ACL_READ, &s3->grant);
     free (inside);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 
@@ -119,13 +121,13 @@ const failure_t *auth_anonymous (s3_t *s3)
     if (kind == PUBLIC_NEVER || !s3->gateway->node->gateway.s3_public)
         return failure;
     if (kind == PUBLIC_READ &&
-        (failure = take_object_grant (s3)) != &FAILURE_ACCESS_DENIED)
+        (failure = use_object_grant (s3)) != &FAILURE_ACCESS_DENIED)
         return failure;
     /* A public listing also reveals that a key is missing. s3_get refuses the others.
      */
     char *path = s3_path_join (s3, s3->bucket, NULL);
-    failure = take_grant (s3, path, path, kind == PUBLIC_WRITE ? ACL_WRITE : ACL_READ,
-                          &grant);
+    failure =
+        use_grant (s3, path, path, kind == PUBLIC_WRITE ? ACL_WRITE : ACL_READ, &grant);
     free (grant);
     free (path);
     return failure;

@@ -73,7 +73,8 @@ static const failure_t *check_permission (const s3_t *s3)
 {
     if (!s3_is_read (s3) && s3->access.read_only)
         return &FAILURE_ACCESS_DENIED;
-    if (!s3->bucket || (s3_is_read (s3) && !s3->key) || s3->route->run == s3_delete_many)
+    if (!s3->bucket || (s3_is_read (s3) && !s3->key) ||
+        s3->route->run == s3_delete_many)
         return NULL;
     return s3_key_in_scope (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
 }
@@ -107,7 +108,7 @@ static const failure_t *serve (s3_t *s3)
         return failure;
     request_set_operation (s3->request, s3->route->operation);
     dfs_error_t err = {0};
-    s3->dfs = backend_dfs (s3->gateway->store, &err);
+    s3->dfs = backend_dfs (s3->gateway->backend, &err);
     return s3->dfs ? s3->route->run (s3) : failure_from_error (&err, &FAILURE_INTERNAL);
 }
 
@@ -120,9 +121,9 @@ void s3_serve (void *arg, request_t *request)
 {
     const gateway_t *gateway = arg;
     const head_t *sent = request_head (request);
-    gateway_t own = *gateway;
+    gateway_t scoped = *gateway;
     head_t head = *sent;
-    s3_t s3 = {.gateway = &own, .request = request, .head = &head};
+    s3_t s3 = {.gateway = &scoped, .request = request, .head = &head};
 
     head.fields =
         calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);
@@ -132,8 +133,8 @@ void s3_serve (void *arg, request_t *request)
     const failure_t *failure = serve (&s3);
     if (failure)
         failure_reply (request, failure);
-    if (own.store != gateway->store)
-        backend_pool_release (own.backend_pool, &own.store);
+    if (scoped.backend != gateway->backend)
+        backend_pool_release (scoped.backend_pool, &scoped.backend);
     for (size_t i = sent->n_fields; i < head.n_fields; i++) {
         free (head.fields[i].name);
         free (head.fields[i].value);

@@ -19,12 +19,12 @@ static void describe (const dfs_status_t *status, bool fresh, const char *why,
 }
 
 /* The names of lost files are told to who may read them, whatever the gateway may. */
-static void name_lost (const gateway_t *gateway, json_t *status)
+static void add_lost_files (const gateway_t *gateway, json_t *status)
 {
     json_t *names = json_array ();
     dfs_status_t own = {0};
     if (json_integer_value (json_object_get (status, "files_lost")) > 0) {
-        dfs_t *dfs = backend_dfs (gateway->store, NULL);
+        dfs_t *dfs = backend_dfs (gateway->backend, NULL);
         if (dfs && dfs_status (dfs, &own, NULL) == 0)
             for (size_t i = 0; i < own.n_lost_files; i++)
                 json_array_append_new (names, out_text (own.lost_files[i]));
@@ -39,7 +39,7 @@ void dashboard_status (const gateway_t *gateway, request_t *request)
     status_cache_read (gateway->status_cache, describe, o);
     json_t *status = json_object_get (o, "status");
     if (json_is_object (status))
-        name_lost (gateway, status);
+        add_lost_files (gateway, status);
     api_reply_json (request, 200, o);
 }
 
@@ -66,13 +66,14 @@ void dashboard_throughput (const gateway_t *gateway, request_t *request)
 typedef struct loss {
     const char *worker;
     bool known, fresh;
-    uint64_t copies, bytes, room; /* to be made anew; free on the others */
-    unsigned others;              /* workers that take copies */
+    uint64_t copies, bytes, free_bytes; /* to be made anew; free on the others */
+    unsigned others;                    /* workers that take copies */
     uint32_t replicas, min_replicas;
     uint64_t at_risk; /* chunks that have a copy too few already */
 } loss_t;
 
-static void weigh (const dfs_status_t *status, bool fresh, const char *why, void *arg)
+static void estimate_loss (const dfs_status_t *status, bool fresh, const char *why,
+                           void *arg)
 {
     loss_t *loss = arg;
     (void)why;
@@ -88,17 +89,17 @@ static void weigh (const dfs_status_t *status, bool fresh, const char *why, void
             loss->bytes = w->bytes_live;
         } else if (exporter_accepts_replicas (w)) {
             loss->others++;
-            loss->room += w->bytes_free;
+            loss->free_bytes += w->bytes_free;
         }
     }
 }
 
 /* Names of the policies under which a file has one copy alone. */
-static json_t *single_copies (const gateway_t *gateway, dfs_error_t *err)
+static json_t *single_replica_policies (const gateway_t *gateway, dfs_error_t *err)
 {
     dfs_policy_t *policies = NULL;
     size_t n = 0;
-    dfs_t *dfs = backend_dfs (gateway->store, err);
+    dfs_t *dfs = backend_dfs (gateway->backend, err);
     int rc = dfs ? dfs_policies (dfs, &policies, &n, err) : err->code;
     if (rc < 0 && rc != DFS_EPERM) /* only administrators are told */
         return NULL;
@@ -115,14 +116,14 @@ void dashboard_what_if (const gateway_t *gateway, request_t *request)
     dfs_error_t err = {0};
     char *name = api_query (request, "worker");
     loss_t loss = {.worker = name};
-    status_cache_read (gateway->status_cache, weigh, &loss);
+    status_cache_read (gateway->status_cache, estimate_loss, &loss);
     json_t *single = NULL;
     if (!loss.fresh)
         fail (&err, DFS_EUNAVAIL, "no broker is responding");
     else if (!loss.known)
         fail (&err, DFS_ENOENT, "no such worker");
     else
-        single = single_copies (gateway, &err);
+        single = single_replica_policies (gateway, &err);
     free (name);
     if (!single) {
         api_reply_error (request, &err);
@@ -131,7 +132,7 @@ void dashboard_what_if (const gateway_t *gateway, request_t *request)
     json_t *o = json_object ();
     json_object_set_new (o, "copies", out_number (loss.copies));
     json_object_set_new (o, "bytes", out_number (loss.bytes));
-    json_object_set_new (o, "room", out_number (loss.room));
+    json_object_set_new (o, "room", out_number (loss.free_bytes));
     json_object_set_new (o, "others", json_integer (loss.others));
     json_object_set_new (o, "replicas", json_integer (loss.replicas));
     json_object_set_new (o, "min_replicas", json_integer (loss.min_replicas));
@@ -143,9 +144,8 @@ void dashboard_what_if (const gateway_t *gateway, request_t *request)
 void dashboard_drain (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
-    char *name = api_query (request, "worker"),
-         *empty = api_query (request, "empty");
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    char *name = api_query (request, "worker"), *empty = api_query (request, "empty");
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc =
         dfs ? dfs_worker_drain (dfs, name, strcmp (empty, "no") != 0, &err) : err.code;
     free (name);
@@ -158,7 +158,7 @@ void dashboard_drain (const gateway_t *gateway, request_t *request)
 
 /* --- for programs --- */
 
-static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
+static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
                         void *arg)
 {
     (void)status;
@@ -169,7 +169,7 @@ static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
 void dashboard_health (const gateway_t *gateway, request_t *request)
 {
     bool fresh;
-    status_cache_read (gateway->status_cache, note_fresh, &fresh);
+    status_cache_read (gateway->status_cache, copy_fresh, &fresh);
     if (fresh)
         reply_text (request, 200, "ok\n");
     else
@@ -182,7 +182,7 @@ void dashboard_metrics (const gateway_t *gateway, request_t *request)
     size_t len;
     FILE *file = open_memstream (&text, &len);
     assert (file);
-    exporter_write (gateway->cluster, gateway->status_cache, gateway->counts, file);
+    exporter_write (gateway->cluster, gateway->status_cache, gateway->stats, file);
     fclose (file);
     reply_send (request, 200, "text/plain; version=0.0.4; charset=utf-8", text, len);
     free (text);

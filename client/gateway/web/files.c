@@ -145,7 +145,7 @@ void files_list (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
     listing_t listing = {.path = path, .entries = json_array ()};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_list (dfs, path, NULL, list_one, &listing, &err) : err.code;
     if (rc < 0) {
         json_decref (listing.entries);
@@ -189,7 +189,8 @@ void files_download (const gateway_t *gateway, request_t *request, const char *p
     if (*version)
         files_download_version (gateway, request, path, version);
     else
-        files_send (request, path, backend_open_file (gateway->store, path, &err), &err);
+        files_send (request, path, backend_open_file (gateway->backend, path, &err),
+                    &err);
     free (version);
 }
 
@@ -213,18 +214,18 @@ void files_upload (const gateway_t *gateway, request_t *request, const char *pat
 {
     const char *keep = head_field (request_head (request), "if-none-match");
     backend_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_PARENTS,
-                                .mtime_ns = UINT64_MAX};
+                                     .mtime_ns = UINT64_MAX};
     dfs_error_t err = {0};
     if (!keep)
         options.flags |= DFS_PUT_REPLACE;
     uint8_t *piece;
     uint64_t length = head_length (request_head (request));
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? check_upload (request_head (request), &err) : err.code;
     if (rc == 0 && length != UINT64_MAX)
         rc = dfs_quota_fits (dfs, path, length, false, &err);
     dfs_upload_t *upload =
-        rc == 0 ? backend_upload (gateway->store, path, &options, &err) : NULL;
+        rc == 0 ? backend_upload (gateway->backend, path, &options, &err) : NULL;
     ssize_t n;
     if (rc == 0 && !upload)
         rc = err.code;
@@ -252,7 +253,7 @@ void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path)
 {
     dfs_error_t err = {0};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_mkdir (dfs, path, 0755, false, &err) : err.code;
     api_reply_result (request, rc, &err);
 }
@@ -263,7 +264,7 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     char *to = api_path (request, "to");
     if (!to)
         return;
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
     api_reply_result (request, rc, &err);
     free (to);
@@ -277,7 +278,7 @@ void files_remove (const gateway_t *gateway, request_t *request, const char *pat
         api_reply_error (request, &err);
         return;
     }
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_unlink (dfs, path, true, &err) : err.code;
     api_reply_result (request, rc, &err);
 }

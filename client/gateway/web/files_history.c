@@ -8,22 +8,22 @@
 #include "common/units.h"
 
 #define EVENTS_MAX 10000 /* that are looked through for a version */
-#define LOOKED_AT  10000 /* files of a tree, for how long their past stays */
+#define SCAN_MAX   10000 /* files of a tree, for how long their past stays */
 #define MOVES_MAX  64    /* directories, one in the other, that were moved since */
 
 /* --- what there is --- */
 
-typedef struct teller {
+typedef struct history {
     json_t *events;
     uint64_t version; /* that the file has now; 0: it is gone */
-} teller_t;
+} history_t;
 
-static int tell_event (const dfs_event_t *event, void *arg)
+static int add_event (const dfs_event_t *event, void *arg)
 {
-    const teller_t *teller = arg;
+    const history_t *history = arg;
     json_t *o = out_event_json (event);
-    json_object_set_new (o, "now", json_boolean (event->version == teller->version));
-    json_array_append_new (teller->events, o);
+    json_object_set_new (o, "now", json_boolean (event->version == history->version));
+    json_array_append_new (history->events, o);
     return 0;
 }
 
@@ -31,18 +31,18 @@ void files_history (const gateway_t *gateway, request_t *request, const char *pa
 {
     dfs_error_t err = {0};
     dfs_stat_t st = {0};
-    teller_t teller = {.events = json_array ()};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    history_t history = {.events = json_array ()};
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     if (dfs && dfs_stat (dfs, path, false, &st, NULL) == 0)
-        teller.version = st.version;
+        history.version = st.version;
     dfs_stat_clear (&st);
     int rc =
-        dfs ? dfs_history (dfs, path, false, 0, tell_event, &teller, &err) : err.code;
+        dfs ? dfs_history (dfs, path, false, 0, add_event, &history, &err) : err.code;
     if (rc < 0) {
-        json_decref (teller.events);
+        json_decref (history.events);
         api_reply_error (request, &err);
     } else
-        api_reply_json (request, 200, teller.events);
+        api_reply_json (request, 200, history.events);
 }
 
 typedef struct removals {
@@ -51,7 +51,7 @@ typedef struct removals {
     bool more;
 } removals_t;
 
-static int tell_removed (const dfs_removed_t *removed, void *arg)
+static int add_removed (const dfs_removed_t *removed, void *arg)
 {
     removals_t *all = arg;
     if (files_is_hidden (all->path, removed->path))
@@ -73,59 +73,62 @@ void files_removed (const gateway_t *gateway, request_t *request, const char *pa
 {
     dfs_error_t err = {0};
     removals_t all = {.path = path, .entries = json_array ()};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
-    int rc = dfs ? dfs_removed (dfs, path, false, tell_removed, &all, &err) : err.code;
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    int rc = dfs ? dfs_removed (dfs, path, false, add_removed, &all, &err) : err.code;
     if (rc < 0) {
         json_decref (all.entries);
         api_reply_error (request, &err);
     } else
-        api_reply_json (request, 200,
-                    json_pack ("{s:o, s:b}", "entries", all.entries, "more", all.more));
+        api_reply_json (
+            request, 200,
+            json_pack ("{s:o, s:b}", "entries", all.entries, "more", all.more));
 }
 
 /* --- how long it stays --- */
 
-typedef struct stay {
+typedef struct retention {
     const dfs_policy_t *policies;
     size_t n, seen;
     uint64_t ns, least; /* of what was seen; of any policy */
-} stay_t;
+} retention_t;
 
-static uint64_t stay_under (const stay_t *stay, uint32_t policy)
+static uint64_t policy_retention (const retention_t *retention, uint32_t policy)
 {
-    for (size_t i = 0; i < stay->n; i++)
-        if (stay->policies[i].id == policy)
-            return stay->policies[i].history_ns;
+    for (size_t i = 0; i < retention->n; i++)
+        if (retention->policies[i].id == policy)
+            return retention->policies[i].history_ns;
     return 0;
 }
 
-static int look_at (const char *name, const dfs_stat_t *st, void *arg)
+static int scan_entry (const char *name, const dfs_stat_t *st, void *arg)
 {
-    stay_t *stay = arg;
-    uint64_t ns = stay_under (stay, st->policy);
+    retention_t *retention = arg;
+    uint64_t ns = policy_retention (retention, st->policy);
     (void)name;
-    if (ns < stay->ns)
-        stay->ns = ns;
-    if (++stay->seen == LOOKED_AT)
-        stay->ns = stay->least; /* there may be such a file among the others */
-    return stay->ns <= stay->least;
+    if (ns < retention->ns)
+        retention->ns = ns;
+    if (++retention->seen == SCAN_MAX)
+        retention->ns =
+            retention->least; /* there may be such a file among the others */
+    return retention->ns <= retention->least;
 }
 
 /* Of the tree at PATH, whose files may have policies of their own. */
-static int measure_stay (dfs_t *dfs, const char *path, stay_t *stay, dfs_error_t *err)
+static int min_retention (dfs_t *dfs, const char *path, retention_t *retention,
+                          dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = true};
     dfs_stat_t st = {0};
     int rc = dfs_stat (dfs, path, false, &st, err);
     if (rc < 0)
         return rc;
-    stay->ns = stay_under (stay, st.policy);
-    stay->least = stay->ns;
-    for (size_t i = 0; i < stay->n; i++)
-        if (stay->policies[i].history_ns < stay->least)
-            stay->least = stay->policies[i].history_ns;
-    if (st.type == DFS_DIRECTORY && stay->ns > stay->least)
-        rc = dfs_list (dfs, path, &options, look_at, stay, err);
+    retention->ns = policy_retention (retention, st.policy);
+    retention->least = retention->ns;
+    for (size_t i = 0; i < retention->n; i++)
+        if (retention->policies[i].history_ns < retention->least)
+            retention->least = retention->policies[i].history_ns;
+    if (st.type == DFS_DIRECTORY && retention->ns > retention->least)
+        rc = dfs_list (dfs, path, &options, scan_entry, retention, err);
     dfs_stat_clear (&st);
     return rc;
 }
@@ -134,20 +137,21 @@ void files_retention (const gateway_t *gateway, request_t *request, const char *
 {
     dfs_error_t err = {0};
     dfs_policy_t *policies = NULL;
-    stay_t stay = {0};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
-    int rc = dfs ? dfs_policies (dfs, &policies, &stay.n, &err) : err.code;
-    stay.policies = policies;
+    retention_t retention = {0};
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    int rc = dfs ? dfs_policies (dfs, &policies, &retention.n, &err) : err.code;
+    retention.policies = policies;
     if (rc == DFS_EPERM) /* only administrators know: nothing is promised */
         rc = 0;
     if (rc == 0)
-        rc = measure_stay (dfs, path, &stay, &err);
+        rc = min_retention (dfs, path, &retention, &err);
     free (policies);
     if (rc < 0)
         api_reply_error (request, &err);
     else
-        api_reply_json (request, 200,
-                    json_pack ("{s:o}", "seconds", out_number (stay.ns / SEC)));
+        api_reply_json (
+            request, 200,
+            json_pack ("{s:o}", "seconds", out_number (retention.ns / SEC)));
 }
 
 /* --- one version of a file --- */
@@ -167,7 +171,7 @@ static void version_clear (version_t *self)
 }
 
 /* Events come newest first; those of one change have the same version. */
-static int find_moment (const dfs_event_t *event, void *arg)
+static int find_interval (const dfs_event_t *event, void *arg)
 {
     version_t *self = arg;
     bool written = event->what == DFS_WHAT_WRITTEN || event->what == DFS_WHAT_RESTORED;
@@ -200,27 +204,27 @@ static int find_name (const dfs_event_t *event, void *arg)
     return 0;
 }
 
-static char *path_then (dfs_t *dfs, const char *path, uint64_t at, unsigned steps);
+static char *parent_path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps);
 
 /* What has PATH now, as it was called at AT; STEPS: so many directories above it may
  * have been moved as well. Returns owned. */
-static char *name_then (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
+static char *path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
 {
     name_t name = {.at = at};
     if (steps > 0 && path[1])
         dfs_history (dfs, path, false, EVENTS_MAX, find_name, &name, NULL);
-    char *then = path_then (dfs, name.path ? name.path : path, at, steps);
+    char *then = parent_path_at (dfs, name.path ? name.path : path, at, steps);
     free (name.path);
     return then;
 }
 
 /* The same of what was not moved itself. */
-static char *path_then (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
+static char *parent_path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
 {
     if (!path[1])
         return path_join (path, "");
     char *above = path_above (path),
-         *above_then = name_then (dfs, above, at, steps ? steps - 1 : 0),
+         *above_then = path_at (dfs, above, at, steps ? steps - 1 : 0),
          *then = path_join (above_then, path_last (path));
     free (above_then);
     free (above);
@@ -248,23 +252,23 @@ static int version_find (const gateway_t *gateway, const char *path, const char 
     if (*end || self->number == 0)
         return fail (err, DFS_EINVAL,
                      "the query parameter 'version' must be a positive integer");
-    dfs_t *now = backend_dfs (gateway->store, err);
-    int rc = now ? dfs_history (now, path, false, EVENTS_MAX, find_moment, self, err)
+    dfs_t *now = backend_dfs (gateway->backend, err);
+    int rc = now ? dfs_history (now, path, false, EVENTS_MAX, find_interval, self, err)
                  : err->code;
     if (rc == 0)
         rc = fail (err, DFS_ENOENT, "this version is not in the file's history");
     if (rc < 0)
         return rc;
-    self->dfs = backend_dfs_at (gateway->store, self->at, err);
+    self->dfs = backend_dfs_at (gateway->backend, self->at, err);
     if (!self->dfs)
         return err->code;
     unsigned steps = self->at ? MOVES_MAX : 0;
-    self->path = path_then (now, path, self->at, steps);
+    self->path = parent_path_at (now, path, self->at, steps);
     rc = check_name (self, self->path, err);
     if (rc == 0)
         return 0;
     free (self->path);
-    self->path = name_then (now, path, self->at, steps);
+    self->path = path_at (now, path, self->at, steps);
     return check_name (self, self->path, err);
 }
 
@@ -286,7 +290,7 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
     version_t version = {0};
     char *number = api_query (request, "version");
     dfs_restore_options_t options = {.to = path, .no_replace = !*number};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? 0 : err.code;
     if (rc == 0 && *number)
         rc = version_find (gateway, path, number, &version, &err);

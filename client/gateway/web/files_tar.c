@@ -42,7 +42,7 @@ static void omit (names_t *names, const char *name, const char *reason)
              path_escape (name, strlen (name), shown, sizeof shown), reason);
 }
 
-static int keep_name (const char *name, const dfs_stat_t *st, void *arg)
+static int add_name (const char *name, const dfs_stat_t *st, void *arg)
 {
     names_t *names = arg;
     size_t len = strlen (name) + 1;
@@ -123,7 +123,7 @@ static la_ssize_t write_archive (struct archive *archive, void *request,
     return -1;
 }
 
-static int take (const void *data, size_t len, void *archive)
+static int write_data (const void *data, size_t len, void *archive)
 {
     return archive_write_data (archive, data, len) != (la_ssize_t)len;
 }
@@ -132,7 +132,7 @@ static int take (const void *data, size_t len, void *archive)
 static int add_content (struct archive *archive, dfs_file_t *file, dfs_error_t *err)
 {
     uint64_t size = dfs_file_size (file);
-    int64_t n = dfs_file_pass (file, size, 0, take, archive, err);
+    int64_t n = dfs_file_pass (file, size, 0, write_data, archive, err);
     if (n == DFS_ECANCELED)
         return fail (err, DFS_ECANCELED, "%s", archive_error_string (archive));
     if (n >= 0 && (uint64_t)n < size)
@@ -152,7 +152,7 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
     dfs_file_t *file = NULL;
     int rc = 0;
     if (member->type == DFS_FILE &&
-        !(file = backend_open_file (gateway->store, path, err)))
+        !(file = backend_open_file (gateway->backend, path, err)))
         rc = err->code == DFS_ENOENT ? 0 : err->code; /* removed meanwhile */
     else {
         struct archive_entry *entry = archive_entry_new ();
@@ -189,7 +189,7 @@ static int add_omissions (struct archive *archive, const names_t *names,
     archive_entry_set_mode (entry, AE_IFREG | 0644);
     archive_entry_set_size (entry, (la_int64_t)names->omitted_len);
     const bool failed = archive_write_header (archive, entry) < ARCHIVE_WARN ||
-                        take (names->omitted_text, names->omitted_len, archive);
+                        write_data (names->omitted_text, names->omitted_len, archive);
     archive_entry_free (entry);
     return failed ? fail (err, DFS_EIO, "%s", archive_error_string (archive)) : 0;
 }
@@ -220,10 +220,10 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
     dfs_error_t err = {0};
     names_t names = {0};
     const dfs_list_options_t options = {.recursive = true};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     names.omitted = open_memstream (&names.omitted_text, &names.omitted_len);
     assert (names.omitted);
-    int rc = dfs ? dfs_list (dfs, path, &options, keep_name, &names, &err) : err.code;
+    int rc = dfs ? dfs_list (dfs, path, &options, add_name, &names, &err) : err.code;
     if (rc == 0)
         rc = omit_unreadable (dfs, path, &names, &err);
     fclose (names.omitted);

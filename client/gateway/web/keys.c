@@ -12,15 +12,15 @@ static json_t *key_json (const char *name, const char *id, const char *dir,
                          enum dfs_right most)
 {
     return json_pack ("{s:o, s:s, s:o, s:b, s:b}", "name", out_text (name), "id", id,
-                      "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD,
-                      "adds", most == DFS_RIGHT_ADD);
+                      "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD, "adds",
+                      most == DFS_RIGHT_ADD);
 }
 
 void keys_list (const gateway_t *gateway, request_t *request)
 {
     access_keys_t keys = {0};
     dfs_error_t err = {0};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? access_keys_list (dfs, &keys, &err) : err.code;
     if (rc < 0) {
         api_reply_error (request, &err);
@@ -29,13 +29,11 @@ void keys_list (const gateway_t *gateway, request_t *request)
     json_t *array = json_array ();
     for (size_t i = 0; i < keys.n; i++)
         if (*keys.all[i].id)
-            json_array_append_new (array,
-                                   key_json (keys.all[i].name, keys.all[i].id,
-                                             keys.all[i].dir,
-                                             keys.all[i].most));
+            json_array_append_new (array, key_json (keys.all[i].name, keys.all[i].id,
+                                                    keys.all[i].dir, keys.all[i].most));
     access_keys_clear (&keys);
     api_reply_json (request, 200,
-                json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
+                    json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
 }
 
 void keys_add (const gateway_t *gateway, request_t *request)
@@ -50,7 +48,7 @@ void keys_add (const gateway_t *gateway, request_t *request)
         .most = strcmp (may, "read") == 0 ? DFS_RIGHT_READ : DFS_RIGHT_WRITE,
         .access = true};
     dfs_access_t access = {0};
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
         api_reply_error (request, &err);
     else {
@@ -69,7 +67,7 @@ void keys_remove (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
     char *name = api_query (request, "name");
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     if (!dfs || access_keys_remove (dfs, name, &err) < 0)
         api_reply_error (request, &err);
     else

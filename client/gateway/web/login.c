@@ -25,7 +25,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static spent_t used_links, ended_sessions;
 static uint64_t started; /* links made before are not taken: they may have been used */
 
-__attribute__ ((constructor)) static void note_start (void)
+__attribute__ ((constructor)) static void record_start (void)
 {
     started = clock_wall () / SEC;
 }
@@ -142,7 +142,7 @@ void login_begin (const gateway_t *gateway, request_t *request)
     char *text = request_read_all (request, TOKEN_USER, &len);
     bool good = text && head_field (request_head (request), "x-dfs") &&
                 token_parse (text, &id, &expires);
-    dfs_t *dfs = good ? backend_dfs (gateway->store, &err) : NULL;
+    dfs_t *dfs = good ? backend_dfs (gateway->backend, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
     free (text);
@@ -165,7 +165,7 @@ void login_begin (const gateway_t *gateway, request_t *request)
     reply_send (request, 204, NULL, "", 0);
 }
 
-static void note_fresh (const dfs_status_t *status, bool fresh, const char *why,
+static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
                         void *arg)
 {
     (void)status;
@@ -178,8 +178,8 @@ bool login_is_refused (const gateway_t *gateway)
     dfs_error_t err = {0};
     bool fresh = false;
 
-    status_cache_read (gateway->status_cache, note_fresh, &fresh);
-    return fresh && !backend_dfs (gateway->store, &err) && err.code == DFS_EAUTH;
+    status_cache_read (gateway->status_cache, copy_fresh, &fresh);
+    return fresh && !backend_dfs (gateway->backend, &err) && err.code == DFS_EAUTH;
 }
 
 void login_end (const gateway_t *gateway, request_t *request)
@@ -192,7 +192,7 @@ void login_end (const gateway_t *gateway, request_t *request)
         token_parse (as, &id, &expires))
         spend (&ended_sessions, id, expires);
     set_cookie (gateway, request, "", 0);
-    dfs_t *dfs = backend_dfs (gateway->store, &err);
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_logout (dfs, as, &err) : err.code;
     /* The brokers may close the session before they reply. Below format level 3 they
      * keep no record, and the session ends only here. */

@@ -11,7 +11,7 @@
 #include "client/gateway/web/keys.h"
 #include "client/gateway/web/login.h"
 
-enum right {
+enum auth {
     OPEN,    /* anybody */
     METRICS, /* who may read figures */
     LOGIN    /* who is logged in */
@@ -20,8 +20,8 @@ enum right {
 typedef struct route {
     const char *method, *path;
     const char *operation; /* its name in the counters */
-    enum right right;
-    void (*answer) (const gateway_t *gateway, request_t *request);
+    enum auth auth;
+    void (*handler) (const gateway_t *gateway, request_t *request);
     /* Of those that name a file by ?path=. */
     void (*with_path) (const gateway_t *gateway, request_t *request, const char *path);
 } route_t;
@@ -79,50 +79,50 @@ static bool send_asset (request_t *request, const char *path)
 }
 
 /* AS stays empty where nobody needs to be logged in. */
-static bool may (const gateway_t *gateway, const head_t *head, enum right right,
-                 char as[TOKEN_USER])
+static bool is_authorized (const gateway_t *gateway, const head_t *head, enum auth auth,
+                           char as[TOKEN_USER])
 {
-    return right == OPEN || (right == METRICS ? login_check_metrics (gateway, head)
-                                              : login_check (gateway, head, as));
+    return auth == OPEN || (auth == METRICS ? login_check_metrics (gateway, head)
+                                            : login_check (gateway, head, as));
 }
 
-static void ask_for_login (request_t *request, enum right right)
+static void ask_for_login (request_t *request, enum auth auth)
 {
     reply_field (request, "WWW-Authenticate", "Bearer");
     reply_text (request, 401,
-                right == METRICS ? "authentication required: run 'dfs-client login "
-                                   "--metrics' and send its output as a bearer token\n"
-                                 : "authentication required: run 'dfs-client login' "
-                                   "and open the link that it prints\n");
+                auth == METRICS ? "authentication required: run 'dfs-client login "
+                                  "--metrics' and send its output as a bearer token\n"
+                                : "authentication required: run 'dfs-client login' "
+                                  "and open the link that it prints\n");
 }
 
-static void take_route (const gateway_t *gateway, request_t *request,
-                        const route_t *route)
+static void run_route (const gateway_t *gateway, request_t *request,
+                       const route_t *route)
 {
     char as[TOKEN_USER] = "";
     request_set_operation (request, route->operation);
     reply_field (request, "Cache-Control", "no-store");
-    if (!may (gateway, request_head (request), route->right, as)) {
-        ask_for_login (request, route->right);
+    if (!is_authorized (gateway, request_head (request), route->auth, as)) {
+        ask_for_login (request, route->auth);
         return;
     }
     /* What the page does is done by who has logged in. */
-    gateway_t own = *gateway;
+    gateway_t scoped = *gateway;
     if (*as)
-        own.store = backend_pool_acquire (own.backend_pool, as);
-    if (*as && login_is_refused (&own)) {
-        ask_for_login (request, route->right);
-        backend_pool_release (own.backend_pool, &own.store);
+        scoped.backend = backend_pool_acquire (scoped.backend_pool, as);
+    if (*as && login_is_refused (&scoped)) {
+        ask_for_login (request, route->auth);
+        backend_pool_release (scoped.backend_pool, &scoped.backend);
         return;
     }
     char *path = route->with_path ? api_path (request, "path") : NULL;
-    if (route->answer)
-        route->answer (&own, request);
+    if (route->handler)
+        route->handler (&scoped, request);
     else if (path)
-        route->with_path (&own, request, path);
+        route->with_path (&scoped, request, path);
     free (path);
     if (*as)
-        backend_pool_release (own.backend_pool, &own.store);
+        backend_pool_release (scoped.backend_pool, &scoped.backend);
 }
 
 size_t web_prefetch (const head_t *head)
@@ -146,7 +146,7 @@ void web_serve (void *arg, request_t *request)
             continue;
         known = true;
         if (strcmp (routes[i].method, method) == 0) {
-            take_route (arg, request, &routes[i]);
+            run_route (arg, request, &routes[i]);
             return;
         }
     }

@@ -11,9 +11,9 @@
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define BODY_MAX     (64 * 1024)
-#define BUCKETS_MOST 10000 /* in one answer */
-#define REGION       "us-east-1"
+#define BODY_MAX (64 * 1024)
+#define PAGE_MAX 10000 /* in one answer */
+#define REGION   "us-east-1"
 
 typedef struct buckets {
     const s3_t *s3;
@@ -24,7 +24,7 @@ typedef struct buckets {
     bool more;
 } buckets_t;
 
-static int show_bucket (const char *name, const dfs_stat_t *st, void *arg)
+static int write_bucket (const char *name, const dfs_stat_t *st, void *arg)
 {
     buckets_t *list = arg;
     if (st->type != DFS_DIRECTORY || !s3_is_bucket_name (name) ||
@@ -51,7 +51,7 @@ const failure_t *s3_list_buckets (s3_t *s3)
     dfs_error_t err = {0};
     const char *prefix = s3_query (s3, "prefix");
     const char *after = s3_query (s3, "continuation-token");
-    long max = s3_query_number (s3, "max-buckets", BUCKETS_MOST, BUCKETS_MOST);
+    long max = s3_query_number (s3, "max-buckets", PAGE_MAX, PAGE_MAX);
     if (max < 1)
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
@@ -63,7 +63,7 @@ const failure_t *s3_list_buckets (s3_t *s3)
     xml_open (list.xml, "ListAllMyBucketsResult", XML_S3_NAMESPACE);
     xml_owner (list.xml, "Owner");
     xml_open (list.xml, "Buckets", NULL);
-    int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, show_bucket,
+    int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, write_bucket,
                        &list, &err);
     if (rc < 0 && rc != DFS_ENOENT) { /* the root comes with the first bucket */
         xml_destroy (&list.xml);
@@ -112,7 +112,7 @@ static char *read_configuration (s3_t *s3, const failure_t **failure)
         *failure = unknown ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_MALFORMED_XML;
     else
         tags = tags_from_document (text, len, "CreateBucketConfiguration/Tags/Tag",
-                                 TAGS_MAX_BUCKET, failure);
+                                   TAGS_MAX_BUCKET, failure);
     free (text);
     return tags;
 }
@@ -143,7 +143,8 @@ const failure_t *s3_create_bucket (s3_t *s3)
 
     if (!tags)
         return failure;
-    char *path = s3_path_join (s3, s3->bucket, NULL), *grant = acl_from_request (s3), none[] = "";
+    char *path = s3_path_join (s3, s3->bucket, NULL), *grant = acl_from_request (s3),
+         none[] = "";
     failure = make_bucket (s3, path,
                            &(metadata_t){{[METADATA_HEADERS] = none,
                                           [METADATA_TAGS] = tags,
@@ -168,7 +169,7 @@ const failure_t *s3_head_bucket (s3_t *s3)
     return NULL;
 }
 
-static void note_key (const key_walk_item_t *object, void *found)
+static void set_found (const key_walk_item_t *object, void *found)
 {
     (void)object;
     *(bool *)found = true;
@@ -178,9 +179,9 @@ static const failure_t *why_not_empty (const s3_t *s3)
 {
     dfs_error_t err = {0};
     bool found = false, more;
-    const key_walk_query_t ask = {s3->bucket, "", "", "", 1, note_key, &found};
+    const key_walk_query_t query = {s3->bucket, "", "", "", 1, set_found, &found};
 
-    return key_walk (s3, s3->dfs, &ask, &more, &err) < 0 || found
+    return key_walk (s3, s3->dfs, &query, &more, &err) < 0 || found
                ? &FAILURE_BUCKET_NOT_EMPTY
                : &FAILURE_BUCKET_HAS_OTHERS;
 }

@@ -11,24 +11,25 @@
 #include "client/gateway/s3/storage/object.h"
 #include "msgs/path.h"
 
-#define OPEN_MAX_DEPTH 256 /* a name has as many beginnings */
-#define NAME_BYTES     255
-#define KEY_ROOM       (2 * KEY_MAX + NAME_BYTES + 2) /* before it is known how long it is \
-                                                       */
-#define ENDED 1 /* what the listing returns when it was cut */
+#define PENDING_MAX 256 /* a name has as many beginnings */
+#define NAME_BYTES  255
+#define KEY_BUFFER                                                                     \
+    (2 * KEY_MAX + NAME_BYTES + 2) /* before it is known how long it is                \
+                                    */
+#define TRUNCATED 1                /* what the listing returns when it was cut */
 
 /* Where the names of a listing go. */
 typedef struct sink {
     dir_scan_t *to;
-    const char *way;  /* "" or the path from the directory, with a slash behind */
-    const char *lead; /* beginning of a part that is too long for one name */
+    const char *subdir; /* "" or the path from the directory, with a slash behind */
+    const char *part_prefix; /* beginning of a part that is too long for one name */
     /* Directories that sort behind names which are still to come, such as `a` before
      * `a-b`; positions in the list. */
-    size_t open[OPEN_MAX_DEPTH];
-    size_t n_open;
-    bool special; /* only names that stand for others; else, behind the first page, all
-                   * but them */
-    bool plain;
+    size_t pending[PENDING_MAX];
+    size_t n_pending;
+    bool only_escaped; /* only names that stand for others; else, behind the first page,
+                        * all but them */
+    bool skip_escaped;
     char *cut_at;  /* what sorts from there on comes again */
     char **longer; /* names of directories that hold rests of long parts */
     size_t n_longer;
@@ -42,9 +43,9 @@ static bool begins (const char *text, const char *with)
 dir_scan_entry_t dir_scan_entry (const dfs_attr_t *attr, const char *text, size_t len)
 {
     dir_scan_entry_t entry = {.directory = S_ISDIR (attr->mode),
-                            .passing = attr->implicit,
-                            .size = S_ISDIR (attr->mode) ? 0 : attr->size,
-                            .changed_ns = (uint64_t)attr->ctime_ns};
+                              .implicit = attr->implicit,
+                              .size = S_ISDIR (attr->mode) ? 0 : attr->size,
+                              .ctime_ns = (uint64_t)attr->ctime_ns};
     content_etag (text, len, entry.size, attr->version, entry.etag);
     return entry;
 }
@@ -60,7 +61,7 @@ static bool is_wanted (const dir_scan_t *self, const char *key, bool directory)
            (strcmp (key, self->after) > 0 || begins (self->after, key));
 }
 
-static const char *keep (dir_scan_t *self, const char *text)
+static const char *copy_text (dir_scan_t *self, const char *text)
 {
     const char *kept = arena_dup (self->texts, text, strlen (text));
     assert (kept);
@@ -75,9 +76,9 @@ static void add (dir_scan_t *self, const char *key, const char *name,
         self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
         assert (self->entries);
     }
-    entry.key = keep (self, key);
+    entry.key = copy_text (self, key);
     entry.part = entry.key + strlen (self->base);
-    entry.name = keep (self, name);
+    entry.name = copy_text (self, name);
     self->entries[self->n++] = entry;
 }
 
@@ -86,57 +87,60 @@ static void add (dir_scan_t *self, const char *key, const char *name,
 static bool is_enough (sink_t *sink, const char *name)
 {
     const dir_scan_t *to = sink->to;
-    while (sink->n_open > 0) {
-        const char *part = to->entries[sink->open[sink->n_open - 1]].part;
+    while (sink->n_pending > 0) {
+        const char *part = to->entries[sink->pending[sink->n_pending - 1]].part;
         size_t len = strlen (part) - 1;
         if (strncmp (name, part, len) == 0 && (unsigned char)name[len] < '/')
             break;
-        sink->n_open--;
+        sink->n_pending--;
     }
     /* Names that stand for others begin with '%', and could sort anywhere. */
-    return to->n >= to->limit + sink->n_open && (unsigned char)*name > '%';
+    return to->n >= to->limit + sink->n_pending && (unsigned char)*name > '%';
 }
 
 /* Whether NAME stands for another part of a key (key_path.h), or only looks so. */
-static bool is_special (const char *name)
+static bool is_escaped (const char *name)
 {
     return *name == '%' && name[1] && strchr ("~+=", name[1]);
 }
 
 /* Takes NAME, of which ENTRY tells the rest; IS_FILE: it can be a key. */
-static int take_name (sink_t *sink, const char *name, bool is_file,
-                      dir_scan_entry_t entry)
+static int add_name (sink_t *sink, const char *name, bool is_file,
+                     dir_scan_entry_t entry)
 {
     dir_scan_t *to = sink->to;
-    bool goes_on, directory = entry.directory;
-    if (sink->special ? !is_special (name) : sink->plain && is_special (name))
+    bool continues, directory = entry.directory;
+    if (sink->only_escaped ? !is_escaped (name)
+                           : sink->skip_escaped && is_escaped (name))
         return 0;
-    if (!*sink->lead && !sink->special && is_enough (sink, name)) {
+    if (!*sink->part_prefix && !sink->only_escaped && is_enough (sink, name)) {
         /* The deepest of what is open sorts first. */
         sink->cut_at = strdup (
-            sink->n_open ? to->entries[sink->open[sink->n_open - 1]].part : name);
+            sink->n_pending ? to->entries[sink->pending[sink->n_pending - 1]].part
+                            : name);
         assert (sink->cut_at);
-        to->cut = true;
-        return ENDED;
+        to->truncated = true;
+        return TRUNCATED;
     }
-    const char *own = key_path_decode_name (name, &goes_on);
-    if (!own || strlen (own) > NAME_BYTES || (!directory && (!is_file || goes_on)))
+    const char *decoded = key_path_decode_name (name, &continues);
+    if (!decoded || strlen (decoded) > NAME_BYTES ||
+        (!directory && (!is_file || continues)))
         return 0;
-    if (goes_on) {
+    if (continues) {
         sink->longer =
             realloc (sink->longer, (sink->n_longer + 1) * sizeof *sink->longer);
         assert (sink->longer);
         sink->longer[sink->n_longer++] = strdup (name);
         return 0;
     }
-    char key[KEY_ROOM], *part = stpcpy (key, to->base);
-    stpcpy (stpcpy (stpcpy (part, sink->lead), own), directory ? "/" : "");
+    char key[KEY_BUFFER], *part = stpcpy (key, to->base);
+    stpcpy (stpcpy (stpcpy (part, sink->part_prefix), decoded), directory ? "/" : "");
     if (!is_wanted (to, key, directory) ||
-        (to->behind && strcmp (part, to->behind) <= 0))
+        (to->resume_after && strcmp (part, to->resume_after) <= 0))
         return 0;
-    if (directory && sink->n_open < OPEN_MAX_DEPTH)
-        sink->open[sink->n_open++] = to->n;
-    char *path = *sink->way ? key_path_concat (sink->way, name, "") : NULL;
+    if (directory && sink->n_pending < PENDING_MAX)
+        sink->pending[sink->n_pending++] = to->n;
+    char *path = *sink->subdir ? key_path_concat (sink->subdir, name, "") : NULL;
     add (to, key, path ? path : name, entry);
     free (path);
     return 0;
@@ -157,15 +161,15 @@ static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
     const dfs_entry_t *entry;
     dfs_attr_t self;
     int rc = names ? dfs_dir_stat (names, &self, err) : err->code;
-    if (rc == 0 && !*sink->way)
+    if (rc == 0 && !*sink->subdir)
         sink->to->self = dir_scan_entry (&self, NULL, 0);
     rc = rc < 0 ? rc : 1;
     while (rc > 0 && (rc = dfs_dir_read (names, &entry, err)) > 0) {
         size_t len = 0;
         sink->to->has_names = true;
         const char *text = dfs_dir_xattr (names, CONTENT_XATTR, &len);
-        if (take_name (sink, entry->path, S_ISREG (entry->attr.mode),
-                       dir_scan_entry (&entry->attr, text, len)) == ENDED)
+        if (add_name (sink, entry->path, S_ISREG (entry->attr.mode),
+                      dir_scan_entry (&entry->attr, text, len)) == TRUNCATED)
             break;
     }
     dfs_dir_close (&names);
@@ -174,8 +178,8 @@ static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
 
 /* Directories that sort behind the LEN bytes of PART and have a name before it, such as
  * `a` and "a-b", or its own. */
-static int read_passed (dfs_t *dfs, const char *path, const char *part, size_t len,
-                        sink_t *sink, dfs_error_t *err)
+static int read_skipped_dirs (dfs_t *dfs, const char *path, const char *part,
+                              size_t len, sink_t *sink, dfs_error_t *err)
 {
     char *paths[NAME_BYTES + 1];
     size_t ends[NAME_BYTES + 1], n = 0;
@@ -196,7 +200,7 @@ static int read_passed (dfs_t *dfs, const char *path, const char *part, size_t l
                                  .ctime_ns = (int64_t)st[i].ctime_ns,
                                  .version = st[i].version};
         if (codes[i] == 0 && st[i].type == DFS_DIRECTORY)
-            take_name (sink, name, false, dir_scan_entry (&attr, NULL, 0));
+            add_name (sink, name, false, dir_scan_entry (&attr, NULL, 0));
         else if (codes[i] < 0 && codes[i] != DFS_ENOENT)
             rc = codes[i];
         dfs_stat_clear (&st[i]);
@@ -207,12 +211,12 @@ static int read_passed (dfs_t *dfs, const char *path, const char *part, size_t l
 
 /* Names from the first that may be asked for. Those that stand for others may sort
  * anywhere: they are looked for in any case. */
-static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *err)
+static int read_page (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *err)
 {
     const dir_scan_t *to = sink->to;
     size_t base = strlen (to->base);
     const char *prefix = begins (to->prefix, to->base) ? to->prefix + base : "";
-    const char *part = to->behind                     ? to->behind
+    const char *part = to->resume_after               ? to->resume_after
                        : begins (to->after, to->base) ? to->after + base
                                                       : "";
     size_t len = strcspn (part, "/");
@@ -230,14 +234,14 @@ static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
     dfs_dir_t *names = open_names (dfs, path, options, err);
     int rc = names ? 0 : err->code;
     if (rc == 0 && (len > 0 || *prefix)) {
-        sink->special = true;
+        sink->only_escaped = true;
         rc = read_names (
             open_names (dfs, path, (dfs_dir_options_t){.prefix = "%"}, err), sink, err);
-        sink->special = false;
-        sink->plain = true;
+        sink->only_escaped = false;
+        sink->skip_escaped = true;
     }
     if (rc == 0 && len > 0)
-        rc = read_passed (dfs, path, part, len, sink, err);
+        rc = read_skipped_dirs (dfs, path, part, len, sink, err);
     if (rc == 0)
         return read_names (names, sink, err);
     dfs_dir_close (&names);
@@ -245,24 +249,24 @@ static int read_some (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
 }
 
 /* Lists DIR/WAY; the rests of long parts are in directories of their own. */
-static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *way,
-                 const char *lead, char **cut_at, dfs_error_t *err)
+static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *subdir,
+                 const char *part_prefix, char **cut_at, dfs_error_t *err)
 {
     sink_t *sink = calloc (1, sizeof *sink);
     assert (sink);
-    *sink = (sink_t){.to = to, .way = way, .lead = lead};
-    char *path = key_path_concat (dir, *way ? "/" : "", way);
-    if (*way)
+    *sink = (sink_t){.to = to, .subdir = subdir, .part_prefix = part_prefix};
+    char *path = key_path_concat (dir, *subdir ? "/" : "", subdir);
+    if (*subdir)
         path[strlen (path) - 1] = 0;
-    int rc = *way ? read_names (open_names (dfs, path, (dfs_dir_options_t){0}, err),
-                                sink, err)
-                  : read_some (dfs, path, sink, err);
+    int rc = *subdir ? read_names (open_names (dfs, path, (dfs_dir_options_t){0}, err),
+                                   sink, err)
+                     : read_page (dfs, path, sink, err);
     if (sink->cut_at)
         *cut_at = sink->cut_at;
     free (path);
     for (size_t i = 0; i < sink->n_longer; i++) {
-        char *further = key_path_concat (way, sink->longer[i], "/");
-        char *longer = key_path_concat (lead, sink->longer[i] + 2, "");
+        char *further = key_path_concat (subdir, sink->longer[i], "/");
+        char *longer = key_path_concat (part_prefix, sink->longer[i] + 2, "");
         if (rc == 0 && strlen (to->base) + strlen (longer) <= KEY_MAX)
             rc = list (dfs, dir, to, further, longer, cut_at, err);
         free (further);
@@ -300,7 +304,8 @@ static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t 
     key[strlen (key) - 1] = 0;
     size_t known = len < 0 ? 0 : (size_t)len < sizeof text ? (size_t)len : sizeof text;
     /* It did not come before. */
-    if (!self->behind || strcmp (key + strlen (self->base), self->behind) > 0)
+    if (!self->resume_after ||
+        strcmp (key + strlen (self->base), self->resume_after) > 0)
         add (self, key, name, dir_scan_entry (&attr, len < 0 ? NULL : text, known));
     free (key);
     return 0;

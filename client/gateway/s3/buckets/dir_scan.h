@@ -12,22 +12,22 @@ typedef struct dir_scan_entry {
     const char *part; /* of it, behind that of the directory */
     const char *name; /* path from the directory */
     bool directory;
-    bool passing; /* a directory that was made in passing: no key of its own */
-    uint64_t size, changed_ns;
+    bool implicit; /* a directory that was made in passing: no key of its own */
+    uint64_t size, ctime_ns;
     char etag[ETAG_SIZE];
 } dir_scan_entry_t;
 
 typedef struct dir_scan {
-    const char *base;        /* how its keys begin */
-    const char *prefix;      /* only keys that begin so */
-    const char *after;       /* only keys behind it */
-    const char *behind;      /* only parts behind it; NULL: all */
-    size_t limit;            /* then it may end */
+    const char *base;          /* how its keys begin */
+    const char *prefix;        /* only keys that begin so */
+    const char *after;         /* only keys behind it */
+    const char *resume_after;  /* only parts behind it; NULL: all */
+    size_t limit;              /* then it may end */
     dir_scan_entry_t self;     /* out: the directory, without key and name */
     dir_scan_entry_t *entries; /* out */
     size_t n, cap;
     bool has_names; /* out: the directory has a name in the range that was read */
-    bool cut;       /* there may be more, behind the last part */
+    bool truncated; /* there may be more, behind the last part */
     arena_t *texts; /* of the entries */
 } dir_scan_t;
 

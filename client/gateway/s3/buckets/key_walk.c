@@ -14,7 +14,7 @@
 typedef struct walk {
     const s3_t *s3;
     dfs_t *dfs;
-    const key_walk_query_t *ask;
+    const key_walk_query_t *query;
     size_t n;
     bool more;
     char common[KEY_MAX + 1]; /* the last one that was told */
@@ -27,30 +27,31 @@ static bool begins (const char *text, const char *with)
 }
 
 /* Tells of KEY, or of the beginning that stands for it. 1: there is no more room. */
-static int tell (walk_t *w, const char *key, const dir_scan_entry_t *entry)
+static int emit (walk_t *w, const char *key, const dir_scan_entry_t *entry)
 {
-    const key_walk_query_t *ask = w->ask;
-    key_walk_item_t object = {key, false, entry->size, entry->changed_ns, entry->etag};
+    const key_walk_query_t *query = w->query;
+    key_walk_item_t object = {key, false, entry->size, entry->ctime_ns, entry->etag};
     char common[KEY_MAX + 1];
-    if (!begins (key, ask->prefix) || strcmp (key, ask->after) <= 0)
+    if (!begins (key, query->prefix) || strcmp (key, query->after) <= 0)
         return 0;
-    const char *at =
-        *ask->delimiter ? strstr (key + strlen (ask->prefix), ask->delimiter) : NULL;
+    const char *at = *query->delimiter
+                         ? strstr (key + strlen (query->prefix), query->delimiter)
+                         : NULL;
     if (at) {
         snprintf (common, sizeof common, "%.*s",
-                  (int)(at - key + (ptrdiff_t)strlen (ask->delimiter)), key);
-        if (strcmp (common, w->common) == 0 || strcmp (common, ask->after) == 0)
+                  (int)(at - key + (ptrdiff_t)strlen (query->delimiter)), key);
+        if (strcmp (common, w->common) == 0 || strcmp (common, query->after) == 0)
             return 0;
         object = (key_walk_item_t){.key = common, .common = true};
     }
-    if (w->n == ask->max) {
+    if (w->n == query->max) {
         w->more = true;
         return 1;
     }
     if (at)
         strcpy (w->common, common);
     w->n++;
-    ask->each (&object, ask->arg);
+    query->each (&object, query->arg);
     return 0;
 }
 
@@ -60,12 +61,12 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top);
 static int enter (walk_t *w, const char *dir, const char *key,
                   const dir_scan_entry_t *entry)
 {
-    const key_walk_query_t *ask = w->ask;
+    const key_walk_query_t *query = w->query;
     /* One answer for all that is in it, unless that asks where in it to begin. */
-    if (strcmp (ask->delimiter, "/") == 0 && begins (key, ask->prefix) &&
-        strlen (key) > strlen (ask->prefix) &&
-        (!begins (ask->after, key) || strcmp (ask->after, key) == 0))
-        return tell (w, key, entry);
+    if (strcmp (query->delimiter, "/") == 0 && begins (key, query->prefix) &&
+        strlen (key) > strlen (query->prefix) &&
+        (!begins (query->after, key) || strcmp (query->after, key) == 0))
+        return emit (w, key, entry);
     char *path = key_path_concat (dir, "/", entry->name);
     int rc = walk (w, path, key, false);
     free (path);
@@ -73,18 +74,18 @@ static int enter (walk_t *w, const char *dir, const char *key,
 }
 
 /* One by one what GATHERED has. */
-static int visit (walk_t *w, const char *dir, const dir_scan_t *gathered)
+static int visit (walk_t *w, const char *dir, const dir_scan_t *scan)
 {
     int rc = 0;
-    for (size_t i = 0; i < gathered->n && rc == 0; i++) {
-        const dir_scan_entry_t *entry = &gathered->entries[i];
+    for (size_t i = 0; i < scan->n && rc == 0; i++) {
+        const dir_scan_entry_t *entry = &scan->entries[i];
         rc = entry->directory ? enter (w, dir, entry->key, entry)
-                              : tell (w, entry->key, entry);
+                              : emit (w, entry->key, entry);
     }
     return rc;
 }
 
-static size_t most (size_t a, size_t b)
+static size_t max_size (size_t a, size_t b)
 {
     return a > b ? a : b;
 }
@@ -93,52 +94,54 @@ static size_t most (size_t a, size_t b)
  * BASE unless it is the TOP, is implicit and not empty, or has a file for that. */
 static int walk (walk_t *w, const char *dir, const char *base, bool top)
 {
-    char *behind = NULL;
+    char *resume_after = NULL;
     int rc = 0;
-    bool first = true, cut = true;
-    while (rc == 0 && cut) {
-        dir_scan_t gathered = {.base = base,
-                             .prefix = w->ask->prefix,
-                             .after = w->ask->after,
-                             .behind = behind,
-                             .limit = most (w->ask->max - w->n + 1, ENTRIES_MIN)};
-        rc = dir_scan (w->dfs, dir, &gathered, w->err);
-        cut = gathered.cut;
-        bool own = gathered.n > 0 && !*gathered.entries[0].part;
+    bool first = true, truncated = true;
+    while (rc == 0 && truncated) {
+        dir_scan_t scan = {.base = base,
+                           .prefix = w->query->prefix,
+                           .after = w->query->after,
+                           .resume_after = resume_after,
+                           .limit = max_size (w->query->max - w->n + 1, ENTRIES_MIN)};
+        rc = dir_scan (w->dfs, dir, &scan, w->err);
+        truncated = scan.truncated;
+        bool own = scan.n > 0 && !*scan.entries[0].part;
         if (rc == 0 && first && !top && !own &&
-            (!gathered.self.passing || !gathered.has_names))
-            rc = tell (w, base, &gathered.self);
+            (!scan.self.implicit || !scan.has_names))
+            rc = emit (w, base, &scan.self);
         if (rc == 0)
-            rc = visit (w, dir, &gathered);
-        if (gathered.n > 0) {
-            free (behind);
-            behind = strdup (gathered.entries[gathered.n - 1].part);
-            assert (behind);
+            rc = visit (w, dir, &scan);
+        if (scan.n > 0) {
+            free (resume_after);
+            resume_after = strdup (scan.entries[scan.n - 1].part);
+            assert (resume_after);
         }
-        dir_scan_clear (&gathered);
+        dir_scan_clear (&scan);
         first = false;
     }
-    free (behind);
+    free (resume_after);
     return rc;
 }
 
-int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *ask, bool *more,
-               dfs_error_t *err)
+int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
+              dfs_error_t *err)
 {
     walk_t *w = calloc (1, sizeof *w);
     assert (w);
-    *w = (walk_t){.s3 = s3, .dfs = dfs, .ask = ask, .err = err};
+    *w = (walk_t){.s3 = s3, .dfs = dfs, .query = query, .err = err};
     /* The deepest directory that the prefix names whole. */
-    const char *slash = strrchr (ask->prefix, '/');
-    char *base = strndup (ask->prefix, slash ? (size_t)(slash - ask->prefix) + 1 : 0);
+    const char *slash = strrchr (query->prefix, '/');
+    char *base =
+        strndup (query->prefix, slash ? (size_t)(slash - query->prefix) + 1 : 0);
     bool folder;
     char *name = key_path_encode (base, &folder);
-    char *dir = s3_path_join (s3, ask->bucket, name);
-    int rc = ask->max > 0 ? walk (w, dir, base, !slash) : DFS_ENOENT;
+    char *dir = s3_path_join (s3, query->bucket, name);
+    int rc = query->max > 0 ? walk (w, dir, base, !slash) : DFS_ENOENT;
     if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) {
         dfs_attr_t bucket;
         free (dir);
-        dir = s3_path_join (s3, ask->bucket, NULL); /* is there the bucket at least? */
+        dir =
+            s3_path_join (s3, query->bucket, NULL); /* is there the bucket at least? */
         rc = dfs_at_stat (dfs, (dfs_at_t){0, dir}, true, &bucket, err);
     }
     *more = w->more;

@@ -10,7 +10,7 @@
 typedef struct key_walk_item {
     const char *key; /* or a common prefix */
     bool common;     /* it is one: the rest means nothing */
-    uint64_t size, changed_ns;
+    uint64_t size, ctime_ns;
     const char *etag; /* in quotes */
 } key_walk_item_t;
 
@@ -26,7 +26,7 @@ typedef struct key_walk_query {
 } key_walk_query_t;
 
 /* *MORE: there are more than MAX. DFS_ENOENT: there is no such bucket. */
-int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *ask, bool *more,
-               dfs_error_t *err);
+int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
+              dfs_error_t *err);
 
 #endif

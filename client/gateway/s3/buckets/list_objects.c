@@ -12,7 +12,7 @@
 #include "client/gateway/s3/storage/object.h"
 #include "common/hash/digest.h"
 
-#define KEYS_MOST 1000 /* in one answer */
+#define PAGE_MAX 1000 /* in one answer */
 
 /* Opaque for clients: the last key that was told. */
 #define TOKEN_MAX (2 * KEY_MAX)
@@ -22,7 +22,7 @@ typedef struct list {
     bool encode; /* keys as in URLs */
     bool owner, versions;
     xml_t *xml;
-    key_walk_query_t ask;
+    key_walk_query_t query;
     char last[KEY_MAX + 1]; /* key or common prefix */
     char **commons;
     size_t n, n_commons;
@@ -56,7 +56,7 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
         XML_PUT (xml, "<Contents><Key>");
     put_key (self, object->key);
     XML_PUT (xml, "</Key><LastModified>");
-    xml_put_time (xml, object->changed_ns);
+    xml_put_time (xml, object->ctime_ns);
     /* Between its quotes are digits and a hyphen alone (content_etag). */
     XML_PUT (xml, "</LastModified><ETag>&quot;");
     xml_put (xml, object->etag + 1, strlen (object->etag) - 2);
@@ -72,7 +72,7 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
 }
 
 /* Amazon tells of objects first, then of common prefixes. */
-static void take (const key_walk_item_t *object, void *arg)
+static void add_item (const key_walk_item_t *object, void *arg)
 {
     list_t *self = arg;
     strcpy (self->last, object->key);
@@ -92,32 +92,33 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
     const char *encoding = s3_query (s3, "encoding-type");
     const char *prefix = s3_query (s3, "prefix"),
                *delimiter = s3_query (s3, "delimiter");
-    long max = s3_query_number (s3, "max-keys", KEYS_MOST, INT32_MAX);
+    long max = s3_query_number (s3, "max-keys", PAGE_MAX, INT32_MAX);
     if (max < 0 || (encoding && *encoding && strcasecmp (encoding, "url") != 0))
         return &FAILURE_INVALID_ARGUMENT;
     *self = (list_t){.s3 = s3,
                      .encode = encoding && *encoding,
-                     .ask = {.bucket = s3->bucket,
-                             .prefix = prefix ? prefix : "",
-                             .delimiter = delimiter ? delimiter : "",
-                             .after = "",
-                             .max = max < KEYS_MOST ? (size_t)max : KEYS_MOST,
-                             .each = take}};
-    if (strlen (self->ask.prefix) > KEY_MAX || strlen (self->ask.delimiter) > KEY_MAX)
+                     .query = {.bucket = s3->bucket,
+                               .prefix = prefix ? prefix : "",
+                               .delimiter = delimiter ? delimiter : "",
+                               .after = "",
+                               .max = max < PAGE_MAX ? (size_t)max : PAGE_MAX,
+                               .each = add_item}};
+    if (strlen (self->query.prefix) > KEY_MAX ||
+        strlen (self->query.delimiter) > KEY_MAX)
         return &FAILURE_INVALID_ARGUMENT;
-    if (!s3_prefix_in_scope (s3, s3->bucket, self->ask.prefix))
+    if (!s3_prefix_in_scope (s3, s3->bucket, self->query.prefix))
         return &FAILURE_ACCESS_DENIED;
-    self->commons = calloc (KEYS_MOST, sizeof *self->commons);
+    self->commons = calloc (PAGE_MAX, sizeof *self->commons);
     assert (self->commons);
     self->xml = xml_new ();
     xml_open (self->xml, element, XML_S3_NAMESPACE);
     xml_text (self->xml, "Name", s3->bucket);
     if (s3_query (s3, "list-type") || s3_query (s3, "versions"))
-        write_key (self, "Prefix", self->ask.prefix);
+        write_key (self, "Prefix", self->query.prefix);
     else /* the first version has it as it is */
-        xml_key (self->xml, "Prefix", self->ask.prefix);
-    if (*self->ask.delimiter)
-        write_key (self, "Delimiter", self->ask.delimiter);
+        xml_key (self->xml, "Prefix", self->query.prefix);
+    if (*self->query.delimiter)
+        write_key (self, "Delimiter", self->query.delimiter);
     xml_number (self->xml, "MaxKeys", (uint64_t)max);
     if (self->encode)
         xml_text (self->xml, "EncodingType", "url");
@@ -128,8 +129,8 @@ static const failure_t *run (list_t *self, bool *more)
 {
     dfs_error_t err = {0};
     dfs_t *dfs = self->s3->dfs;
-    self->ask.arg = self;
-    int rc = key_walk (self->s3, dfs, &self->ask, more, &err);
+    self->query.arg = self;
+    int rc = key_walk (self->s3, dfs, &self->query, more, &err);
     xml_text (self->xml, "IsTruncated", *more ? "true" : "false");
     return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET) : NULL;
 }
@@ -157,10 +158,10 @@ const failure_t *s3_list_objects (s3_t *s3)
     const failure_t *failure = begin (&list, s3, "ListBucketResult");
     if (!failure) {
         list.owner = true;
-        list.ask.after = marker ? marker : "";
-        write_key (&list, "Marker", list.ask.after);
+        list.query.after = marker ? marker : "";
+        write_key (&list, "Marker", list.query.after);
         failure = run (&list, &more);
-        if (more && *list.ask.delimiter)
+        if (more && *list.query.delimiter)
             write_key (&list, "NextMarker", list.last);
     }
     return end (&list, failure);
@@ -189,7 +190,7 @@ const failure_t *s3_list_objects_v2 (s3_t *s3)
     const failure_t *failure = begin (&list, s3, "ListBucketResult");
     if (!failure) {
         list.owner = owner && strcmp (owner, "true") == 0;
-        list.ask.after = given ? key : after ? after : "";
+        list.query.after = given ? key : after ? after : "";
         if (after)
             write_key (&list, "StartAfter", after);
         if (given)
@@ -212,8 +213,8 @@ const failure_t *s3_list_versions (s3_t *s3)
     const failure_t *failure = begin (&list, s3, "ListVersionsResult");
     if (!failure) {
         list.owner = list.versions = true;
-        list.ask.after = marker ? marker : "";
-        write_key (&list, "KeyMarker", list.ask.after);
+        list.query.after = marker ? marker : "";
+        write_key (&list, "KeyMarker", list.query.after);
         failure = run (&list, &more);
         if (more) {
             write_key (&list, "NextKeyMarker", list.last);

@@ -28,65 +28,65 @@
 
 /* --- what an upload is for --- */
 
-#define GOAL_FIELDS 8
+#define TARGET_FIELDS 8
 
-static char *write_goal (const s3_t *s3, const multipart_target_t *goal)
+static char *format_target (const s3_t *s3, const multipart_target_t *target)
 {
     char *key = url_encode (s3->key, false), *text = NULL;
-    const char *checksum = checksum_element (goal->kind);
+    const char *checksum = checksum_element (target->kind);
     if (asprintf (&text, "bucket=%s&key=%s&mtime=%" PRIu64 "%s%s%s", s3->bucket, key,
-                  goal->mtime_ns, checksum ? "&checksum=" : "",
+                  target->mtime_ns, checksum ? "&checksum=" : "",
                   checksum ? checksum + strlen ("Checksum") : "",
-                  goal->composite ? "&composite" : "") < 0)
+                  target->composite ? "&composite" : "") < 0)
         abort ();
     free (key);
     return text;
 }
 
-bool multipart_parse_target (const char *target, multipart_target_t *goal)
+bool multipart_parse_target (const char *link_text, multipart_target_t *target)
 {
     field_t *fields;
-    int n = url_parse_query (target, GOAL_FIELDS, false, &fields);
+    int n = url_parse_query (link_text, TARGET_FIELDS, false, &fields);
     const char *bucket = n > 0 ? field_find (fields, (size_t)n, "bucket") : NULL;
     const char *key = n > 0 ? field_find (fields, (size_t)n, "key") : NULL;
     const char *mtime = n > 0 ? field_find (fields, (size_t)n, "mtime") : NULL;
     const char *checksum = n > 0 ? field_find (fields, (size_t)n, "checksum") : NULL;
     bool good = bucket && key && mtime;
     if (good) {
-        *goal = (multipart_target_t){
+        *target = (multipart_target_t){
             .bucket = strdup (bucket),
             .key = strdup (key),
             .mtime_ns = strtoull (mtime, NULL, 10),
             .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
             .composite = field_find (fields, (size_t)n, "composite")};
-        assert (goal->bucket && goal->key);
+        assert (target->bucket && target->key);
     }
     if (n >= 0)
         fields_free (fields, (size_t)n);
     return good;
 }
 
-void multipart_clear_target (multipart_target_t *goal)
+void multipart_clear_target (multipart_target_t *target)
 {
-    free (goal->bucket);
-    free (goal->key);
-    *goal = (multipart_target_t){0};
+    free (target->bucket);
+    free (target->key);
+    *target = (multipart_target_t){0};
 }
 
 static char *path_of (const char *id, const char *name)
 {
     char *path = NULL;
-    if (asprintf (&path, MULTIPART_DIR "/%s%s%s", id, name ? "/" : "", name ? name : "") <
-        0)
+    if (asprintf (&path, MULTIPART_DIR "/%s%s%s", id, name ? "/" : "",
+                  name ? name : "") < 0)
         abort ();
     return path;
 }
 
 char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
-                  const failure_t **failure)
+                      const failure_t **failure)
 {
     const char *id = s3_query (s3, "uploadId");
-    multipart_target_t goal = {0};
+    multipart_target_t target = {0};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     *failure = &FAILURE_NO_UPLOAD;
@@ -98,24 +98,26 @@ char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
     free (to);
     if (rc < 0)
         *failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
-    else if (st.target && multipart_parse_target (st.target, &goal) &&
-             strcmp (goal.bucket, s3->bucket) == 0 && strcmp (goal.key, s3->key) == 0)
+    else if (st.target && multipart_parse_target (st.target, &target) &&
+             strcmp (target.bucket, s3->bucket) == 0 &&
+             strcmp (target.key, s3->key) == 0)
         *failure = NULL;
     if (out)
-        *out = (multipart_target_t){
-            .mtime_ns = goal.mtime_ns, .kind = goal.kind, .composite = goal.composite};
-    multipart_clear_target (&goal);
+        *out = (multipart_target_t){.mtime_ns = target.mtime_ns,
+                                    .kind = target.kind,
+                                    .composite = target.composite};
+    multipart_clear_target (&target);
     dfs_stat_clear (&st);
     return *failure ? NULL : path_of (id, NULL);
 }
 
-int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after, multipart_part_f *each,
-                void *arg, dfs_error_t *err)
+int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
+                         multipart_part_f *each, void *arg, dfs_error_t *err)
 {
-    char behind[8];
+    char marker[8];
     const dfs_entry_t *entry;
-    const dfs_dir_options_t options = {.after = behind, .xattrs = true};
-    snprintf (behind, sizeof behind, "%05u", after < PARTS_MAX ? after : PARTS_MAX);
+    const dfs_dir_options_t options = {.after = marker, .xattrs = true};
+    snprintf (marker, sizeof marker, "%05u", after < PARTS_MAX ? after : PARTS_MAX);
     dfs_dir_t *list = dfs_dir_open (dfs, (dfs_at_t){0, dir}, &options, err);
     int rc = list ? 1 : err->code;
     while (rc > 0 && (rc = dfs_dir_read (list, &entry, err)) > 0) {
@@ -139,19 +141,19 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after, multipart_
 
 /* --- what nobody ended --- */
 
-typedef struct old {
+typedef struct stale {
     char **paths;
     size_t n;
-} old_t;
+} stale_list_t;
 
-static int note_old (const char *name, const dfs_stat_t *st, void *arg)
+static int collect_stale (const char *name, const dfs_stat_t *st, void *arg)
 {
-    old_t *old = arg;
+    stale_list_t *stale = arg;
     if (st->type != DFS_DIRECTORY || st->ctime_ns + WEEK > clock_wall ())
         return 0;
-    old->paths = realloc (old->paths, (old->n + 1) * sizeof *old->paths);
-    assert (old->paths);
-    old->paths[old->n++] = path_of (name, NULL);
+    stale->paths = realloc (stale->paths, (stale->n + 1) * sizeof *stale->paths);
+    assert (stale->paths);
+    stale->paths[stale->n++] = path_of (name, NULL);
     return 0;
 }
 
@@ -160,38 +162,38 @@ static void sweep (dfs_t *dfs)
 {
     static atomic_uint_fast64_t last;
     uint64_t now = clock_mono (), before = atomic_load (&last);
-    old_t old = {0};
+    stale_list_t stale = {0};
     if ((before && now - before < SWEEP_EVERY) ||
         !atomic_compare_exchange_strong (&last, &before, now))
         return;
-    dfs_list (dfs, MULTIPART_DIR, NULL, note_old, &old, NULL);
-    for (size_t i = 0; i < old.n; i++) {
-        if (dfs_unlink (dfs, old.paths[i], true, NULL) == 0)
+    dfs_list (dfs, MULTIPART_DIR, NULL, collect_stale, &stale, NULL);
+    for (size_t i = 0; i < stale.n; i++) {
+        if (dfs_unlink (dfs, stale.paths[i], true, NULL) == 0)
             log_info ("upload",
                       "removed=%s why=\"the multipart upload was idle for a week\"",
-                      old.paths[i]);
-        free (old.paths[i]);
+                      stale.paths[i]);
+        free (stale.paths[i]);
     }
-    free (old.paths);
+    free (stale.paths);
 }
 
 /* --- operations --- */
 
 /* Which checksum the object is to get; that of CRCs may be one of all bytes. */
-static const failure_t *read_checksum (const head_t *head, multipart_target_t *goal)
+static const failure_t *read_checksum (const head_t *head, multipart_target_t *target)
 {
     const char *algorithm = head_field (head, "x-amz-checksum-algorithm");
     const char *type = head_field (head, "x-amz-checksum-type");
     if (!algorithm)
         return type ? &FAILURE_INVALID_REQUEST : NULL;
-    goal->kind = checksum_from_algorithm (algorithm);
-    goal->composite =
-        type ? strcasecmp (type, "COMPOSITE") == 0 : goal->kind != CHECKSUM_CRC64NVME;
-    bool possible = goal->composite ? goal->kind != CHECKSUM_CRC64NVME
-                                    : checksum_can_combine (goal->kind);
-    return goal->kind == CHECKSUM_NONE ? &FAILURE_CHECKSUM_KIND
-           : !possible                 ? &FAILURE_INVALID_REQUEST
-                                       : NULL;
+    target->kind = checksum_from_algorithm (algorithm);
+    target->composite =
+        type ? strcasecmp (type, "COMPOSITE") == 0 : target->kind != CHECKSUM_CRC64NVME;
+    bool possible = target->composite ? target->kind != CHECKSUM_CRC64NVME
+                                      : checksum_can_combine (target->kind);
+    return target->kind == CHECKSUM_NONE ? &FAILURE_CHECKSUM_KIND
+           : !possible                   ? &FAILURE_INVALID_REQUEST
+                                         : NULL;
 }
 
 /* No key of access reaches what is above, but each may make that. */
@@ -211,10 +213,10 @@ const failure_t *s3_create_multipart (s3_t *s3)
     size_t len;
     dfs_error_t err = {0};
     backend_put_options_t options = {0};
-    multipart_target_t goal = {0};
+    multipart_target_t target = {0};
     metadata_t metadata = {0};
     dfs_t *dfs = s3->dfs;
-    const failure_t *failure = read_checksum (s3->head, &goal);
+    const failure_t *failure = read_checksum (s3->head, &target);
     if (!failure && !(failure = metadata_from_request (s3, &metadata)))
         free (body_read_all (s3, BODY_MAX, &len, &failure));
     if (failure || (failure = object_check_bucket (s3, dfs))) {
@@ -226,24 +228,24 @@ const failure_t *s3_create_multipart (s3_t *s3)
     digest_hex (raw, sizeof raw, id);
     headers_read_mtime (s3->head, &options);
     char *dir = path_of (id, NULL);
-    goal.mtime_ns = options.mtime_ns;
-    char *to = path_of (id, MULTIPART_LINK), *target = write_goal (s3, &goal);
+    target.mtime_ns = options.mtime_ns;
+    char *to = path_of (id, MULTIPART_LINK), *link_text = format_target (s3, &target);
     int rc = make_dir (dfs, dir, &err);
     if (rc == 0)
-        rc = dfs_symlink (dfs, target, to, false, &err);
+        rc = dfs_symlink (dfs, link_text, to, false, &err);
     if (rc == 0)
         rc = metadata_write (dfs, (dfs_at_t){0, dir}, &metadata, NULL, &err);
     metadata_clear (&metadata);
     free (dir);
     free (to);
-    free (target);
+    free (link_text);
     if (rc < 0)
         return failure_from_error (&err, &FAILURE_NO_BUCKET);
-    if (goal.kind != CHECKSUM_NONE) {
+    if (target.kind != CHECKSUM_NONE) {
         reply_field (s3->request, "x-amz-checksum-algorithm", "%s",
-                     checksum_element (goal.kind) + strlen ("Checksum"));
+                     checksum_element (target.kind) + strlen ("Checksum"));
         reply_field (s3->request, "x-amz-checksum-type", "%s",
-                     goal.composite ? "COMPOSITE" : "FULL_OBJECT");
+                     target.composite ? "COMPOSITE" : "FULL_OBJECT");
     }
     xml_t *xml = xml_new ();
     xml_open (xml, "InitiateMultipartUploadResult", XML_S3_NAMESPACE);
@@ -255,12 +257,12 @@ const failure_t *s3_create_multipart (s3_t *s3)
 }
 
 /* The file, and object, of the part that the query names; NULL with *FAILURE. */
-static char *find_part (s3_t *s3, multipart_target_t *goal, const failure_t **failure)
+static char *find_part (s3_t *s3, multipart_target_t *target, const failure_t **failure)
 {
     char *path = NULL;
     long number = s3_query_number (s3, "partNumber", -1, PARTS_MAX);
     *failure = number < 1 ? &FAILURE_PART_NUMBER : NULL;
-    char *dir = *failure ? NULL : multipart_find (s3, s3->dfs, goal, failure);
+    char *dir = *failure ? NULL : multipart_find (s3, s3->dfs, target, failure);
     if (dir && asprintf (&path, "%s//%05ld", dir, number) < 0)
         abort ();
     free (dir);
@@ -270,14 +272,14 @@ static char *find_part (s3_t *s3, multipart_target_t *goal, const failure_t **fa
 const failure_t *s3_put_part (s3_t *s3)
 {
     const failure_t *failure;
-    multipart_target_t goal;
+    multipart_target_t target;
     ingest_options_t options = {
         .upload = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE, .mtime_ns = UINT64_MAX},
         .metadata = &(metadata_t){{0}}};
     content_t content;
-    char *path = find_part (s3, &goal, &failure);
+    char *path = find_part (s3, &target, &failure);
     if (path) {
-        options.kind = goal.kind;
+        options.kind = target.kind;
         failure = ingest_body (s3, path, &options, &content);
     }
     if (!failure) {
@@ -327,8 +329,9 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
 
 /* The file PATH gets RANGE of FROM. DFS_ESTALE: that has another version now than the
  * one that was looked at, and PATH might have had bytes of both. */
-static const failure_t *copy_some (dfs_t *dfs, const object_t *from, const char *range,
-                                   const char *path, int *rc, dfs_error_t *err)
+static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
+                                           const char *range, const char *path, int *rc,
+                                           dfs_error_t *err)
 {
     const dfs_at_t source = {from->st.inode, ""};
     dfs_attr_t attr;
@@ -359,7 +362,7 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
         if (!(failure = copy_find_source (s3, dfs, &from))) {
             uint64_t version = copy_required_version (s3, &from);
             if (range)
-                failure = copy_some (dfs, &from, range, path, &rc, &err);
+                failure = copy_source_range (dfs, &from, range, path, &rc, &err);
             else
                 rc = dfs_object_clone (dfs, (dfs_at_t){from.st.inode, ""}, version,
                                        path, NULL, &err);
@@ -380,7 +383,7 @@ const failure_t *s3_copy_part (s3_t *s3)
     dfs_t *dfs = s3->dfs;
     if (!path)
         return failure;
-    part.bytes = path;
+    part.data_path = path;
     failure = copy_part (s3, dfs, path);
     if (!failure && dfs_stat (dfs, path, true, &part.st, &err) < 0)
         failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);

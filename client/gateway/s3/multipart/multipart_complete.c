@@ -14,10 +14,11 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BODY_MAX  (4 * 1024 * 1024)
-#define PART_MIN  (5 * 1024 * 1024) /* but for the last one */
-#define PATIENCE  (10 * SEC)        /* clients that hear nothing for a minute give up */
-#define ROOM_WAIT (60 * SEC)        /* for that of parts which were removed */
+#define BODY_MAX (4 * 1024 * 1024)
+#define PART_MIN (5 * 1024 * 1024) /* but for the last one */
+#define KEEPALIVE_INTERVAL                                                             \
+    (10 * SEC)                /* clients that hear nothing for a minute give up */
+#define QUOTA_WAIT (60 * SEC) /* for that of parts which were removed */
 
 typedef struct part {
     unsigned number;
@@ -26,30 +27,30 @@ typedef struct part {
     char checksum[CHECKSUM_TEXT];
 } part_t;
 
-typedef struct found {
-    bool there;
+typedef struct stored_part {
+    bool exists;
     char etag[ETAG_SIZE];
     enum checksum_kind kind; /* of the checksum in PART */
     content_part_t part;
-} found_t;
+} stored_part_t;
 
-typedef struct finish {
+typedef struct completion {
     s3_t *s3;
     part_t *parts; /* that are asked for, in order */
     size_t n;
-    found_t *found; /* by number */
+    stored_part_t *found; /* by number */
     char *dir;
     const char *path; /* of the object */
-    multipart_target_t goal;
-    content_t content; /* of the object */
-    uint64_t said;     /* when the client heard something last */
-} finish_t;
+    multipart_target_t target;
+    content_t content;  /* of the object */
+    uint64_t last_sent; /* when the client heard something last */
+} completion_t;
 
 /* --- what is asked for --- */
 
 static int read_part (const char *path, const char *text, void *arg)
 {
-    finish_t *self = arg;
+    completion_t *self = arg;
     part_t *part = &self->parts[self->n];
     if (self->n == PARTS_MAX && strcmp (path, "CompleteMultipartUpload") != 0)
         return -1;
@@ -81,7 +82,7 @@ static int read_part (const char *path, const char *text, void *arg)
     return 0;
 }
 
-static const failure_t *read_wish (finish_t *self)
+static const failure_t *read_request (completion_t *self)
 {
     size_t len;
     const failure_t *failure;
@@ -103,12 +104,12 @@ static const failure_t *read_wish (finish_t *self)
 
 /* --- what is there --- */
 
-static int note_part (unsigned number, const dfs_attr_t *attr, const content_t *content,
-                      void *arg)
+static int collect_part (unsigned number, const dfs_attr_t *attr,
+                         const content_t *content, void *arg)
 {
-    finish_t *self = arg;
-    found_t *found = &self->found[number];
-    found->there = true;
+    completion_t *self = arg;
+    stored_part_t *found = &self->found[number];
+    found->exists = true;
     found->part.size = attr->size;
     strcpy (found->etag, content->etag);
     found->kind = content->composite ? CHECKSUM_NONE : content->kind;
@@ -118,11 +119,11 @@ static int note_part (unsigned number, const dfs_attr_t *attr, const content_t *
     return 0;
 }
 
-static const failure_t *check_part (const finish_t *self, size_t i)
+static const failure_t *check_part (const completion_t *self, size_t i)
 {
     const part_t *part = &self->parts[i];
-    const found_t *found = &self->found[part->number];
-    if (!found->there ||
+    const stored_part_t *found = &self->found[part->number];
+    if (!found->exists ||
         strncmp (found->etag + 1, part->etag, strlen (found->etag) - 2) != 0 ||
         (*part->checksum && (part->kind != found->kind ||
                              strcmp (part->checksum, found->part.checksum) != 0)))
@@ -140,7 +141,7 @@ static uint64_t size_of (const content_t *content)
 }
 
 /* Whether the whole is what the client says that it is. */
-static const failure_t *check_whole (const finish_t *self)
+static const failure_t *check_object (const completion_t *self)
 {
     const head_t *head = self->s3->head;
     const content_t *content = &self->content;
@@ -174,21 +175,21 @@ static enum checksum_kind announced_crc (const head_t *head)
     return CHECKSUM_NONE;
 }
 
-static const failure_t *check_parts (finish_t *self, dfs_t *dfs)
+static const failure_t *check_parts (completion_t *self, dfs_t *dfs)
 {
     dfs_error_t err = {0};
     const failure_t *failure = NULL;
     self->found = calloc (PARTS_MAX + 1, sizeof *self->found);
     assert (self->found);
-    if (multipart_each_part (dfs, self->dir, 0, note_part, self, &err) < 0)
+    if (multipart_each_part (dfs, self->dir, 0, collect_part, self, &err) < 0)
         return failure_from_error (&err, &FAILURE_NO_UPLOAD);
-    self->content.kind = self->goal.kind;
-    self->content.composite = self->goal.composite;
-    if (self->goal.kind == CHECKSUM_NONE)
+    self->content.kind = self->target.kind;
+    self->content.composite = self->target.composite;
+    if (self->target.kind == CHECKSUM_NONE)
         self->content.kind = announced_crc (self->s3->head);
     content_join_t *join = content_join_new (&self->content);
     for (size_t i = 0; i < self->n && !failure; i++) {
-        found_t *found = &self->found[self->parts[i].number];
+        stored_part_t *found = &self->found[self->parts[i].number];
         failure = check_part (self, i);
         if (found->kind != self->content.kind)
             *found->part.checksum = 0;
@@ -198,18 +199,18 @@ static const failure_t *check_parts (finish_t *self, dfs_t *dfs)
     content_join_finish (&join);
     snprintf (self->content.upload, sizeof self->content.upload, "%s",
               s3_query (self->s3, "uploadId"));
-    return failure ? failure : check_whole (self);
+    return failure ? failure : check_object (self);
 }
 
 /* --- making it --- */
 
 /* The answer has begun with a line that says nothing: what follows stands in its body.
  */
-static void keep_waiting (void *arg)
+static void send_keepalive (void *arg)
 {
-    finish_t *self = arg;
+    completion_t *self = arg;
     request_t *request = self->s3->request;
-    if (clock_mono () - self->said < PATIENCE)
+    if (clock_mono () - self->last_sent < KEEPALIVE_INTERVAL)
         return;
     if (!reply_status (request)) {
         reply_field (request, "Content-Type", "application/xml");
@@ -217,21 +218,21 @@ static void keep_waiting (void *arg)
         reply_write (request, XML_DECLARATION, strlen (XML_DECLARATION));
     }
     reply_write (request, " ", 1);
-    self->said = clock_mono ();
+    self->last_sent = clock_mono ();
 }
 
 /* Removes the parts, whose bytes the upload holds, and waits until their quota is free.
  */
 static int drop_parts (void *arg, dfs_error_t *err)
 {
-    finish_t *self = arg;
-    dfs_error_t why = {0};
-    uint64_t size = size_of (&self->content), end = clock_mono () + ROOM_WAIT;
+    completion_t *self = arg;
+    dfs_error_t quota_err = {0};
+    uint64_t size = size_of (&self->content), end = clock_mono () + QUOTA_WAIT;
     int rc = dfs_unlink (self->s3->dfs, self->dir, true, err);
     while (rc == 0 && clock_mono () < end &&
-           dfs_quota_fits (self->s3->dfs, self->path, size, false, &why) ==
+           dfs_quota_fits (self->s3->dfs, self->path, size, false, &quota_err) ==
                DFS_EQUOTA) {
-        keep_waiting (self);
+        send_keepalive (self);
         usleep (50 * 1000);
     }
     return rc;
@@ -239,21 +240,23 @@ static int drop_parts (void *arg, dfs_error_t *err)
 
 /* Until the object is there its parts count for who owns both. Where only that is in
  * the way, they go first: an end that is cut off then has to begin anew. */
-static int store (finish_t *self, assembly_t *assembly, dfs_error_t *err)
+static int commit_object (completion_t *self, assembly_t *assembly, dfs_error_t *err)
 {
-    dfs_error_t why = {0};
-    int rc = assemble (self->s3->gateway->store, assembly, err);
-    if (rc != DFS_EQUOTA || dfs_quota_fits (self->s3->dfs, self->path,
-                                            size_of (&self->content), true, &why) < 0)
+    dfs_error_t quota_err = {0};
+    int rc = assemble (self->s3->gateway->backend, assembly, err);
+    if (rc != DFS_EQUOTA ||
+        dfs_quota_fits (self->s3->dfs, self->path, size_of (&self->content), true,
+                        &quota_err) < 0)
         return rc;
     assembly->before_commit = drop_parts;
-    return assemble (self->s3->gateway->store, assembly, err);
+    return assemble (self->s3->gateway->backend, assembly, err);
 }
 
-static int join_parts (finish_t *self, const backend_put_options_t *options,
+static int join_parts (completion_t *self, const backend_put_options_t *options,
                        dfs_error_t *err)
 {
-    char (*paths)[sizeof MULTIPART_DIR + UPLOAD_ID_SIZE + 8] = calloc (self->n, sizeof *paths);
+    char (*paths)[sizeof MULTIPART_DIR + UPLOAD_ID_SIZE + 8] =
+        calloc (self->n, sizeof *paths);
     dfs_at_t *sources = calloc (self->n, sizeof *sources);
     metadata_t metadata;
     dfs_attr_t attr;
@@ -263,7 +266,7 @@ static int join_parts (finish_t *self, const backend_put_options_t *options,
                            &self->content,
                            sources,
                            self->n,
-                           .progress = keep_waiting,
+                           .progress = send_keepalive,
                            .arg = self};
 
     assert (paths && sources);
@@ -274,30 +277,30 @@ static int join_parts (finish_t *self, const backend_put_options_t *options,
     int rc = metadata_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &metadata, NULL,
                             &attr, err);
     if (rc == 0)
-        rc = store (self, &assembly, err);
+        rc = commit_object (self, &assembly, err);
     metadata_clear (&metadata);
     free (sources);
     free (paths);
     return rc;
 }
 
-static const failure_t *make (finish_t *self, dfs_t *dfs)
+static const failure_t *create_object (completion_t *self, dfs_t *dfs)
 {
-    object_t place = {0};
+    object_t object = {0};
     dfs_error_t err = {0};
-    backend_put_options_t options = {.mtime_ns = self->goal.mtime_ns};
-    const failure_t *failure = headers_find_target (self->s3, dfs, &place, &options);
+    backend_put_options_t options = {.mtime_ns = self->target.mtime_ns};
+    const failure_t *failure = headers_find_target (self->s3, dfs, &object, &options);
 
-    self->path = place.bytes;
+    self->path = object.data_path;
     const int rc = failure ? 0 : join_parts (self, &options, &err);
     if (rc < 0)
         failure = rc == DFS_EEXIST ? &FAILURE_PRECONDITION
                                    : failure_from_error (&err, &FAILURE_NO_BUCKET);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 
-static void answer (s3_t *s3, const content_t *content)
+static void reply_result (s3_t *s3, const content_t *content)
 {
     char *path = url_encode (s3->key, true), *location = NULL;
     if (asprintf (&location, "/%s/%s", s3->bucket, path) < 0)
@@ -320,43 +323,43 @@ static void answer (s3_t *s3, const content_t *content)
 
 /* A client that did not hear the answer asks again: the object says which upload made
  * it. */
-static const failure_t *answer_again (s3_t *s3, dfs_t *dfs)
+static const failure_t *reply_to_retry (s3_t *s3, dfs_t *dfs)
 {
-    object_t place = {0};
-    const failure_t *failure = object_read (s3, dfs, &place, NULL);
-    bool same = !failure && *place.content.upload &&
-                strcmp (place.content.upload, s3_query (s3, "uploadId")) == 0;
+    object_t object = {0};
+    const failure_t *failure = object_read (s3, dfs, &object, NULL);
+    bool same = !failure && *object.content.upload &&
+                strcmp (object.content.upload, s3_query (s3, "uploadId")) == 0;
     if (same)
-        answer (s3, &place.content);
-    object_clear (&place);
+        reply_result (s3, &object.content);
+    object_clear (&object);
     return same ? NULL : failure == &FAILURE_NO_BUCKET ? failure : &FAILURE_NO_UPLOAD;
 }
 
-static const failure_t *finish (finish_t *self)
+static const failure_t *complete (completion_t *self)
 {
-    const failure_t *failure = read_wish (self);
+    const failure_t *failure = read_request (self);
     dfs_t *dfs = self->s3->dfs;
     if (failure)
         return failure;
-    self->dir = multipart_find (self->s3, dfs, &self->goal, &failure);
+    self->dir = multipart_find (self->s3, dfs, &self->target, &failure);
     if (failure == &FAILURE_NO_UPLOAD)
-        return answer_again (self->s3, dfs);
+        return reply_to_retry (self->s3, dfs);
     if (self->dir)
         failure = check_parts (self, dfs);
     if (failure)
         return failure;
-    failure = make (self, dfs);
+    failure = create_object (self, dfs);
     if (!failure) {
         dfs_unlink (dfs, self->dir, true, NULL); /* else it goes within a week */
-        answer (self->s3, &self->content);
+        reply_result (self->s3, &self->content);
     }
     return failure;
 }
 
 const failure_t *s3_complete_multipart (s3_t *s3)
 {
-    finish_t self = {.s3 = s3, .said = clock_mono ()};
-    const failure_t *failure = finish (&self);
+    completion_t self = {.s3 = s3, .last_sent = clock_mono ()};
+    const failure_t *failure = complete (&self);
     content_clear (&self.content);
     free (self.parts);
     free (self.found);

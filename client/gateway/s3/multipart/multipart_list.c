@@ -8,7 +8,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define MOST 1000 /* in one answer */
+#define PAGE_MAX 1000 /* in one answer */
 
 /* --- the parts of an upload --- */
 
@@ -19,8 +19,8 @@ typedef struct parts_list {
     bool more;
 } parts_list_t;
 
-static int show_part (unsigned number, const dfs_attr_t *attr, const content_t *content,
-                      void *arg)
+static int write_part (unsigned number, const dfs_attr_t *attr,
+                       const content_t *content, void *arg)
 {
     parts_list_t *self = arg;
     if (self->n == self->max) {
@@ -44,14 +44,14 @@ const failure_t *s3_list_parts (s3_t *s3)
 {
     const failure_t *failure;
     dfs_error_t err = {0};
-    long max = s3_query_number (s3, "max-parts", MOST, INT32_MAX);
+    long max = s3_query_number (s3, "max-parts", PAGE_MAX, INT32_MAX);
     long after = s3_query_number (s3, "part-number-marker", 0, INT32_MAX);
     if (max < 0 || after < 0)
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
-    parts_list_t list = {.max = max < MOST ? (size_t)max : MOST};
-    multipart_target_t goal;
-    char *dir = multipart_find (s3, dfs, &goal, &failure);
+    parts_list_t list = {.max = max < PAGE_MAX ? (size_t)max : PAGE_MAX};
+    multipart_target_t target;
+    char *dir = multipart_find (s3, dfs, &target, &failure);
     if (dir) {
         list.xml = xml_new ();
         xml_open (list.xml, "ListPartsResult", XML_S3_NAMESPACE);
@@ -63,13 +63,14 @@ const failure_t *s3_list_parts (s3_t *s3)
         xml_text (list.xml, "StorageClass", "STANDARD");
         xml_number (list.xml, "PartNumberMarker", (uint64_t)after);
         xml_number (list.xml, "MaxParts", (uint64_t)max);
-        if (goal.kind != CHECKSUM_NONE) {
+        if (target.kind != CHECKSUM_NONE) {
             xml_text (list.xml, "ChecksumAlgorithm",
-                      checksum_element (goal.kind) + strlen ("Checksum"));
+                      checksum_element (target.kind) + strlen ("Checksum"));
             xml_text (list.xml, "ChecksumType",
-                      goal.composite ? "COMPOSITE" : "FULL_OBJECT");
+                      target.composite ? "COMPOSITE" : "FULL_OBJECT");
         }
-        if (multipart_each_part (dfs, dir, (unsigned)after, show_part, &list, &err) < 0)
+        if (multipart_each_part (dfs, dir, (unsigned)after, write_part, &list, &err) <
+            0)
             failure = failure_from_error (&err, &FAILURE_NO_UPLOAD);
         if (list.more)
             xml_number (list.xml, "NextPartNumberMarker", list.last);
@@ -87,7 +88,7 @@ const failure_t *s3_list_parts (s3_t *s3)
 typedef struct unfinished {
     char *key;
     char id[UPLOAD_ID_SIZE];
-    uint64_t begun_ns;
+    uint64_t initiated_ns;
 } unfinished_t;
 
 typedef struct uploads {
@@ -97,24 +98,25 @@ typedef struct uploads {
     size_t n;
 } uploads_t;
 
-static int note_upload (const char *path, const dfs_stat_t *st, void *arg)
+static int collect_upload (const char *path, const dfs_stat_t *st, void *arg)
 {
     uploads_t *self = arg;
-    multipart_target_t goal;
+    multipart_target_t target;
     if (st->type != DFS_SYMLINK || !st->target || strlen (path) < UPLOAD_ID_SIZE ||
-        strcmp (path + UPLOAD_ID_SIZE, MULTIPART_LINK) != 0 || !multipart_parse_target (st->target, &goal))
+        strcmp (path + UPLOAD_ID_SIZE, MULTIPART_LINK) != 0 ||
+        !multipart_parse_target (st->target, &target))
         return 0;
-    if (strcmp (goal.bucket, self->s3->bucket) != 0 ||
-        strncmp (goal.key, self->prefix, strlen (self->prefix)) != 0) {
-        multipart_clear_target (&goal);
+    if (strcmp (target.bucket, self->s3->bucket) != 0 ||
+        strncmp (target.key, self->prefix, strlen (self->prefix)) != 0) {
+        multipart_clear_target (&target);
         return 0;
     }
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
     unfinished_t *upload = &self->all[self->n++];
-    *upload = (unfinished_t){.key = goal.key, .begun_ns = st->ctime_ns};
+    *upload = (unfinished_t){.key = target.key, .initiated_ns = st->ctime_ns};
     snprintf (upload->id, sizeof upload->id, "%.*s", UPLOAD_ID_SIZE - 1, path);
-    free (goal.bucket);
+    free (target.bucket);
     return 0;
 }
 
@@ -130,7 +132,7 @@ static int by_key (const void *a, const void *b)
     return compare (x->key, x->id, b);
 }
 
-static void show_uploads (const uploads_t *self, xml_t *xml, size_t max)
+static void write_uploads (const uploads_t *self, xml_t *xml, size_t max)
 {
     const char *key = s3_query (self->s3, "key-marker");
     const char *id = s3_query (self->s3, "upload-id-marker");
@@ -153,7 +155,7 @@ static void show_uploads (const uploads_t *self, xml_t *xml, size_t max)
         xml_owner (xml, "Initiator");
         xml_owner (xml, "Owner");
         xml_text (xml, "StorageClass", "STANDARD");
-        xml_time (xml, "Initiated", upload->begun_ns);
+        xml_time (xml, "Initiated", upload->initiated_ns);
         xml_close (xml, "Upload");
         last = upload;
         n++;
@@ -163,10 +165,11 @@ static void show_uploads (const uploads_t *self, xml_t *xml, size_t max)
 
 const failure_t *s3_list_uploads (s3_t *s3)
 {
-    static const dfs_list_options_t options = {.recursive = true, .pattern = MULTIPART_LINK};
+    static const dfs_list_options_t options = {.recursive = true,
+                                               .pattern = MULTIPART_LINK};
     const char *prefix = s3_query (s3, "prefix"),
                *delimiter = s3_query (s3, "delimiter");
-    long max = s3_query_number (s3, "max-uploads", MOST, INT32_MAX);
+    long max = s3_query_number (s3, "max-uploads", PAGE_MAX, INT32_MAX);
     uploads_t uploads = {.s3 = s3, .prefix = prefix ? prefix : ""};
     dfs_error_t err = {0};
     if (max < 0)
@@ -176,7 +179,7 @@ const failure_t *s3_list_uploads (s3_t *s3)
     if (!s3_prefix_in_scope (s3, s3->bucket, uploads.prefix))
         return &FAILURE_ACCESS_DENIED;
     dfs_t *dfs = s3->dfs;
-    int rc = dfs_list (dfs, MULTIPART_DIR, &options, note_upload, &uploads, &err);
+    int rc = dfs_list (dfs, MULTIPART_DIR, &options, collect_upload, &uploads, &err);
     if (rc == 0 || rc == DFS_ENOENT) {
         xml_t *xml = xml_new ();
         if (uploads.n > 0)
@@ -185,11 +188,12 @@ const failure_t *s3_list_uploads (s3_t *s3)
         xml_text (xml, "Bucket", s3->bucket);
         xml_key (xml, "Prefix", uploads.prefix);
         xml_number (xml, "MaxUploads", (uint64_t)max);
-        show_uploads (&uploads, xml, max < MOST ? (size_t)max : MOST);
+        write_uploads (&uploads, xml, max < PAGE_MAX ? (size_t)max : PAGE_MAX);
         xml_reply (s3->request, 200, &xml);
     }
     for (size_t i = 0; i < uploads.n; i++)
         free (uploads.all[i].key);
     free (uploads.all);
-    return rc == 0 || rc == DFS_ENOENT ? NULL : failure_from_error (&err, &FAILURE_INTERNAL);
+    return rc == 0 || rc == DFS_ENOENT ? NULL
+                                       : failure_from_error (&err, &FAILURE_INTERNAL);
 }

@@ -6,9 +6,9 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/headers.h"
 
-#define PARTS_MOST 1000 /* in one answer */
+#define PAGE_MAX 1000 /* in one answer */
 
-static void show_checksum (xml_t *xml, const content_t *content)
+static void write_checksum (xml_t *xml, const content_t *content)
 {
     if (content->kind == CHECKSUM_NONE)
         return;
@@ -18,7 +18,7 @@ static void show_checksum (xml_t *xml, const content_t *content)
     xml_close (xml, "Checksum");
 }
 
-static void show_parts (xml_t *xml, const content_t *content, size_t after, size_t max)
+static void write_parts (xml_t *xml, const content_t *content, size_t after, size_t max)
 {
     size_t n = content->n_parts;
     if (n == 0)
@@ -44,22 +44,23 @@ static void show_parts (xml_t *xml, const content_t *content, size_t after, size
 }
 
 /* A number in the header NAME, at most MAX; -1: it is none. */
-static long read_number (const head_t *head, const char *name, long standard, long max)
+static long read_number (const head_t *head, const char *name, long fallback, long max)
 {
     const char *text = head_field (head, name);
     char *end;
     if (!text)
-        return standard;
+        return fallback;
     long number = strtol (text, &end, 10);
     return *text < '0' || *text > '9' || *end ? -1 : number < max ? number : max;
 }
 
-static void answer (s3_t *s3, const object_t *place, size_t after, size_t max)
+static void reply_attributes (s3_t *s3, const object_t *object, size_t after,
+                              size_t max)
 {
     const char *wanted = head_field (s3->head, "x-amz-object-attributes");
-    const content_t *content = &place->content;
+    const content_t *content = &object->content;
     char when[40], etag[ETAG_SIZE];
-    headers_format_time (place->st.ctime_ns, when);
+    headers_format_time (object->st.ctime_ns, when);
     reply_field (s3->request, "Last-Modified", "%s", when);
     xml_t *xml = xml_new ();
     xml_open (xml, "GetObjectAttributesResponse", XML_S3_NAMESPACE);
@@ -69,27 +70,28 @@ static void answer (s3_t *s3, const object_t *place, size_t after, size_t max)
         xml_text (xml, "ETag", etag);
     }
     if (strcasestr (wanted, "Checksum"))
-        show_checksum (xml, content);
+        write_checksum (xml, content);
     if (strcasestr (wanted, "ObjectParts"))
-        show_parts (xml, content, after, max);
+        write_parts (xml, content, after, max);
     if (strcasestr (wanted, "StorageClass"))
         xml_text (xml, "StorageClass", "STANDARD");
     if (strcasestr (wanted, "ObjectSize"))
-        xml_number (xml, "ObjectSize", place->st.type == DFS_FILE ? place->st.size : 0);
+        xml_number (xml, "ObjectSize",
+                    object->st.type == DFS_FILE ? object->st.size : 0);
     xml_reply (s3->request, 200, &xml);
 }
 
 const failure_t *s3_get_attributes (s3_t *s3)
 {
-    object_t place = {0};
-    long max = read_number (s3->head, "x-amz-max-parts", PARTS_MOST, PARTS_MOST);
+    object_t object = {0};
+    long max = read_number (s3->head, "x-amz-max-parts", PAGE_MAX, PAGE_MAX);
     long after = read_number (s3->head, "x-amz-part-number-marker", 0, PARTS_MAX);
     if (max < 0 || after < 0 || !head_field (s3->head, "x-amz-object-attributes"))
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
-    const failure_t *failure = object_read (s3, dfs, &place, NULL);
+    const failure_t *failure = object_read (s3, dfs, &object, NULL);
     if (!failure)
-        answer (s3, &place, (size_t)after, (size_t)max);
-    object_clear (&place);
+        reply_attributes (s3, &object, (size_t)after, (size_t)max);
+    object_clear (&object);
     return failure;
 }

@@ -50,8 +50,8 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
     else if (object_find (s3, dfs, bucket, key, from, &err) < 0)
         failure = failure_from_error (&err, &FAILURE_NO_KEY);
     else if (!(failure = object_load (dfs, from, NULL)) &&
-             !(failure =
-                   headers_check_conditions (s3->head, "x-amz-copy-source-", from, &unchanged)) &&
+             !(failure = headers_check_conditions (s3->head, "x-amz-copy-source-", from,
+                                                   &unchanged)) &&
              unchanged)
         failure = &FAILURE_PRECONDITION;
     free (bucket);
@@ -59,12 +59,12 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
     return failure;
 }
 
-void copy_reply (s3_t *s3, const char *element, const object_t *place)
+void copy_reply (s3_t *s3, const char *element, const object_t *object)
 {
-    const content_t *content = &place->content;
+    const content_t *content = &object->content;
     xml_t *xml = xml_new ();
     xml_open (xml, element, XML_S3_NAMESPACE);
-    xml_time (xml, "LastModified", place->st.ctime_ns);
+    xml_time (xml, "LastModified", object->st.ctime_ns);
     xml_text (xml, "ETag", content->etag);
     if (content->kind != CHECKSUM_NONE)
         xml_text (xml, checksum_element (content->kind), content->checksum);
@@ -111,7 +111,8 @@ static const failure_t *read_request (object_copy_t *self)
 
     if (!failure)
         failure = read_directive (self->s3, "x-amz-tagging-directive", &self->new_tags);
-    if (algorithm && (self->kind = checksum_from_algorithm (algorithm)) == CHECKSUM_NONE)
+    if (algorithm &&
+        (self->kind = checksum_from_algorithm (algorithm)) == CHECKSUM_NONE)
         return &FAILURE_CHECKSUM_KIND;
     return failure ? failure : metadata_from_request (self->s3, &self->given);
 }
@@ -162,7 +163,8 @@ static int check_source (void *arg, dfs_error_t *err)
                : rc;
 }
 
-static int store_copy (object_copy_t *self, backend_put_options_t options, dfs_error_t *err)
+static int store_copy (object_copy_t *self, backend_put_options_t options,
+                       dfs_error_t *err)
 {
     const object_t *from = &self->from;
     const dfs_at_t source = {from->st.inode, ""};
@@ -174,7 +176,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options, dfs_e
     if (!self->new_tags)
         metadata.text[METADATA_TAGS] = from->metadata.text[METADATA_TAGS];
     if (!has_bytes && self->to.folder && self->to.st.type != DFS_FILE)
-        return ingest_folder (self->s3->dfs, self->to.object, &metadata, err);
+        return ingest_folder (self->s3->dfs, self->to.path, &metadata, err);
     headers_read_mtime (self->s3->head, &options);
     if (!self->new_headers || options.mtime_ns == UINT64_MAX)
         options.mtime_ns = from->st.mtime_ns;
@@ -182,7 +184,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options, dfs_e
     if (from->st.inode == self->to.st.inode) /* it must not undo a newer upload */
         options.if_version = from->st.version;
     int rc = make_checksum (self, err);
-    assembly_t assembly = {.path = self->to.bytes,
+    assembly_t assembly = {.path = self->to.data_path,
                            .options = options,
                            .metadata = &metadata,
                            .content = from->content.known ? &from->content : NULL,
@@ -190,7 +192,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options, dfs_e
                            .n = has_bytes,
                            .before_commit = has_bytes ? check_source : NULL,
                            .arg = self};
-    return rc < 0 ? rc : assemble (self->s3->gateway->store, &assembly, err);
+    return rc < 0 ? rc : assemble (self->s3->gateway->backend, &assembly, err);
 }
 
 /* Returns FAILURE_CHANGED if the source or the target has changed since it was read. */
@@ -204,7 +206,7 @@ static const failure_t *copy_once (object_copy_t *self)
     object_init (s3, s3->bucket, s3->key, &self->to);
     if (failure || (failure = headers_find_target (s3, s3->dfs, &self->to, &options)))
         return failure;
-    if (strcmp (self->from.object, self->to.object) == 0 && !self->new_headers &&
+    if (strcmp (self->from.path, self->to.path) == 0 && !self->new_headers &&
         self->kind == CHECKSUM_NONE)
         return &FAILURE_COPY_TO_ITSELF;
     const int rc = store_copy (self, options, &err);

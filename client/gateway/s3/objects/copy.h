@@ -14,6 +14,6 @@ const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from);
 uint64_t copy_required_version (const s3_t *s3, const object_t *from);
 /* Answers that PLACE, which was looked at, is the copy; ELEMENT is the name of the
  * answer. */
-void copy_reply (s3_t *s3, const char *element, const object_t *place);
+void copy_reply (s3_t *s3, const char *element, const object_t *object);
 
 #endif

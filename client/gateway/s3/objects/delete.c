@@ -14,122 +14,123 @@
 #define DELETE_MAX  1000
 #define DELETE_BODY (8 * 1024 * 1024)
 
-typedef struct doomed {
+typedef struct item {
     char *key;
     char *etag; /* NULL: whatever is there */
     /* out */
     const failure_t *failure;
     bool missing; /* it was not there, which is no failure */
-} doomed_t;
+} delete_item_t;
 
 /* The version that DOOMED must have, as it names its ETag, or 0. */
-static uint64_t find_version (const s3_t *s3, dfs_t *dfs, doomed_t *doomed)
+static uint64_t find_version (const s3_t *s3, dfs_t *dfs, delete_item_t *item)
 {
-    object_t place = {0};
+    object_t object = {0};
     dfs_error_t err = {0};
-    int rc = object_find (s3, dfs, s3->bucket, doomed->key, &place, &err);
-    doomed->missing = rc == DFS_ENOENT;
-    if (rc < 0 && !doomed->missing)
-        doomed->failure = failure_from_error (&err, &FAILURE_NO_KEY);
+    int rc = object_find (s3, dfs, s3->bucket, item->key, &object, &err);
+    item->missing = rc == DFS_ENOENT;
+    if (rc < 0 && !item->missing)
+        item->failure = failure_from_error (&err, &FAILURE_NO_KEY);
     else if (rc == 0)
-        doomed->failure = object_load (dfs, &place, NULL);
-    if (rc == 0 && !doomed->failure && !headers_etag_matches (doomed->etag, place.content.etag))
-        doomed->failure = &FAILURE_PRECONDITION;
-    uint64_t version = place.st.type == DFS_FILE ? place.st.version : 0;
-    object_clear (&place);
+        item->failure = object_load (dfs, &object, NULL);
+    if (rc == 0 && !item->failure &&
+        !headers_etag_matches (item->etag, object.content.etag))
+        item->failure = &FAILURE_PRECONDITION;
+    uint64_t version = object.st.type == DFS_FILE ? object.st.version : 0;
+    object_clear (&object);
     return version;
 }
 
-static void take_result (doomed_t *doomed, const dfs_error_t *err)
+static void set_result (delete_item_t *item, const dfs_error_t *err)
 {
     if (err->code == DFS_ENOENT)
-        doomed->missing = true;
+        item->missing = true;
     else if (err->code < 0)
-        doomed->failure = failure_from_error (err, &FAILURE_NO_KEY);
+        item->failure = failure_from_error (err, &FAILURE_NO_KEY);
 }
 
 /* All are on their way to the brokers at the same time. */
-static void remove_all (const s3_t *s3, dfs_t *dfs, doomed_t *all, size_t n)
+static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t n)
 {
     dfs_change_t *changes = calloc (n, sizeof *changes);
-    doomed_t **of = calloc (n, sizeof *of);
-    size_t asked = 0;
-    assert (changes && of);
+    delete_item_t **owners = calloc (n, sizeof *owners);
+    size_t n_changes = 0;
+    assert (changes && owners);
     for (size_t i = 0; i < n; i++) {
         uint64_t version = 0;
-        if (!s3_key_in_scope (s3, s3->bucket, all[i].key))
-            all[i].failure = &FAILURE_ACCESS_DENIED;
-        else if (all[i].etag)
-            version = find_version (s3, dfs, &all[i]);
-        if (all[i].failure || all[i].missing)
+        if (!s3_key_in_scope (s3, s3->bucket, items[i].key))
+            items[i].failure = &FAILURE_ACCESS_DENIED;
+        else if (items[i].etag)
+            version = find_version (s3, dfs, &items[i]);
+        if (items[i].failure || items[i].missing)
             continue;
-        changes[asked] =
+        changes[n_changes] =
             (dfs_change_t){.kind = DFS_CHANGE_REMOVE_OBJECT,
-                           .path = s3_object_path (s3, s3->bucket, all[i].key),
+                           .path = s3_object_path (s3, s3->bucket, items[i].key),
                            .if_version = version,
                            /* stays if the cluster knows no objects */
                            .err = {.code = DFS_EVERSION}};
-        of[asked++] = &all[i];
+        owners[n_changes++] = &items[i];
     }
-    if (asked > 0)
-        dfs_change_many (dfs, changes, asked, NULL);
-    for (size_t i = 0; i < asked; i++) {
+    if (n_changes > 0)
+        dfs_change_many (dfs, changes, n_changes, NULL);
+    for (size_t i = 0; i < n_changes; i++) {
         /* Below format level 3 the brokers take an empty implicit directory for no key.
          */
         if (changes[i].err.code == DFS_ENOENT &&
-            of[i]->key[strlen (of[i]->key) - 1] == '/' &&
+            owners[i]->key[strlen (owners[i]->key) - 1] == '/' &&
             dfs_rmdir (dfs, changes[i].path, NULL) == 0)
             changes[i].err.code = 0;
-        take_result (of[i], &changes[i].err);
+        set_result (owners[i], &changes[i].err);
         free ((char *)(uintptr_t)changes[i].path);
     }
     free (changes);
-    free (of);
+    free (owners);
 }
 
 const failure_t *s3_delete (s3_t *s3)
 {
     const char *match = head_field (s3->head, "if-match");
-    doomed_t doomed = {.key = s3->key, .etag = (char *)(uintptr_t)match};
+    delete_item_t item = {.key = s3->key, .etag = (char *)(uintptr_t)match};
     dfs_t *dfs = s3->dfs;
-    remove_all (s3, dfs, &doomed, 1);
-    if (doomed.missing) /* that is no failure, unless there is no bucket */
-        doomed.failure = object_check_bucket (s3, dfs);
-    if (!doomed.failure)
+    remove_all (s3, dfs, &item, 1);
+    if (item.missing) /* that is no failure, unless there is no bucket */
+        item.failure = object_check_bucket (s3, dfs);
+    if (!item.failure)
         reply_send (s3->request, 204, NULL, "", 0);
-    return doomed.failure;
+    return item.failure;
 }
 
 /* --- many --- */
 
-typedef struct wish {
-    doomed_t all[DELETE_MAX];
+typedef struct batch {
+    delete_item_t items[DELETE_MAX];
     size_t n;
-    doomed_t next; /* the element that is being read */
+    delete_item_t next; /* the element that is being read */
     bool quiet, conditional;
     bool other_version; /* than the one that each key has */
-} wish_t;
+} delete_batch_t;
 
-static int read_wish (const char *path, const char *text, void *arg)
+static int read_element (const char *path, const char *text, void *arg)
 {
-    wish_t *wish = arg;
-    doomed_t *next = &wish->next;
+    delete_batch_t *batch = arg;
+    delete_item_t *next = &batch->next;
     if (strcmp (path, "Delete/Object") == 0) {
         key_escape_decode (next->key);
-        if (wish->n == DELETE_MAX || !next->key || strlen (next->key) > KEY_MAX)
+        if (batch->n == DELETE_MAX || !next->key || strlen (next->key) > KEY_MAX)
             return -1;
-        wish->all[wish->n++] = *next;
-        *next = (doomed_t){0};
+        batch->items[batch->n++] = *next;
+        *next = (delete_item_t){0};
     }
     if (!text)
         return 0;
     if (strcmp (path, "Delete/Quiet") == 0)
-        wish->quiet = strcmp (text, "true") == 0;
+        batch->quiet = strcmp (text, "true") == 0;
     if (strcmp (path, "Delete/Object/VersionId") == 0 && strcmp (text, "null") != 0)
-        wish->other_version = true;
+        batch->other_version = true;
     if (strcmp (path, "Delete/Object/Size") == 0 ||
         strcmp (path, "Delete/Object/LastModifiedTime") == 0)
-        wish->conditional = true;
+        batch->conditional = true;
     char **to = strcmp (path, "Delete/Object/Key") == 0    ? &next->key
                 : strcmp (path, "Delete/Object/ETag") == 0 ? &next->etag
                                                            : NULL;
@@ -142,27 +143,27 @@ static int read_wish (const char *path, const char *text, void *arg)
     return 0;
 }
 
-static void clear_wish (wish_t *wish)
+static void clear_batch (delete_batch_t *batch)
 {
-    free (wish->next.key);
-    free (wish->next.etag);
-    for (size_t i = 0; i < wish->n; i++) {
-        free (wish->all[i].key);
-        free (wish->all[i].etag);
+    free (batch->next.key);
+    free (batch->next.etag);
+    for (size_t i = 0; i < batch->n; i++) {
+        free (batch->items[i].key);
+        free (batch->items[i].etag);
     }
 }
 
-static void answer (s3_t *s3, const wish_t *wish)
+static void reply_results (s3_t *s3, const delete_batch_t *batch)
 {
     xml_t *xml = xml_new ();
     xml_open (xml, "DeleteResult", XML_S3_NAMESPACE);
-    for (size_t i = 0; i < wish->n; i++) {
-        const failure_t *failure = wish->all[i].failure;
+    for (size_t i = 0; i < batch->n; i++) {
+        const failure_t *failure = batch->items[i].failure;
         const char *element = failure ? "Error" : "Deleted";
-        if (!failure && wish->quiet)
+        if (!failure && batch->quiet)
             continue;
         xml_open (xml, element, NULL);
-        xml_key (xml, "Key", wish->all[i].key);
+        xml_key (xml, "Key", batch->items[i].key);
         if (failure) {
             xml_text (xml, "Code", failure->code);
             xml_text (xml, "Message", failure->text);
@@ -172,18 +173,18 @@ static void answer (s3_t *s3, const wish_t *wish)
     xml_reply (s3->request, 200, &xml);
 }
 
-static const failure_t *remove_wish (s3_t *s3, wish_t *wish)
+static const failure_t *remove_batch (s3_t *s3, delete_batch_t *batch)
 {
     const failure_t *failure = NULL;
     dfs_t *dfs = s3->dfs;
     bool missing = false;
-    remove_all (s3, dfs, wish->all, wish->n);
-    for (size_t i = 0; i < wish->n; i++)
-        missing |= wish->all[i].missing;
+    remove_all (s3, dfs, batch->items, batch->n);
+    for (size_t i = 0; i < batch->n; i++)
+        missing |= batch->items[i].missing;
     if (missing)
         failure = object_check_bucket (s3, dfs);
     if (!failure)
-        answer (s3, wish);
+        reply_results (s3, batch);
     return failure;
 }
 
@@ -194,16 +195,16 @@ const failure_t *s3_delete_many (s3_t *s3)
     char *text = body_read_all (s3, DELETE_BODY, &len, &failure);
     if (!text)
         return failure;
-    wish_t *wish = calloc (1, sizeof *wish);
-    assert (wish);
-    if (xml_read (text, len, read_wish, wish) < 0 || wish->n == 0)
+    delete_batch_t *batch = calloc (1, sizeof *batch);
+    assert (batch);
+    if (xml_read (text, len, read_element, batch) < 0 || batch->n == 0)
         failure = &FAILURE_MALFORMED_XML;
-    else if (wish->conditional || wish->other_version)
-        failure = wish->conditional ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_NO_VERSION;
+    else if (batch->conditional || batch->other_version)
+        failure = batch->conditional ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_NO_VERSION;
     else
-        failure = remove_wish (s3, wish);
-    clear_wish (wish);
-    free (wish);
+        failure = remove_batch (s3, batch);
+    clear_batch (batch);
+    free (batch);
     free (text);
     return failure;
 }

@@ -11,11 +11,11 @@
 /* --- reading --- */
 
 /* Which bytes the request wants: *PART of the object, or 0 and what a range says. */
-static const failure_t *read_span (s3_t *s3, const object_t *place, unsigned *part,
+static const failure_t *read_span (s3_t *s3, const object_t *object, unsigned *part,
                                    uint64_t *offset, uint64_t *length)
 {
     const char *range = send_range (s3->request);
-    uint64_t size = place->st.size;
+    uint64_t size = object->st.size;
     long number = s3_query_number (s3, "partNumber", 0, PARTS_MAX);
     *part = 0;
     if (!s3_query (s3, "partNumber"))
@@ -27,52 +27,52 @@ static const failure_t *read_span (s3_t *s3, const object_t *place, unsigned *pa
     if (range)
         return &FAILURE_RANGE_OF_PART;
     *part = (unsigned)number;
-    return content_find_part (&place->content, *part, size, offset, length)
+    return content_find_part (&object->content, *part, size, offset, length)
                ? NULL
                : &FAILURE_INVALID_PART;
 }
 
 const failure_t *s3_get (s3_t *s3)
 {
-    object_t place = {0};
+    object_t object = {0};
     dfs_file_t *file = NULL;
     uint64_t offset = 0, length = 0;
     unsigned part = 0;
     bool unchanged = false, reads = strcmp (s3->head->method, "GET") == 0;
     dfs_t *dfs = s3->dfs;
-    const failure_t *failure = object_read (s3, dfs, &place, reads ? &file : NULL);
-    bool has_bytes = place.st.type == DFS_FILE;
+    const failure_t *failure = object_read (s3, dfs, &object, reads ? &file : NULL);
+    bool has_bytes = object.st.type == DFS_FILE;
     /* The object may have been replaced by a private one since its grant was read. */
     if (!failure && s3->anonymous &&
-        (!s3->grant || strcmp (s3->grant, place.metadata.text[METADATA_GRANT]) != 0))
+        (!s3->grant || strcmp (s3->grant, object.metadata.text[METADATA_GRANT]) != 0))
         failure = &FAILURE_ACCESS_DENIED;
     if (!failure)
-        failure = headers_check_conditions (s3->head, "", &place, &unchanged);
+        failure = headers_check_conditions (s3->head, "", &object, &unchanged);
     size_t fields = reply_field_count (s3->request);
     if (!failure)
-        headers_describe_object (s3, &place);
+        headers_describe_object (s3, &object);
     if (!failure && !unchanged && has_bytes)
-        failure = read_span (s3, &place, &part, &offset, &length);
+        failure = read_span (s3, &object, &part, &offset, &length);
     dfs_error_t err = {0};
     int rc = 0;
     if (!failure) {
         if (!unchanged && has_bytes)
-            headers_describe_content (s3, &place, part);
+            headers_describe_content (s3, &object, part);
         if (unchanged)
             reply_send (s3->request, 304, NULL, "", 0);
         else if (!has_bytes)
             reply_send (s3->request, 200, NULL, "", 0);
         else if (part > 0 && length > 0)
-            rc = send_part (s3->request, file, place.st.size, offset, length, &err);
+            rc = send_part (s3->request, file, object.st.size, offset, length, &err);
         else
-            rc = send_file (s3->request, file, place.st.size, &err);
+            rc = send_file (s3->request, file, object.st.size, &err);
     }
     if (rc < 0)
         failure = failure_from_error (&err, &FAILURE_NO_KEY);
     if (failure)
         reply_truncate_fields (s3->request, fields);
     dfs_file_close (&file);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 

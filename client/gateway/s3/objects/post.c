@@ -23,13 +23,13 @@ bool post_is_form (const head_t *head)
            strncasecmp (type, "multipart/form-data", 19) == 0 && !*head->query;
 }
 
-static ssize_t read_body (void *request, uint8_t **data, size_t most)
+static ssize_t read_body (void *request, uint8_t **data, size_t limit)
 {
-    return request_read (request, data, most);
+    return request_read (request, data, limit);
 }
 
 /* The policy does not cover the request's own headers, so only the fields count. */
-static const failure_t *take_headers (s3_t *s3)
+static const failure_t *fields_to_headers (s3_t *s3)
 {
     const char *tagging = form_field (s3->form, "tagging");
     const failure_t *failure = NULL;
@@ -38,14 +38,15 @@ static const failure_t *take_headers (s3_t *s3)
 
     s3_drop_headers (s3);
     for (size_t i = 0; i < n; i++)
-        if (strncmp (fields[i].name, "x-amz-", 6) != 0 || signature_is_header (&fields[i]))
+        if (strncmp (fields[i].name, "x-amz-", 6) != 0 ||
+            signature_is_header (&fields[i]))
             s3_add_header (
                 s3, strcmp (fields[i].name, "acl") == 0 ? "x-amz-acl" : fields[i].name,
                 fields[i].value);
-    char *tags = tagging && *tagging
-                     ? tags_from_document (tagging, strlen (tagging),
-                                         "Tagging/TagSet/Tag", TAGS_MAX_OBJECT, &failure)
-                     : NULL;
+    char *tags = tagging && *tagging ? tags_from_document (tagging, strlen (tagging),
+                                                           "Tagging/TagSet/Tag",
+                                                           TAGS_MAX_OBJECT, &failure)
+                                     : NULL;
     if (tags)
         s3_add_header (s3, "x-amz-tagging", tags);
     free (tags);
@@ -72,7 +73,7 @@ const failure_t *post_open (s3_t *s3)
         return failure;
     s3->key = key_path_concat (key, "", "");
     key_escape_decode (s3->key);
-    return strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : take_headers (s3);
+    return strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : fields_to_headers (s3);
 }
 
 static void redirect (s3_t *s3, const char *url, const char *key,
@@ -110,7 +111,7 @@ static void reply_stored (s3_t *s3, const char *key, const content_t *content)
         xml_reply (s3->request, 201, &xml);
     } else
         reply_send (s3->request, status && strcmp (status, "200") == 0 ? 200 : 204,
-                     NULL, "", 0);
+                    NULL, "", 0);
     free (location);
 }
 

@@ -13,7 +13,7 @@
 #include "common/hash/digest.h"
 #include "common/hash/hash_batch.h"
 
-#define BESIDE_MIN 4096 /* bytes: others may have some at the same time */
+#define BATCH_MIN 4096 /* bytes: others may have some at the same time */
 
 static const char *const headers[CHECKSUM_KINDS] = {
     [CHECKSUM_CRC32] = "x-amz-checksum-crc32",
@@ -35,7 +35,7 @@ struct checksum {
     EVP_MD_CTX *sha1;
     md5_t *md5;
     digest_t *sha256;
-    size_t begun; /* bytes of a block that is not whole; both have the same */
+    size_t partial; /* bytes of a block that is not whole; both have the same */
     uint64_t crc;
 };
 
@@ -105,15 +105,15 @@ static uint64_t crc64 (uint64_t crc, const uint8_t *data, size_t len)
 
 /* --- hashes --- */
 
-static hash_batch_t *beside; /* for the contents of all requests */
+static hash_batch_t *batcher; /* for the contents of all requests */
 
-static void make_beside (void)
+static void make_batcher (void)
 {
-    beside = hash_batch_new ();
+    batcher = hash_batch_new ();
 }
 
-static void md5_all (void *const states[], const uint8_t *const data[], size_t n,
-                     size_t len)
+static void md5_batch (void *const states[], const uint8_t *const data[], size_t n,
+                       size_t len)
 {
     md5_t *hashes[MD5_LANES];
     for (size_t i = 0; i < n; i++)
@@ -127,40 +127,40 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
         md5_update (self->md5, data, len);
     else
         digest_update (self->sha256, data, len);
-    self->begun = (self->begun + len) % MD5_BLOCK;
+    self->partial = (self->partial + len) % MD5_BLOCK;
 }
 
 /* Whole blocks, none being begun. */
-static void hash_beside (checksum_t *self, const uint8_t *data, size_t len)
+static void hash_batched (checksum_t *self, const uint8_t *data, size_t len)
 {
-    static const hash_batch_kind_t md5_kind = {MD5_LANES, md5_all};
+    static const hash_batch_kind_t md5_kind = {MD5_LANES, md5_batch};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once (&once, make_beside);
+    pthread_once (&once, make_batcher);
     /* A content has one MD5, whatever else it has. */
     if (self->md5 && !self->entered) {
-        hash_batch_enter (beside);
+        hash_batch_enter (batcher);
         self->entered = true;
     }
     if (self->md5)
-        hash_batch_update (beside, &md5_kind, self->md5, data, len);
+        hash_batch_update (batcher, &md5_kind, self->md5, data, len);
     else
-        hash_batch_digest (beside, self->sha256, data, len);
+        hash_batch_digest (batcher, self->sha256, data, len);
 }
 
-static void no_more_bytes (checksum_t *self)
+static void leave_batch (checksum_t *self)
 {
     if (self->entered)
-        hash_batch_leave (beside);
+        hash_batch_leave (batcher);
     self->entered = false;
 }
 
 static void hash (checksum_t *self, const uint8_t *data, size_t len)
 {
-    if (len >= BESIDE_MIN) {
-        size_t rest = (MD5_BLOCK - self->begun) % MD5_BLOCK;
+    if (len >= BATCH_MIN) {
+        size_t rest = (MD5_BLOCK - self->partial) % MD5_BLOCK;
         size_t blocks = (len - rest) / MD5_BLOCK * MD5_BLOCK;
         hash_alone (self, data, rest);
-        hash_beside (self, data + rest, blocks);
+        hash_batched (self, data + rest, blocks);
         data += rest + blocks;
         len -= rest + blocks;
     }
@@ -191,7 +191,7 @@ void checksum_destroy (checksum_t **self_p)
     checksum_t *self = *self_p;
     if (!self)
         return;
-    no_more_bytes (self);
+    leave_batch (self);
     EVP_MD_CTX_free (self->sha1);
     md5_destroy (&self->md5);
     digest_destroy (&self->sha256);
@@ -225,7 +225,7 @@ static unsigned write_crc (enum checksum_kind kind, uint64_t crc, uint8_t *out)
 size_t checksum_finish (checksum_t *self, uint8_t out[CHECKSUM_MAX])
 {
     unsigned len = 0;
-    no_more_bytes (self);
+    leave_batch (self);
     if (self->md5) {
         md5_finish (self->md5, out);
         return MD5_BYTES;
@@ -281,7 +281,7 @@ bool checksum_can_combine (enum checksum_kind kind)
 }
 
 /* A times B, modulo POLY, whose x^0 is ONE. */
-static uint64_t times (uint64_t a, uint64_t b, uint64_t poly, uint64_t one)
+static uint64_t multiply (uint64_t a, uint64_t b, uint64_t poly, uint64_t one)
 {
     uint64_t product = 0;
     for (uint64_t bit = one; bit > 0; bit >>= 1) {
@@ -293,22 +293,23 @@ static uint64_t times (uint64_t a, uint64_t b, uint64_t poly, uint64_t one)
 }
 
 uint64_t checksum_combine (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
-                        uint64_t len)
+                           uint64_t len)
 {
     unsigned bytes = kind == CHECKSUM_CRC64NVME ? 8 : 4;
-    uint64_t poly = polynomial (kind), one = 1ULL << (8 * bytes - 1), behind = 0;
+    uint64_t poly = polynomial (kind), one = 1ULL << (8 * bytes - 1), next_crc = 0;
     for (unsigned i = 0; i < bytes; i++)
-        behind = behind << 8 | next[i];
+        next_crc = next_crc << 8 | next[i];
     /* As if LEN zeros followed: times x^(8 LEN). */
     for (uint64_t power = one >> 8; len > 0; len >>= 1) {
         if (len & 1)
-            crc = times (crc, power, poly, one);
-        power = times (power, power, poly, one);
+            crc = multiply (crc, power, poly, one);
+        power = multiply (power, power, poly, one);
     }
-    return crc ^ behind;
+    return crc ^ next_crc;
 }
 
-void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT])
+void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc,
+                             char out[CHECKSUM_TEXT])
 {
     uint8_t raw[CHECKSUM_MAX];
     checksum_to_base64 (raw, write_crc (kind, crc, raw), out);

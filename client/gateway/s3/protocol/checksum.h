@@ -46,7 +46,8 @@ size_t checksum_from_base64 (const char *text, uint8_t out[CHECKSUM_MAX]);
 bool checksum_can_combine (enum checksum_kind kind);
 /* That of a content with CRC, and one of LEN bytes with the bytes NEXT behind it. */
 uint64_t checksum_combine (enum checksum_kind kind, uint64_t crc, const uint8_t *next,
-                        uint64_t len);
-void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc, char out[CHECKSUM_TEXT]);
+                           uint64_t len);
+void checksum_crc_to_base64 (enum checksum_kind kind, uint64_t crc,
+                             char out[CHECKSUM_TEXT]);
 
 #endif

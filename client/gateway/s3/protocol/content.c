@@ -45,15 +45,15 @@ static void read_sizes (const char *text, content_t *self)
 {
     while (text && *text) {
         char *end;
-        uint64_t size = strtoull (text, &end, 10), times = 1;
+        uint64_t size = strtoull (text, &end, 10), repeats = 1;
         if (end != text && *end == '*')
-            times = strtoull (text = end + 1, &end, 10);
-        if (end == text || times < 1 || times > PARTS_MAX - self->n_parts)
+            repeats = strtoull (text = end + 1, &end, 10);
+        if (end == text || repeats < 1 || repeats > PARTS_MAX - self->n_parts)
             break;
         self->parts =
-            realloc (self->parts, (self->n_parts + times) * sizeof *self->parts);
+            realloc (self->parts, (self->n_parts + repeats) * sizeof *self->parts);
         assert (self->parts);
-        while (times-- > 0)
+        while (repeats-- > 0)
             self->parts[self->n_parts++] = (content_part_t){.size = size};
         text = end + (*end == ',');
     }
@@ -162,7 +162,7 @@ void content_clear (content_t *self)
 }
 
 bool content_find_part (const content_t *self, unsigned number, uint64_t size,
-                   uint64_t *offset, uint64_t *length)
+                        uint64_t *offset, uint64_t *length)
 {
     *offset = 0;
     *length = size;

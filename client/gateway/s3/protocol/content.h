@@ -7,13 +7,13 @@
 
 #include "client/gateway/s3/protocol/checksum.h"
 
-#define CONTENT_XATTR "content.s3"
-#define CONTENT_MAX   4096 /* bytes of its value: lists read it for each key */
-#define ETAG_SIZE     48   /* of an ETag with its quotes */
-#define UPLOAD_ID_SIZE      33   /* of an upload: 32 hexadecimal digits */
-#define PARTS_MAX     10000
+#define CONTENT_XATTR  "content.s3"
+#define CONTENT_MAX    4096 /* bytes of its value: lists read it for each key */
+#define ETAG_SIZE      48   /* of an ETag with its quotes */
+#define UPLOAD_ID_SIZE 33   /* of an upload: 32 hexadecimal digits */
+#define PARTS_MAX      10000
 
-typedef struct content_find_part {
+typedef struct content_part {
     uint64_t size;
     char checksum[CHECKSUM_TEXT]; /* "": not known */
 } content_part_t;
@@ -23,9 +23,9 @@ typedef struct content {
     char etag[ETAG_SIZE];    /* in quotes */
     enum checksum_kind kind; /* of what follows; CHECKSUM_NONE: there is none */
     char checksum[CHECKSUM_TEXT + 8];
-    bool composite;        /* that is of the checksums of the parts */
+    bool composite;              /* that is of the checksums of the parts */
     char upload[UPLOAD_ID_SIZE]; /* that made it; "": it came in one piece */
-    content_part_t *parts; /* owned */
+    content_part_t *parts;       /* owned */
     size_t n_parts;
 } content_t;
 
@@ -44,7 +44,7 @@ void content_clear (content_t *self);
 /* Where part NUMBER is in an object of SIZE bytes; false: it has none. One that came in
  * one piece is its first part. */
 bool content_find_part (const content_t *self, unsigned number, uint64_t size,
-                   uint64_t *offset, uint64_t *length);
+                        uint64_t *offset, uint64_t *length);
 
 /* Adds parts in their order, and makes SELF what S3 says of the whole: MD5 of the MD5s,
  * and a checksum of the kind that SELF has. */

@@ -201,6 +201,7 @@ S3_FAILURES (S3_DECLARE)
 void failure_reply (request_t *request, const failure_t *failure);
 /* What libdfs said, as Amazon would say it; NOT_FOUND is what stands for a missing
  * name. */
-const failure_t *failure_from_error (const dfs_error_t *err, const failure_t *not_found);
+const failure_t *failure_from_error (const dfs_error_t *err,
+                                     const failure_t *not_found);
 
 #endif

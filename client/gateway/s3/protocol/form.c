@@ -18,7 +18,7 @@ struct form {
     size_t delimiter_len;
     field_t fields[FORM_FIELDS];
     size_t n_fields;
-    uint64_t size, least, most;
+    uint64_t size, min, max;
     bool body_ended, file_ended;
     size_t start, end; /* the unread bytes of BUFFER */
     char buffer[BUFFER];
@@ -171,7 +171,7 @@ form_t *form_new (const char *type, form_source_f *source, void *arg,
     assert (self);
     self->source = source;
     self->arg = arg;
-    self->most = UINT64_MAX;
+    self->max = UINT64_MAX;
     self->delimiter_len = (size_t)sprintf (self->delimiter, "\r\n--%s", boundary);
     if ((*failure = read_fields (self)))
         form_destroy (&self);
@@ -201,10 +201,10 @@ const char *form_field (const form_t *self, const char *name)
     return field_find (self->fields, self->n_fields, name);
 }
 
-void form_limit (form_t *self, uint64_t least, uint64_t most)
+void form_limit (form_t *self, uint64_t min, uint64_t max)
 {
-    self->least = least;
-    self->most = most;
+    self->min = min;
+    self->max = max;
 }
 
 /* S3 ignores the fields after the file, such as a submit button, but not a second file.
@@ -219,12 +219,12 @@ static const failure_t *read_rest (form_t *self)
     while ((rc = next_part (self, &part)) > 0)
         if (strcmp (part.name, "file") == 0)
             return &FAILURE_FORM_FILES;
-    return rc < 0                     ? &FAILURE_MALFORMED_FORM
-           : self->size < self->least ? &FAILURE_ENTITY_TOO_SMALL
-                                      : NULL;
+    return rc < 0                   ? &FAILURE_MALFORMED_FORM
+           : self->size < self->min ? &FAILURE_ENTITY_TOO_SMALL
+                                    : NULL;
 }
 
-ssize_t form_read (form_t *self, uint8_t **data, size_t most, const failure_t **failure)
+ssize_t form_read (form_t *self, uint8_t **data, size_t max, const failure_t **failure)
 {
     *failure = NULL;
     if (self->file_ended)
@@ -241,11 +241,11 @@ ssize_t form_read (form_t *self, uint8_t **data, size_t most, const failure_t **
     }
     /* The last bytes of the buffer may be the beginning of a delimiter. */
     size_t n = found > 0 ? (size_t)found : unread - self->delimiter_len;
-    n = n < most ? n : most;
+    n = n < max ? n : max;
     *data = (uint8_t *)self->buffer + self->start;
     self->start += n;
     self->size += n;
-    if (self->size > self->most)
+    if (self->size > self->max)
         *failure = &FAILURE_ENTITY_TOO_LARGE;
     return *failure ? -1 : (ssize_t)n;
 }

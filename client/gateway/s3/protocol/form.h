@@ -13,7 +13,7 @@ enum {
 
 typedef struct form form_t;
 /* Supplies the body, as request_read does. */
-typedef ssize_t (form_source_f) (void *arg, uint8_t **data, size_t most);
+typedef ssize_t (form_source_f) (void *arg, uint8_t **data, size_t max);
 
 /* Reads FORM_FIELDS_BYTES of the body. TYPE is the request's Content-Type. Returns
  * owned, or NULL with *FAILURE. */
@@ -25,10 +25,9 @@ void form_destroy (form_t **self_p);
 const field_t *form_fields (const form_t *self, size_t *n);
 const char *form_field (const form_t *self, const char *name);
 /* Makes form_read fail unless the size of the file is in this range. */
-void form_limit (form_t *self, uint64_t least, uint64_t most);
+void form_limit (form_t *self, uint64_t min, uint64_t max);
 /* Returns the number of the file's next bytes, which are at *DATA until the next call.
  * Returns 0 after the complete form has arrived, or -1 with *FAILURE. */
-ssize_t form_read (form_t *self, uint8_t **data, size_t most,
-                   const failure_t **failure);
+ssize_t form_read (form_t *self, uint8_t **data, size_t max, const failure_t **failure);
 
 #endif

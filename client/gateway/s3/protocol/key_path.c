@@ -52,12 +52,12 @@ char *key_path_encode (const char *key, bool *directory)
     return path;
 }
 
-const char *key_path_decode_name (const char *name, bool *goes_on)
+const char *key_path_decode_name (const char *name, bool *continues)
 {
     size_t len = strlen (name);
-    *goes_on = false;
+    *continues = false;
     if (strncmp (name, "%+", 2) == 0) {
-        *goes_on = true;
+        *continues = true;
         return len == NAME_MAX_LEN ? name + 2 : NULL;
     }
     if (strncmp (name, "%=", 2) == 0)

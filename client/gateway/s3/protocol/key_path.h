@@ -21,7 +21,7 @@ char *key_path_encode (const char *key, bool *directory);
 /* The part that the name NAME stands for, which is the end of it. Returns borrowed,
  * NULL when it only looks like one of ours. *GOES_ON: it is the beginning of a part
  * that is too long. */
-const char *key_path_decode_name (const char *name, bool *goes_on);
+const char *key_path_decode_name (const char *name, bool *continues);
 /* The three in a row. Returns owned. */
 char *key_path_concat (const char *a, const char *b, const char *c);
 

@@ -129,7 +129,7 @@ static void add_by_best (md5_words_t state[4], const uint8_t *const data[], size
 }
 
 void md5_update_batch (md5_t *const hashes[], const uint8_t *const data[], size_t n,
-                     size_t len)
+                       size_t len)
 {
     const uint8_t *lanes[MD5_LANES];
     md5_words_t state[4] = {0};

@@ -19,7 +19,7 @@ void md5_update (md5_t *self, const void *data, size_t len);
 /* LEN bytes of DATA into each of N HASHES, up to MD5_LANES, for little more than what
  * one of them costs. Whole blocks, and so is what they had before. */
 void md5_update_batch (md5_t *const hashes[], const uint8_t *const data[], size_t n,
-                     size_t len);
+                       size_t len);
 void md5_finish (md5_t *self, uint8_t out[MD5_BYTES]);
 
 #endif

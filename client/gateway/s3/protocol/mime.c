@@ -61,20 +61,21 @@ static bool decode_q (const char *text, size_t len, char *out)
 static char *decode_word (const char *text, const char **end)
 {
     static const char *const charsets[] = {"=?UTF-8?", "=?US-ASCII?", "=?" LATIN "?"};
-    size_t way = 0;
+    size_t prefix_len = 0;
     for (size_t i = 0; i < sizeof charsets / sizeof *charsets; i++)
         if (strncasecmp (text, charsets[i], strlen (charsets[i])) == 0)
-            way = strlen (charsets[i]);
-    if (!way || !text[way] || !strchr ("BbQq", text[way]) || text[way + 1] != '?')
+            prefix_len = strlen (charsets[i]);
+    if (!prefix_len || !text[prefix_len] || !strchr ("BbQq", text[prefix_len]) ||
+        text[prefix_len + 1] != '?')
         return NULL;
-    const char *body = text + way + 2;
+    const char *body = text + prefix_len + 2;
     if (!(*end = strstr (body, "?=")))
         return NULL;
     size_t len = (size_t)(*end - body);
     char *out = malloc (len + 4);
     assert (out);
-    bool good = strchr ("Bb", text[way]) ? decode_b (body, len, out)
-                                         : decode_q (body, len, out);
+    bool good = strchr ("Bb", text[prefix_len]) ? decode_b (body, len, out)
+                                                : decode_q (body, len, out);
     *end += 2;
     if (good)
         return out;
@@ -85,16 +86,16 @@ static char *decode_word (const char *text, const char **end)
 char *mime_decode (const char *text)
 {
     char *decoded = malloc (strlen (text) + 1), *out = decoded;
-    char *behind = NULL; /* the last word: nothing but spaces came since */
+    char *word_end = NULL; /* the last word: nothing but spaces came since */
     assert (decoded);
     while (*text) {
         const char *end;
         char *word = decode_word (text, &end);
         if (word) { /* spaces between two words are none */
-            out = behind = stpcpy (behind ? behind : out, word);
+            out = word_end = stpcpy (word_end ? word_end : out, word);
             text = end;
         } else {
-            behind = *text == ' ' || *text == '\t' ? behind : NULL;
+            word_end = *text == ' ' || *text == '\t' ? word_end : NULL;
             *out++ = *text++;
         }
         free (word);

@@ -99,7 +99,7 @@ static int read_tag (const char *path, const char *text, void *arg)
 }
 
 char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
-                        const failure_t **failure)
+                          const failure_t **failure)
 {
     tag_reader_t reader = {tag, calloc (max + 1, sizeof (field_t)), .max = max};
 
@@ -145,13 +145,13 @@ static const failure_t *reply_tags (s3_t *s3, const char *text)
 
 const failure_t *s3_get_tags (s3_t *s3)
 {
-    object_t place = {0};
-    const failure_t *failure = object_read_subject (s3, &place);
-    const char *text = place.metadata.text[METADATA_TAGS];
+    object_t object = {0};
+    const failure_t *failure = object_read_subject (s3, &object);
+    const char *text = object.metadata.text[METADATA_TAGS];
 
     if (!failure)
         failure = !*text && !s3->key ? &FAILURE_NO_TAGS : reply_tags (s3, text);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 
@@ -160,10 +160,10 @@ const failure_t *s3_put_tags (s3_t *s3)
     const failure_t *failure;
     size_t len;
     char *text = body_read_all (s3, BODY_MAX, &len, &failure);
-    char *tags =
-        text ? tags_from_document (text, len, "Tagging/TagSet/Tag",
-                                 s3->key ? TAGS_MAX_OBJECT : TAGS_MAX_BUCKET, &failure)
-             : NULL;
+    char *tags = text ? tags_from_document (text, len, "Tagging/TagSet/Tag",
+                                            s3->key ? TAGS_MAX_OBJECT : TAGS_MAX_BUCKET,
+                                            &failure)
+                      : NULL;
 
     if (tags)
         failure = object_set_xattr (s3, TAGS_XATTR, tags, s3->key ? 200 : 204);

@@ -14,7 +14,7 @@ enum { TAGS_MAX_OBJECT = 10, TAGS_MAX_BUCKET = 50 }; /* the limits of S3 */
 char *tags_from_header (const char *value, const failure_t **failure);
 /* Reads at most MAX elements with the path TAG, such as "Tagging/TagSet/Tag". */
 char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
-                        const failure_t **failure);
+                          const failure_t **failure);
 size_t tags_count (const char *tags);
 
 #endif

@@ -10,11 +10,11 @@
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "common/filetime.h"
 
-#define DEPTH_MAX  8
-#define PATH_ROOM  256
-#define TEXT_ROOM  8192
-#define FIRST_ROOM 4096
-#define DAY        (24 * 3600)
+#define DEPTH_MAX    8
+#define PATH_SIZE    256
+#define TEXT_SIZE    8192
+#define INITIAL_SIZE 4096
+#define DAY          (24 * 3600)
 
 struct xml {
     char *text;
@@ -54,7 +54,7 @@ xml_t *xml_new (void)
 {
     xml_t *self = calloc (1, sizeof *self);
     assert (self);
-    self->cap = FIRST_ROOM;
+    self->cap = INITIAL_SIZE;
     self->text = malloc (self->cap);
     assert (self->text);
     XML_PUT (self, XML_DECLARATION);
@@ -71,16 +71,16 @@ void xml_destroy (xml_t **self_p)
     free (self);
 }
 
-void xml_open (xml_t *self, const char *name, const char *space)
+void xml_open (xml_t *self, const char *name, const char *xmlns)
 {
     assert (self->depth < DEPTH_MAX);
     self->open[self->depth++] = name;
     put_tag (self, "<", name);
-    if (!space)
+    if (!xmlns)
         return;
     self->len--;
     XML_PUT (self, " xmlns=\"");
-    xml_put (self, space, strlen (space));
+    xml_put (self, xmlns, strlen (xmlns));
     XML_PUT (self, "\">");
 }
 
@@ -251,7 +251,7 @@ typedef struct reader {
     XML_Parser parser;
     int (*each) (const char *path, const char *text, void *arg);
     void *arg;
-    char path[PATH_ROOM], text[TEXT_ROOM];
+    char path[PATH_SIZE], text[TEXT_SIZE];
     size_t path_len, text_len;
     bool leaf; /* no element has ended since this one began */
     bool bad;
@@ -271,9 +271,9 @@ static void on_start (void *arg, const char *name, const char **attributes)
     (void)attributes;
     if (self->bad)
         return;
-    int len = snprintf (self->path + self->path_len, PATH_ROOM - self->path_len, "%s%s",
+    int len = snprintf (self->path + self->path_len, PATH_SIZE - self->path_len, "%s%s",
                         self->path_len ? "/" : "", name);
-    if ((size_t)len >= PATH_ROOM - self->path_len) {
+    if ((size_t)len >= PATH_SIZE - self->path_len) {
         stop (self);
         return;
     }
@@ -287,7 +287,7 @@ static void on_text (void *arg, const char *text, int len)
     reader_t *self = arg;
     if (self->bad)
         return;
-    if ((size_t)len >= TEXT_ROOM - self->text_len) {
+    if ((size_t)len >= TEXT_SIZE - self->text_len) {
         stop (self);
         return;
     }

@@ -8,7 +8,7 @@
 
 #include "client/gateway/http/request.h"
 
-#define XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+#define XML_DECLARATION  "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 #define XML_S3_NAMESPACE "http://s3.amazonaws.com/doc/2006-03-01/"
 
 typedef struct xml xml_t;
@@ -16,7 +16,7 @@ typedef struct xml xml_t;
 xml_t *xml_new (void);
 void xml_destroy (xml_t **self_p);
 /* Opens an element; SPACE (may be NULL) is its namespace. */
-void xml_open (xml_t *self, const char *name, const char *space);
+void xml_open (xml_t *self, const char *name, const char *xmlns);
 void xml_close (xml_t *self, const char *name);
 /* An element with text in it. What XML cannot hold becomes U+FFFD. */
 void xml_text (xml_t *self, const char *name, const char *text);

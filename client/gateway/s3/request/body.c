@@ -12,16 +12,16 @@
 
 struct body {
     request_t *request;
-    form_t *form;            /* borrowed; NULL: the content is the whole body */
-    chunked_t *chunked;      /* NULL: plain */
-    uint64_t length, so_far; /* UINT64_MAX: not said */
-    bool over, must_be_empty;
-    checksum_t *md5, *sha256, *own;
-    const char *sha256_said; /* hex, in x-amz-content-sha256 */
-    const char *md5_said;    /* base64 */
-    enum checksum_kind kind; /* of OWN: what the client sends, or announces */
-    bool unsaid;             /* the client says nothing of that */
-    char said[CHECKSUM_TEXT];
+    form_t *form;              /* borrowed; NULL: the content is the whole body */
+    chunked_t *chunked;        /* NULL: plain */
+    uint64_t length, received; /* UINT64_MAX: not said */
+    bool ended, must_be_empty;
+    checksum_t *md5, *sha256, *extra;
+    const char *expected_sha256; /* hex, in x-amz-content-sha256 */
+    const char *expected_md5;    /* base64 */
+    enum checksum_kind kind;     /* of OWN: what the client sends, or announces */
+    bool compute_only;           /* the client says nothing of that */
+    char expected[CHECKSUM_TEXT];
     char etag[ETAG_SIZE];
 };
 
@@ -41,10 +41,10 @@ static const failure_t *find_checksum (body_t *self, const head_t *head)
         const char *value = name ? head_field (head, name) : NULL;
         if (!value)
             continue;
-        if (strlen (value) >= sizeof self->said || *self->said)
+        if (strlen (value) >= sizeof self->expected || *self->expected)
             return &FAILURE_INVALID_DIGEST;
         self->kind = (enum checksum_kind)kind;
-        strcpy (self->said, value);
+        strcpy (self->expected, value);
     }
     return NULL;
 }
@@ -71,14 +71,14 @@ static const failure_t *read_head (body_t *self, s3_t *s3)
     } else if (content && strcmp (content, "UNSIGNED-PAYLOAD") != 0) {
         if (strlen (content) != 64)
             return &FAILURE_INVALID_ARGUMENT;
-        self->sha256_said = content;
+        self->expected_sha256 = content;
     }
-    self->md5_said = head_field (head, "content-md5");
-    if (self->md5_said && strlen (self->md5_said) != 24)
+    self->expected_md5 = head_field (head, "content-md5");
+    if (self->expected_md5 && strlen (self->expected_md5) != 24)
         return &FAILURE_INVALID_DIGEST;
     /* A checksum with the end of an upload in parts is the object's. */
-    bool ends = s3_query (s3, "uploadId") && !s3_query (s3, "partNumber");
-    return ends ? NULL : find_checksum (self, head);
+    bool completes = s3_query (s3, "uploadId") && !s3_query (s3, "partNumber");
+    return completes ? NULL : find_checksum (self, head);
 }
 
 body_t *body_new (s3_t *s3, const failure_t **failure)
@@ -90,12 +90,12 @@ body_t *body_new (s3_t *s3, const failure_t **failure)
         body_destroy (&self);
         return NULL;
     }
-    if (self->md5_said)
+    if (self->expected_md5)
         self->md5 = checksum_new (CHECKSUM_MD5);
-    if (self->sha256_said)
+    if (self->expected_sha256)
         self->sha256 = checksum_new (CHECKSUM_SHA256);
     if (self->kind != CHECKSUM_NONE)
-        self->own = checksum_new (self->kind);
+        self->extra = checksum_new (self->kind);
     return self;
 }
 
@@ -108,11 +108,11 @@ void body_enable_checksums (body_t *self, enum checksum_kind kind)
 {
     if (!self->md5)
         self->md5 = checksum_new (CHECKSUM_MD5);
-    if (self->own || kind == CHECKSUM_NONE)
+    if (self->extra || kind == CHECKSUM_NONE)
         return;
     self->kind = kind;
-    self->unsaid = true;
-    self->own = checksum_new (kind);
+    self->compute_only = true;
+    self->extra = checksum_new (kind);
 }
 
 void body_destroy (body_t **self_p)
@@ -124,23 +124,23 @@ void body_destroy (body_t **self_p)
     chunked_destroy (&self->chunked);
     checksum_destroy (&self->md5);
     checksum_destroy (&self->sha256);
-    checksum_destroy (&self->own);
+    checksum_destroy (&self->extra);
     free (self);
 }
 
 /* All has come: is it what was meant? */
-static const failure_t *check_all (body_t *self)
+static const failure_t *verify (body_t *self)
 {
     uint8_t raw[CHECKSUM_MAX];
     char text[2 * CHECKSUM_MAX + 1];
     size_t len;
-    if ((self->so_far != self->length && self->length != UINT64_MAX) ||
+    if ((self->received != self->length && self->length != UINT64_MAX) ||
         (self->chunked && !chunked_is_complete (self->chunked)))
         return &FAILURE_INCOMPLETE_BODY;
     if (self->md5) {
         len = checksum_finish (self->md5, raw);
         checksum_to_base64 (raw, len, text);
-        if (self->md5_said && strcmp (self->md5_said, text) != 0)
+        if (self->expected_md5 && strcmp (self->expected_md5, text) != 0)
             return &FAILURE_BAD_DIGEST;
         digest_hex (raw, len, text);
         snprintf (self->etag, sizeof self->etag, "\"%.32s\"", text);
@@ -148,47 +148,48 @@ static const failure_t *check_all (body_t *self)
     if (self->sha256) {
         len = checksum_finish (self->sha256, raw);
         digest_hex (raw, len, text);
-        if (strcmp (self->sha256_said, text) != 0)
+        if (strcmp (self->expected_sha256, text) != 0)
             return &FAILURE_SHA256_MISMATCH;
     }
-    const char *behind;
-    if (self->chunked && chunked_checksum (self->chunked, &behind) != CHECKSUM_NONE) {
-        if (chunked_checksum (self->chunked, &behind) != self->kind ||
-            (*self->said && strcmp (self->said, behind) != 0))
+    const char *trailing;
+    if (self->chunked && chunked_checksum (self->chunked, &trailing) != CHECKSUM_NONE) {
+        if (chunked_checksum (self->chunked, &trailing) != self->kind ||
+            (*self->expected && strcmp (self->expected, trailing) != 0))
             return &FAILURE_INVALID_DIGEST;
-        strcpy (self->said, behind);
-        self->unsaid = false;
+        strcpy (self->expected, trailing);
+        self->compute_only = false;
     }
-    if (!self->own)
+    if (!self->extra)
         return NULL;
-    len = checksum_finish (self->own, raw);
+    len = checksum_finish (self->extra, raw);
     checksum_to_base64 (raw, len, text);
-    if (self->unsaid)
-        strcpy (self->said, text);
-    return strcmp (self->said, text) == 0 ? NULL : &FAILURE_BAD_DIGEST;
+    if (self->compute_only)
+        strcpy (self->expected, text);
+    return strcmp (self->expected, text) == 0 ? NULL : &FAILURE_BAD_DIGEST;
 }
 
-ssize_t body_read (body_t *self, uint8_t **data, size_t most, const failure_t **failure)
+ssize_t body_read (body_t *self, uint8_t **data, size_t limit,
+                   const failure_t **failure)
 {
     ssize_t n = 0;
     *failure = NULL;
-    while (n == 0 && !self->over) {
-        ssize_t got = n = self->form ? form_read (self->form, data, most, failure)
-                                     : request_read (self->request, data, most);
+    while (n == 0 && !self->ended) {
+        ssize_t got = n = self->form ? form_read (self->form, data, limit, failure)
+                                     : request_read (self->request, data, limit);
         if (got < 0 && !*failure)
             *failure = &FAILURE_INCOMPLETE_BODY;
         if (got > 0 && self->must_be_empty)
             *failure = &FAILURE_NO_CONTENT_HASH;
-        self->over = got <= 0;
+        self->ended = got <= 0;
         if (self->chunked && got > 0 && !*failure)
             n = chunked_decode (self->chunked, *data, (size_t)got, failure);
         if (*failure)
             return -1;
     }
     if (n == 0)
-        return (*failure = check_all (self)) ? -1 : 0;
-    self->so_far += (uint64_t)n;
-    if (self->so_far > self->length) {
+        return (*failure = verify (self)) ? -1 : 0;
+    self->received += (uint64_t)n;
+    if (self->received > self->length) {
         *failure = &FAILURE_INCOMPLETE_BODY;
         return -1;
     }
@@ -196,8 +197,8 @@ ssize_t body_read (body_t *self, uint8_t **data, size_t most, const failure_t **
         checksum_update (self->md5, *data, (size_t)n);
     if (self->sha256)
         checksum_update (self->sha256, *data, (size_t)n);
-    if (self->own)
-        checksum_update (self->own, *data, (size_t)n);
+    if (self->extra)
+        checksum_update (self->extra, *data, (size_t)n);
     return n;
 }
 
@@ -205,7 +206,7 @@ void body_content (const body_t *self, content_t *content)
 {
     *content = (content_t){.kind = self->kind};
     strcpy (content->etag, self->etag);
-    strcpy (content->checksum, self->said);
+    strcpy (content->checksum, self->expected);
 }
 
 char *body_read_all (s3_t *s3, size_t max, size_t *len, const failure_t **failure)

@@ -20,7 +20,7 @@ void body_destroy (body_t **self_p);
 /* Content, at most MOST bytes, which are at *DATA until the next call: its length, 0 at
  * the end, -1 with *FAILURE. Only after the end is it known to be right: whoever stores
  * it commits then. */
-ssize_t body_read (body_t *self, uint8_t **data, size_t most,
+ssize_t body_read (body_t *self, uint8_t **data, size_t limit,
                    const failure_t **failure);
 /* After the end. */
 void body_content (const body_t *self, content_t *content);

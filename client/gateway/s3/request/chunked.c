@@ -12,19 +12,19 @@
 #define LINE_MAX_LEN 1024
 #define HEADERS_MAX  4096
 
-enum place {
+enum state {
     IN_SIZE,    /* the line before a piece */
-    IN_PIECE,   /* its bytes */
-    BEHIND,     /* the end of the line that they are */
+    IN_DATA,    /* its bytes */
+    AFTER_DATA, /* the end of the line that they are */
     IN_TRAILER, /* headers, a line each */
     AT_END,     /* an empty line may follow */
-    OVER
+    DONE
 };
 
 struct chunked {
     signature_chain_t *chain;
     bool trailer;
-    enum place place;
+    enum state state;
     char line[LINE_MAX_LEN];
     size_t line_len;
     uint64_t left; /* of the piece */
@@ -59,19 +59,20 @@ void chunked_destroy (chunked_t **self_p)
 }
 
 /* A piece has come whole. */
-static const failure_t *end_piece (chunked_t *self)
+static const failure_t *end_chunk (chunked_t *self)
 {
     uint8_t hash[DIGEST_LEN];
     if (!self->chain)
         return NULL;
     digest_finish (self->digest, hash);
     digest_start (self->digest);
-    return signature_check_next (self->chain, hash, false, self->signature) ? NULL
-                                                                 : &FAILURE_SIGNATURE;
+    return signature_check_next (self->chain, hash, false, self->signature)
+               ? NULL
+               : &FAILURE_SIGNATURE;
 }
 
 /* "10000;chunk-signature=…" */
-static const failure_t *take_size (chunked_t *self)
+static const failure_t *parse_size (chunked_t *self)
 {
     char *end;
     const char *signature = strstr (self->line, ";chunk-signature=");
@@ -85,19 +86,19 @@ static const failure_t *take_size (chunked_t *self)
             return &FAILURE_SIGNATURE;
         strcpy (self->signature, signature + 17);
     }
-    self->place = IN_PIECE;
+    self->state = IN_DATA;
     if (self->left > 0)
         return NULL;
-    self->place = self->trailer ? IN_TRAILER : AT_END;
-    return end_piece (self);
+    self->state = self->trailer ? IN_TRAILER : AT_END;
+    return end_chunk (self);
 }
 
 /* "x-amz-checksum-crc32:base64", the signature of all before it, or the empty end. */
-static const failure_t *take_header (chunked_t *self)
+static const failure_t *parse_trailer (chunked_t *self)
 {
     char *value = strchr (self->line, ':');
     if (!*self->line) {
-        self->place = OVER;
+        self->state = DONE;
         return self->chain ? &FAILURE_SIGNATURE : NULL;
     }
     if (!value)
@@ -129,27 +130,27 @@ static const failure_t *take_header (chunked_t *self)
 }
 
 /* A line has come whole. */
-static const failure_t *take_line (chunked_t *self)
+static const failure_t *parse_line (chunked_t *self)
 {
     while (self->line_len && self->line[self->line_len - 1] == '\r')
         self->line_len--;
     self->line[self->line_len] = 0;
     self->line_len = 0;
-    if (self->place == IN_SIZE)
-        return take_size (self);
-    if (self->place == IN_TRAILER)
-        return take_header (self);
-    self->place = self->place == BEHIND ? IN_SIZE : OVER;
+    if (self->state == IN_SIZE)
+        return parse_size (self);
+    if (self->state == IN_TRAILER)
+        return parse_trailer (self);
+    self->state = self->state == AFTER_DATA ? IN_SIZE : DONE;
     return *self->line ? &FAILURE_INCOMPLETE_BODY : NULL;
 }
 
 ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
-                      const failure_t **failure)
+                        const failure_t **failure)
 {
     size_t out = 0;
     *failure = NULL;
-    for (size_t at = 0; at < len && !*failure && self->place != OVER;) {
-        if (self->place == IN_PIECE) {
+    for (size_t at = 0; at < len && !*failure && self->state != DONE;) {
+        if (self->state == IN_DATA) {
             size_t n = len - at < self->left ? len - at : (size_t)self->left;
             if (self->chain)
                 digest_update (self->digest, buf + at, n);
@@ -158,8 +159,8 @@ ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
             at += n;
             self->left -= n;
             if (self->left == 0) {
-                *failure = end_piece (self);
-                self->place = BEHIND;
+                *failure = end_chunk (self);
+                self->state = AFTER_DATA;
             }
             continue;
         }
@@ -171,14 +172,14 @@ ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
                 self->line[self->line_len++] = c;
             continue;
         }
-        *failure = take_line (self);
+        *failure = parse_line (self);
     }
     return *failure ? -1 : (ssize_t)out;
 }
 
 bool chunked_is_complete (const chunked_t *self)
 {
-    return self->place == OVER || self->place == AT_END;
+    return self->state == DONE || self->state == AT_END;
 }
 
 enum checksum_kind chunked_checksum (const chunked_t *self, const char **text)

@@ -16,7 +16,7 @@ void chunked_destroy (chunked_t **self_p);
 /* Takes LEN bytes at BUF, where the content in them then stands; returns its length, or
  * -1 with *FAILURE. */
 ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
-                      const failure_t **failure);
+                        const failure_t **failure);
 /* Whether the last piece, and what follows it, has come whole. */
 bool chunked_is_complete (const chunked_t *self);
 /* The checksum behind it, in base64: its kind, CHECKSUM_NONE when there was none. */

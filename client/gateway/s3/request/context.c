@@ -11,12 +11,12 @@ const char *s3_query (const s3_t *self, const char *name)
     return field_find (self->query, self->n_query, name);
 }
 
-long s3_query_number (const s3_t *self, const char *name, long standard, long max)
+long s3_query_number (const s3_t *self, const char *name, long fallback, long max)
 {
     const char *text = s3_query (self, name);
     char *end;
     if (!text)
-        return standard;
+        return fallback;
     if (*text < '0' || *text > '9')
         return -1;
     unsigned long long number = strtoull (text, &end, 10);

@@ -38,7 +38,7 @@ typedef struct s3 {
 const char *s3_query (const s3_t *self, const char *name);
 /* A number in the query; STANDARD when it is not there, -1 when it is none up to MAX.
  */
-long s3_query_number (const s3_t *self, const char *name, long standard, long max);
+long s3_query_number (const s3_t *self, const char *name, long fallback, long max);
 /* Returns true for GET and HEAD. */
 bool s3_is_read (const s3_t *self);
 /* Adds a header to self->head, unless one of that name is there. */

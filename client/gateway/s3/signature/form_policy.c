@@ -14,7 +14,7 @@ typedef struct policy_check {
     const char *bucket;
     bool covered[FORM_FIELDS], bucket_covered;
     bool violated;
-    uint64_t least, most;
+    uint64_t min, max;
 } policy_check_t;
 
 static json_t *decode (const char *text)
@@ -91,12 +91,12 @@ static int64_t read_size (const json_t *value)
 
 static bool read_range (policy_check_t *self, const json_t *condition)
 {
-    const int64_t least = read_size (json_array_get (condition, 1));
-    const int64_t most = read_size (json_array_get (condition, 2));
+    const int64_t min = read_size (json_array_get (condition, 1));
+    const int64_t max = read_size (json_array_get (condition, 2));
 
-    self->least = (uint64_t)least > self->least ? (uint64_t)least : self->least;
-    self->most = (uint64_t)most < self->most ? (uint64_t)most : self->most;
-    return least >= 0 && most >= 0;
+    self->min = (uint64_t)min > self->min ? (uint64_t)min : self->min;
+    self->max = (uint64_t)max < self->max ? (uint64_t)max : self->max;
+    return min >= 0 && max >= 0;
 }
 
 /* Returns false if CONDITION is malformed. */
@@ -136,7 +136,7 @@ static bool needs_condition (const char *name)
 const failure_t *form_policy_check (form_t *form, const char *policy,
                                     const char *bucket, uint64_t now)
 {
-    policy_check_t check = {.bucket = bucket, .most = UINT64_MAX};
+    policy_check_t check = {.bucket = bucket, .max = UINT64_MAX};
     json_t *document = decode (policy);
     json_t *conditions = json_object_get (document, "conditions");
     const int64_t expires =
@@ -156,6 +156,6 @@ const failure_t *form_policy_check (form_t *form, const char *policy,
     for (size_t i = 0; i < check.n; i++)
         if (!check.covered[i] && needs_condition (check.fields[i].name))
             return &FAILURE_POLICY_EXTRA;
-    form_limit (form, check.least, check.most);
+    form_limit (form, check.min, check.max);
     return NULL;
 }

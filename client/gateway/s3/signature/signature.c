@@ -18,7 +18,7 @@
 
 /* Copies what stands between FROM and the first of END into OUT; NULL when it is empty
  * or too long, else what is behind it. */
-static const char *cut (const char *from, const char *end, char *out, size_t cap)
+static const char *copy_token (const char *from, const char *end, char *out, size_t cap)
 {
     size_t len = strcspn (from, end);
     if (len == 0 || len >= cap)
@@ -34,7 +34,7 @@ static const char *read_credential (const char *text, const char *end,
                                     signature_claim_t *claim)
 {
     char whole[256];
-    const char *rest = cut (text, end, whole, sizeof whole);
+    const char *rest = copy_token (text, end, whole, sizeof whole);
     char *parts[4];
     for (int i = 3; rest && i >= 0; i--) {
         parts[i] = strrchr (whole, '/');
@@ -44,8 +44,8 @@ static const char *read_credential (const char *text, const char *end,
     }
     if (!rest || strcmp (parts[3], "aws4_request") || strcmp (parts[2], "s3") ||
         strncmp (parts[0], claim->date, 8) || strlen (parts[0]) != 8 ||
-        !cut (parts[1], "", claim->region, sizeof claim->region) ||
-        !cut (whole, "", claim->id, sizeof claim->id))
+        !copy_token (parts[1], "", claim->region, sizeof claim->region) ||
+        !copy_token (whole, "", claim->id, sizeof claim->id))
         return NULL;
     return rest;
 }
@@ -56,15 +56,16 @@ static const failure_t *read_header (const char *text, signature_claim_t *claim)
     if (!at || !read_credential (at + 11, ", ", claim))
         return &FAILURE_BAD_AUTH;
     at = strstr (text, "SignedHeaders=");
-    if (!at || !cut (at + 14, ", ", claim->headers, sizeof claim->headers))
+    if (!at || !copy_token (at + 14, ", ", claim->headers, sizeof claim->headers))
         return &FAILURE_BAD_AUTH;
     at = strstr (text, "Signature=");
-    if (!at || !cut (at + 10, ", ", claim->signature, sizeof claim->signature))
+    if (!at || !copy_token (at + 10, ", ", claim->signature, sizeof claim->signature))
         return &FAILURE_BAD_AUTH;
     return NULL;
 }
 
-static const failure_t *read_url (const field_t *fields, size_t n, signature_claim_t *claim)
+static const failure_t *read_url (const field_t *fields, size_t n,
+                                  signature_claim_t *claim)
 {
     const char *credential = field_find (fields, n, "X-Amz-Credential");
     const char *headers = field_find (fields, n, "X-Amz-SignedHeaders");
@@ -75,8 +76,8 @@ static const failure_t *read_url (const field_t *fields, size_t n, signature_cla
     claim->expires = expires ? strtoull (expires, &end, 10) : 0;
     if (!credential || !headers || !signature || !end || *end || claim->expires < 1 ||
         claim->expires > WEEK || !read_credential (credential, "", claim) ||
-        !cut (headers, "", claim->headers, sizeof claim->headers) ||
-        !cut (signature, "", claim->signature, sizeof claim->signature))
+        !copy_token (headers, "", claim->headers, sizeof claim->headers) ||
+        !copy_token (signature, "", claim->signature, sizeof claim->signature))
         return &FAILURE_BAD_AUTH_QUERY;
     return NULL;
 }
@@ -116,7 +117,7 @@ static uint64_t read_date (const char *text)
 }
 
 /* Converts the HTTP date DATE, which may be NULL, to that form. Returns OUT or NULL. */
-static const char *plain_date (const char *date, char out[17])
+static const char *http_date_to_iso (const char *date, char out[17])
 {
     struct tm tm = {0};
     const char *zone = date ? strptime (date, "%a, %d %b %Y %H:%M:%S ", &tm) : NULL;
@@ -133,9 +134,9 @@ static const failure_t *read_url_2 (const field_t *fields, size_t n, uint64_t no
 
     claim->version_2 = claim->in_url = true;
     if (!id || !expires || !*expires || expires[strspn (expires, "0123456789")] ||
-        !cut (id, "", claim->id, sizeof claim->id) ||
-        !cut (field_find (fields, n, "Signature"), "", claim->signature,
-              sizeof claim->signature))
+        !copy_token (id, "", claim->id, sizeof claim->id) ||
+        !copy_token (field_find (fields, n, "Signature"), "", claim->signature,
+                     sizeof claim->signature))
         return &FAILURE_BAD_AUTH_QUERY;
     claim->expires = strtoull (expires, NULL, 10);
     return now > claim->expires ? &FAILURE_EXPIRED : NULL;
@@ -146,18 +147,19 @@ static const failure_t *read_header_2 (const head_t *head, const char *text,
                                        uint64_t now, signature_claim_t *claim)
 {
     const char *own = head_field (head, "x-amz-date");
-    const char *rest = cut (text, ":", claim->id, sizeof claim->id);
+    const char *rest = copy_token (text, ":", claim->id, sizeof claim->id);
 
     claim->version_2 = true;
     if (!rest || !*rest ||
-        !cut (rest + 1, "", claim->signature, sizeof claim->signature) ||
-        !plain_date (own ? own : head_field (head, "date"), claim->date))
+        !copy_token (rest + 1, "", claim->signature, sizeof claim->signature) ||
+        !http_date_to_iso (own ? own : head_field (head, "date"), claim->date))
         return &FAILURE_BAD_AUTH;
     const uint64_t then = read_date (claim->date);
     return then > now + SKEW || now > then + SKEW ? &FAILURE_SKEWED : NULL;
 }
 
-const failure_t *signature_parse (const head_t *head, uint64_t now, signature_claim_t *claim)
+const failure_t *signature_parse (const head_t *head, uint64_t now,
+                                  signature_claim_t *claim)
 {
     char plain[17];
     const char *text = head_field (head, "authorization");
@@ -170,7 +172,7 @@ const failure_t *signature_parse (const head_t *head, uint64_t now, signature_cl
     const char *date = method ? field_find (fields, (size_t)n, "X-Amz-Date")
                               : head_field (head, "x-amz-date");
     if (!method && !date)
-        date = plain_date (head_field (head, "date"), plain);
+        date = http_date_to_iso (head_field (head, "date"), plain);
     if (n < 0)
         failure = &FAILURE_INVALID_ARGUMENT;
     else if (!text && !method)
@@ -200,8 +202,8 @@ const failure_t *signature_parse (const head_t *head, uint64_t now, signature_cl
     return claim->in_url && now > then + claim->expires ? &FAILURE_EXPIRED : NULL;
 }
 
-bool signature_parse_form (const char *algorithm, const char *credential, const char *date,
-                     signature_claim_t *claim)
+bool signature_parse_form (const char *algorithm, const char *credential,
+                           const char *date, signature_claim_t *claim)
 {
     if (!algorithm || strcmp (algorithm, METHOD) != 0 || !date ||
         strlen (date) != sizeof claim->date - 1)
@@ -289,7 +291,8 @@ static void write_trimmed (FILE *file, const char *value)
 static void write_headers (FILE *file, const head_t *head, const char *names)
 {
     char name[256];
-    for (const char *p = names; (p = cut (p, ";", name, sizeof name)); p += *p == ';') {
+    for (const char *p = names; (p = copy_token (p, ";", name, sizeof name));
+         p += *p == ';') {
         const char *before = ":";
         fputs (name, file);
         for (size_t i = 0; i < head->n_fields; i++)
@@ -343,13 +346,13 @@ static void begin_chain (const signature_claim_t *claim, const char *secret,
               claim->region);
 }
 
-static void seal (const signature_chain_t *chain, const char *kind, const char *what,
-                  char out[SIGNATURE_HEX])
+static void compute_signature (const signature_chain_t *chain, const char *kind,
+                               const char *payload, char out[SIGNATURE_HEX])
 {
     char text[512];
     uint8_t mac[DIGEST_LEN];
     int len = snprintf (text, sizeof text, METHOD "%s\n%s\n%s\n%s", kind, chain->date,
-                        chain->scope, what);
+                        chain->scope, payload);
     digest_hmac (chain->key, sizeof chain->key, text, (size_t)len, mac);
     digest_hex (mac, sizeof mac, out);
 }
@@ -361,38 +364,39 @@ static bool equal (const char *a, const char *b)
 }
 
 /* The path in the one spelling that most clients sign; others sign what they send. */
-static char *usual_path (const head_t *head)
+static char *canonical_path (const head_t *head)
 {
     char *path = url_decode (head->path, strlen (head->path), false);
-    char *usual = path ? url_encode (path, true) : NULL;
+    char *canonical = path ? url_encode (path, true) : NULL;
     free (path);
-    return usual;
+    return canonical;
 }
 
-static void sign_path (const head_t *head, const signature_claim_t *claim, const char *path,
-                       const signature_chain_t *chain, char out[SIGNATURE_HEX])
+static void sign_path (const head_t *head, const signature_claim_t *claim,
+                       const char *path, const signature_chain_t *chain,
+                       char out[SIGNATURE_HEX])
 {
     char hash[SIGNATURE_HEX];
     hash_request (head, claim, path, hash);
-    seal (chain, "", hash, out);
+    compute_signature (chain, "", hash, out);
 }
 
-bool signature_check (const head_t *head, const signature_claim_t *claim, const char *secret,
-                 signature_chain_t *chain)
+bool signature_check (const head_t *head, const signature_claim_t *claim,
+                      const char *secret, signature_chain_t *chain)
 {
     begin_chain (claim, secret, chain);
     sign_path (head, claim, head->path, chain, chain->last);
     if (equal (chain->last, claim->signature))
         return true;
-    char *usual = usual_path (head);
-    if (usual)
-        sign_path (head, claim, usual, chain, chain->last);
-    free (usual);
+    char *canonical = canonical_path (head);
+    if (canonical)
+        sign_path (head, claim, canonical, chain, chain->last);
+    free (canonical);
     return equal (chain->last, claim->signature);
 }
 
-bool signature_check_text (const signature_claim_t *claim, const char *secret, const char *text,
-                      const char *signature)
+bool signature_check_text (const signature_claim_t *claim, const char *secret,
+                           const char *text, const char *signature)
 {
     signature_chain_t chain;
     uint8_t mac[DIGEST_LEN];
@@ -404,26 +408,27 @@ bool signature_check_text (const signature_claim_t *claim, const char *secret, c
     return equal (chain.last, signature);
 }
 
-bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32], bool trailer,
-                const char *signature)
+bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32],
+                           bool trailer, const char *signature)
 {
-    char what[3 * SIGNATURE_HEX], hash[SIGNATURE_HEX];
+    char payload[3 * SIGNATURE_HEX], hash[SIGNATURE_HEX];
     digest_hex (digest, 32, hash);
     if (trailer)
-        snprintf (what, sizeof what, "%s\n%s", chain->last, hash);
+        snprintf (payload, sizeof payload, "%s\n%s", chain->last, hash);
     else
-        snprintf (what, sizeof what, "%s\n%s\n%s", chain->last, SIGNATURE_EMPTY_HASH, hash);
-    seal (chain, trailer ? "-TRAILER" : "-PAYLOAD", what, chain->last);
+        snprintf (payload, sizeof payload, "%s\n%s\n%s", chain->last,
+                  SIGNATURE_EMPTY_HASH, hash);
+    compute_signature (chain, trailer ? "-TRAILER" : "-PAYLOAD", payload, chain->last);
     return equal (chain->last, signature);
 }
 
-void signature_make (const head_t *head, const signature_claim_t *claim, const char *secret,
-                char signature[SIGNATURE_HEX])
+void signature_make (const head_t *head, const signature_claim_t *claim,
+                     const char *secret, char signature[SIGNATURE_HEX])
 {
     signature_chain_t chain;
-    char *usual = usual_path (head);
-    assert (usual);
+    char *canonical = canonical_path (head);
+    assert (canonical);
     begin_chain (claim, secret, &chain);
-    sign_path (head, claim, usual, &chain, signature);
-    free (usual);
+    sign_path (head, claim, canonical, &chain, signature);
+    free (canonical);
 }

@@ -7,10 +7,11 @@
 #include "client/gateway/http/request.h"
 #include "client/gateway/s3/protocol/failure.h"
 
-#define SIGNATURE_HEX 65 /* of SHA-256 */
-#define SIGNATURE_ID_SIZE  129 /* of an access key */
+#define SIGNATURE_HEX     65  /* of SHA-256 */
+#define SIGNATURE_ID_SIZE 129 /* of an access key */
 /* The SHA-256 of no bytes. */
-#define SIGNATURE_EMPTY_HASH "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+#define SIGNATURE_EMPTY_HASH                                                           \
+    "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 /* What a request says of its signature. */
 typedef struct signature_claim {
@@ -33,31 +34,33 @@ typedef struct signature_chain {
 
 /* Reads it; NOW in seconds since 1970. Returns NULL, or why it is refused: for a
  * request without any signature, FAILURE_ACCESS_DENIED. */
-const failure_t *signature_parse (const head_t *head, uint64_t now, signature_claim_t *claim);
+const failure_t *signature_parse (const head_t *head, uint64_t now,
+                                  signature_claim_t *claim);
 /* Whether HEAD was signed with SECRET; CHAIN then begins with its signature. */
-bool signature_check (const head_t *head, const signature_claim_t *claim, const char *secret,
-                 signature_chain_t *chain);
+bool signature_check (const head_t *head, const signature_claim_t *claim,
+                      const char *secret, signature_chain_t *chain);
 /* Whether SIGNATURE is that of the next piece, whose SHA-256 is DIGEST; TRAILER: of the
  * headers behind the last one. */
-bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32], bool trailer,
-                const char *signature);
+bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32],
+                           bool trailer, const char *signature);
 /* The signature that SECRET gives CLAIM: for tests, and who signs a URL. */
-void signature_make (const head_t *head, const signature_claim_t *claim, const char *secret,
-                char signature[SIGNATURE_HEX]);
+void signature_make (const head_t *head, const signature_claim_t *claim,
+                     const char *secret, char signature[SIGNATURE_HEX]);
 
 /* Returns true for a query parameter or form field that stands for a header. */
 bool signature_is_header (const field_t *field);
 /* Reads the version 4 fields of a form, which may be NULL. */
-bool signature_parse_form (const char *algorithm, const char *credential, const char *date,
-                     signature_claim_t *claim);
+bool signature_parse_form (const char *algorithm, const char *credential,
+                           const char *date, signature_claim_t *claim);
 /* Returns true if SIGNATURE is the one that SECRET gives the policy TEXT. */
-bool signature_check_text (const signature_claim_t *claim, const char *secret, const char *text,
-                      const char *signature);
+bool signature_check_text (const signature_claim_t *claim, const char *secret,
+                           const char *text, const char *signature);
 
-/* signature_v2.c: the same checks for version 2. HEAD includes the headers from the query.
- * BUCKET is the bucket that the host names, or NULL. */
-bool signature_v2_check (const head_t *head, const char *bucket, const signature_claim_t *claim,
-                  const char *secret);
-bool signature_v2_check_text (const char *secret, const char *text, const char *signature);
+/* signature_v2.c: the same checks for version 2. HEAD includes the headers from the
+ * query. BUCKET is the bucket that the host names, or NULL. */
+bool signature_v2_check (const head_t *head, const char *bucket,
+                         const signature_claim_t *claim, const char *secret);
+bool signature_v2_check_text (const char *secret, const char *text,
+                              const char *signature);
 
 #endif

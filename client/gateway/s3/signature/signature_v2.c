@@ -48,7 +48,8 @@ static const char *const subresources[] = {"accelerate",
                                            "versions",
                                            "website"};
 
-bool signature_v2_check_text (const char *secret, const char *text, const char *signature)
+bool signature_v2_check_text (const char *secret, const char *text,
+                              const char *signature)
 {
     uint8_t mac[EVP_MAX_MD_SIZE];
     char expected[CHECKSUM_TEXT];
@@ -138,8 +139,8 @@ static bool check_variant (const head_t *head, const char *bucket,
     return good;
 }
 
-bool signature_v2_check (const head_t *head, const char *bucket, const signature_claim_t *claim,
-                  const char *secret)
+bool signature_v2_check (const head_t *head, const char *bucket,
+                         const signature_claim_t *claim, const char *secret)
 {
     const char *type = or_empty (head_field (head, "content-type"));
     /* For "/bucket", clients sign "/bucket/". */

@@ -55,8 +55,8 @@ const failure_t *acl_check (const s3_t *s3)
 static char *make_grant (int level, const char *id, const char *secret,
                          const char *subject)
 {
-    char *text =
-        key_path_concat (level == ACL_WRITE ? "public write " : "public read ", subject, "");
+    char *text = key_path_concat (level == ACL_WRITE ? "public write " : "public read ",
+                                  subject, "");
     char hex[2 * DIGEST_LEN + 1], *grant = NULL;
     uint8_t mac[DIGEST_LEN];
 
@@ -127,18 +127,18 @@ static void reply_acl (s3_t *s3, enum acl_level level)
 
 const failure_t *s3_get_acl (s3_t *s3)
 {
-    object_t place = {0};
+    object_t object = {0};
     keyring_key_t key = {0};
     char id[SIGNATURE_ID_SIZE], *subject = subject_of (s3);
-    const failure_t *failure = object_read_subject (s3, &place);
+    const failure_t *failure = object_read_subject (s3, &object);
 
     if (!failure)
-        reply_acl (s3, acl_verify (s3, place.metadata.text[METADATA_GRANT], subject, id,
-                                   &key));
+        reply_acl (s3, acl_verify (s3, object.metadata.text[METADATA_GRANT], subject,
+                                   id, &key));
     explicit_bzero (key.secret, sizeof key.secret);
     free (key.dir);
     free (subject);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 

@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-enum { PIECE = 1024 * 1024, AT_ONCE = 64 /* sources between two calls of progress */ };
+enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two calls of progress */ };
 
 int assemble_read (dfs_t *dfs, dfs_at_t source,
-                   int (*take) (const void *data, size_t len, void *arg,
-                                dfs_error_t *err),
+                   int (*consume) (const void *data, size_t len, void *arg,
+                                   dfs_error_t *err),
                    void *arg, dfs_error_t *err)
 {
     dfs_file_t *file = dfs_file_open_at (dfs, source, O_RDONLY, NULL, err);
@@ -19,7 +19,7 @@ int assemble_read (dfs_t *dfs, dfs_at_t source,
     assert (piece);
     for (uint64_t at = 0; rc == 0;) {
         const ssize_t n = dfs_file_read (file, piece, PIECE, at, err);
-        rc = n > 0 ? take (piece, (size_t)n, arg, err) : n == 0 ? 1 : (int)n;
+        rc = n > 0 ? consume (piece, (size_t)n, arg, err) : n == 0 ? 1 : (int)n;
         at += (uint64_t)n;
     }
     free (piece);
@@ -48,7 +48,7 @@ static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload
     int rc = 0;
 
     for (size_t i = 0, n; rc == 0 && i < self->n; i += n) {
-        n = self->rewrite ? 1 : self->n - i < AT_ONCE ? self->n - i : AT_ONCE;
+        n = self->rewrite ? 1 : self->n - i < BATCH ? self->n - i : BATCH;
         rc = self->rewrite
                  ? assemble_read (dfs, self->sources[i], write_piece, &rewriter, err)
                  : dfs_compose (upload, self->sources + i, n, err);
@@ -58,11 +58,11 @@ static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload
     return rc;
 }
 
-static int assemble_once (backend_t *store, const assembly_t *self, dfs_error_t *err)
+static int assemble_once (backend_t *backend, const assembly_t *self, dfs_error_t *err)
 {
-    dfs_upload_t *upload = backend_upload (store, self->path, &self->options, err);
-    int rc =
-        upload ? add_sources (backend_dfs (store, NULL), self, upload, err) : err->code;
+    dfs_upload_t *upload = backend_upload (backend, self->path, &self->options, err);
+    int rc = upload ? add_sources (backend_dfs (backend, NULL), self, upload, err)
+                    : err->code;
 
     if (rc == 0)
         rc = metadata_store (upload, self->metadata, self->content, err);
@@ -74,13 +74,13 @@ static int assemble_once (backend_t *store, const assembly_t *self, dfs_error_t 
     return rc;
 }
 
-int assemble (backend_t *store, assembly_t *self, dfs_error_t *err)
+int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err)
 {
-    int rc = assemble_once (store, self, err);
+    int rc = assemble_once (backend, self, err);
 
     if ((rc != DFS_EPOLICY && rc != DFS_EMISSING) || self->rewrite)
         return rc;
     self->rewrite = true;
     *err = (dfs_error_t){0};
-    return assemble_once (store, self, err);
+    return assemble_once (backend, self, err);
 }

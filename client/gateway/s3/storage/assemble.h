@@ -25,11 +25,11 @@ typedef struct assembly {
     bool rewrite;
 } assembly_t;
 
-int assemble (backend_t *store, assembly_t *self, dfs_error_t *err);
+int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);
 /* Passes the content of the file SOURCE to TAKE, which returns 0 or a negative code. */
 int assemble_read (dfs_t *dfs, dfs_at_t source,
-                   int (*take) (const void *data, size_t len, void *arg,
-                                dfs_error_t *err),
+                   int (*consume) (const void *data, size_t len, void *arg,
+                                   dfs_error_t *err),
                    void *arg, dfs_error_t *err);
 
 #endif

@@ -42,33 +42,33 @@ void headers_read_mtime (const head_t *head, backend_put_options_t *options)
 }
 
 /* The time of the file. An object has it as the client said it, or not at all. */
-static void tell_mtime (s3_t *s3, const object_t *place)
+static void add_mtime (s3_t *s3, const object_t *object)
 {
-    uint64_t mtime_ns = place->st.mtime_ns;
+    uint64_t mtime_ns = object->st.mtime_ns;
     struct timespec mtime = filetime_unpack (mtime_ns);
-    char *said = metadata_mtime (&place->metadata);
-    uint64_t then = said ? read_mtime (said) : UINT64_MAX;
-    if (said && (then == mtime_ns || then == UINT64_MAX))
-        reply_field (s3->request, "x-amz-meta-mtime", "%s", said);
-    else if (said || !place->content.known)
+    char *stored = metadata_mtime (&object->metadata);
+    uint64_t stored_ns = stored ? read_mtime (stored) : UINT64_MAX;
+    if (stored && (stored_ns == mtime_ns || stored_ns == UINT64_MAX))
+        reply_field (s3->request, "x-amz-meta-mtime", "%s", stored);
+    else if (stored || !object->content.known)
         reply_field (s3->request, "x-amz-meta-mtime", "%lld.%09ld",
                      (long long)mtime.tv_sec, mtime.tv_nsec);
-    free (said);
+    free (stored);
 }
 
-void headers_describe_object (s3_t *s3, const object_t *place)
+void headers_describe_object (s3_t *s3, const object_t *object)
 {
     char when[40];
-    headers_format_time (place->st.ctime_ns, when);
-    reply_field (s3->request, "ETag", "%s", place->content.etag);
+    headers_format_time (object->st.ctime_ns, when);
+    reply_field (s3->request, "ETag", "%s", object->content.etag);
     reply_field (s3->request, "Last-Modified", "%s", when);
-    tell_mtime (s3, place);
-    metadata_add_headers (s3, &place->metadata);
+    add_mtime (s3, object);
+    metadata_add_headers (s3, &object->metadata);
 }
 
-void headers_describe_content (s3_t *s3, const object_t *place, unsigned part)
+void headers_describe_content (s3_t *s3, const object_t *object, unsigned part)
 {
-    const content_t *content = &place->content;
+    const content_t *content = &object->content;
     const char *mode = head_field (s3->head, "x-amz-checksum-mode");
     const char *checksum = part == 0 || part > content->n_parts
                                ? content->checksum
@@ -102,71 +102,73 @@ bool headers_etag_matches (const char *list, const char *etag)
 
 static const char *condition (const head_t *head, const char *prefix, const char *name)
 {
-    char whole[64];
-    snprintf (whole, sizeof whole, "%s%s", prefix, name);
-    return head_field (head, whole);
+    char full_name[64];
+    snprintf (full_name, sizeof full_name, "%s%s", prefix, name);
+    return head_field (head, full_name);
 }
 
 /* Whether ST changed after the time in TEXT; a time that is none counts as never. */
-static bool changed_since (const dfs_stat_t *st, const char *text, bool standard)
+static bool changed_since (const dfs_stat_t *st, const char *text, bool fallback)
 {
     struct tm tm = {0};
     const char *end = strptime (text, "%a, %d %b %Y %H:%M:%S GMT", &tm);
-    return end ? filetime_unpack (st->ctime_ns).tv_sec > timegm (&tm) : standard;
+    return end ? filetime_unpack (st->ctime_ns).tv_sec > timegm (&tm) : fallback;
 }
 
 const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
-                             const object_t *place, bool *unchanged)
+                                           const object_t *object, bool *unchanged)
 {
     const char *match = condition (head, prefix, "if-match");
     const char *none = condition (head, prefix, "if-none-match");
     const char *since = condition (head, prefix, "if-modified-since");
     const char *before = condition (head, prefix, "if-unmodified-since");
     *unchanged = false;
-    if (!place)
+    if (!object)
         return match ? &FAILURE_PRECONDITION : NULL;
-    const dfs_stat_t *st = &place->st;
-    const char *etag = place->content.etag;
+    const dfs_stat_t *st = &object->st;
+    const char *etag = object->content.etag;
     if (match && !headers_etag_matches (match, etag))
         return &FAILURE_PRECONDITION;
     if (!match && before && changed_since (st, before, false))
         return &FAILURE_PRECONDITION;
-    if (none ? headers_etag_matches (none, etag) : since && !changed_since (st, since, true))
+    if (none ? headers_etag_matches (none, etag)
+             : since && !changed_since (st, since, true))
         *unchanged = true;
     return NULL;
 }
 
-const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *place,
-                             backend_put_options_t *options)
+const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *object,
+                                      backend_put_options_t *options)
 {
     const head_t *head = s3->head;
     bool unchanged;
     options->flags = DFS_PUT_CREATE | DFS_PUT_REPLACE | DFS_PUT_OBJECT;
     if (!head_field (head, "if-match") && !head_field (head, "if-none-match"))
         return NULL;
-    const failure_t *failure = place ? object_load (dfs, place, NULL) : NULL;
+    const failure_t *failure = object ? object_load (dfs, object, NULL) : NULL;
     if (!failure)
-        failure = headers_check_conditions (head, "", place, &unchanged);
+        failure = headers_check_conditions (head, "", object, &unchanged);
     if (failure)
-        return place ? failure : &FAILURE_NO_KEY;
+        return object ? failure : &FAILURE_NO_KEY;
     if (unchanged)
         return &FAILURE_PRECONDITION;
-    if (place && place->st.type == DFS_FILE)
-        options->if_version = place->st.version;
+    if (object && object->st.type == DFS_FILE)
+        options->if_version = object->st.version;
     else
         options->flags &= ~DFS_PUT_REPLACE;
     return NULL;
 }
 
-const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *place,
-                                   backend_put_options_t *options)
+const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *object,
+                                      backend_put_options_t *options)
 {
     dfs_error_t err = {0};
 
-    object_clear (place);
-    const int rc = object_find (s3, dfs, s3->bucket, s3->key, place, &err);
+    object_clear (object);
+    const int rc = object_find (s3, dfs, s3->bucket, s3->key, object, &err);
     const failure_t *failure = rc == DFS_ENOENT ? object_check_bucket (s3, dfs)
-                               : rc < 0         ? failure_from_error (&err, &FAILURE_NO_BUCKET)
-                                                : NULL;
-    return failure ? failure : headers_check_write (s3, dfs, rc == 0 ? place : NULL, options);
+                               : rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET)
+                                        : NULL;
+    return failure ? failure
+                   : headers_check_write (s3, dfs, rc == 0 ? object : NULL, options);
 }

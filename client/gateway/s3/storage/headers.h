@@ -9,9 +9,9 @@
 /* Takes what HEAD says of the new object into OPTIONS. */
 void headers_read_mtime (const head_t *head, backend_put_options_t *options);
 /* The fields of a reply about the object PLACE, which was looked at. */
-void headers_describe_object (s3_t *s3, const object_t *place);
+void headers_describe_object (s3_t *s3, const object_t *object);
 /* Those about the bytes that come with it: of PART, or 0 and what a range says. */
-void headers_describe_content (s3_t *s3, const object_t *place, unsigned part);
+void headers_describe_content (s3_t *s3, const object_t *object, unsigned part);
 
 /* Whether LIST ("\"a\", \"b\"" or "*") names ETAG; quotes may be missing. */
 bool headers_etag_matches (const char *list, const char *etag);
@@ -19,15 +19,16 @@ bool headers_etag_matches (const char *list, const char *etag);
  * there is none): NULL, or why not. PREFIX is "" or "x-amz-copy-source-". *UNCHANGED:
  * the client has it (304). */
 const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
-                             const object_t *place, bool *unchanged);
+                                           const object_t *object, bool *unchanged);
 /* Whether a new object may come where PLACE is (NULL: there is none): NULL, and what
  * OPTIONS need so that it holds when the object comes; or why not. */
-const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *place,
-                             backend_put_options_t *options);
-/* Looks up the request's object as PLACE, which need not exist, and calls headers_check_write.
+const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *object,
+                                      backend_put_options_t *options);
+/* Looks up the request's object as PLACE, which need not exist, and calls
+ * headers_check_write.
  */
-const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *place,
-                                   backend_put_options_t *options);
+const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *object,
+                                      backend_put_options_t *options);
 /* As HTTP shows times. */
 void headers_format_time (uint64_t ns, char out[40]);
 

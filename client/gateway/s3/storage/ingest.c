@@ -8,12 +8,13 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define PIECE (256 * 1024)
-#define SHORT (1024 * 1024) /* bytes of a body */
+#define PIECE      (256 * 1024)
+#define SMALL_BODY (1024 * 1024) /* bytes of a body */
 
 /* Hands the content of BODY on; what it was is known at its end. */
-static const failure_t *fill (body_t *body, dfs_upload_t **upload,
-                              const ingest_options_t *options, content_t *content)
+static const failure_t *stream_body (body_t *body, dfs_upload_t **upload,
+                                     const ingest_options_t *options,
+                                     content_t *content)
 {
     const failure_t *failure = NULL;
     dfs_error_t err = {0};
@@ -54,11 +55,11 @@ static dfs_upload_t *start (const s3_t *s3, const char *path, const body_t *body
     if (length != UINT64_MAX &&
         dfs_quota_fits (s3->dfs, path, length, false, err) == DFS_EQUOTA)
         return NULL;
-    return backend_upload (s3->gateway->store, path, options, err);
+    return backend_upload (s3->gateway->backend, path, options, err);
 }
 
 const failure_t *ingest_body (s3_t *s3, const char *path,
-                               const ingest_options_t *options, content_t *content)
+                              const ingest_options_t *options, content_t *content)
 {
     const failure_t *failure;
     body_t *body = body_new (s3, &failure);
@@ -67,7 +68,7 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
     body_enable_checksums (body, options->kind);
     dfs_error_t err = {0};
     dfs_upload_t *upload = start (s3, path, body, &options->upload, &err);
-    failure = upload ? fill (body, &upload, options, content)
+    failure = upload ? stream_body (body, &upload, options, content)
                      : failure_from_error (&err, &FAILURE_NO_BUCKET);
     body_destroy (&body);
     return failure;
@@ -75,13 +76,13 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
 
 /* --- the object of the request --- */
 
-int ingest_folder (dfs_t *dfs, const char *object, const metadata_t *metadata,
-                  dfs_error_t *err)
+int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
+                   dfs_error_t *err)
 {
-    const dfs_at_t at = {0, object};
+    const dfs_at_t at = {0, path};
     metadata_t old = {0};
     dfs_attr_t attr;
-    int rc = dfs_object_folder (dfs, object, err);
+    int rc = dfs_object_folder (dfs, path, err);
 
     if (rc == 0)
         rc = metadata_read (dfs, at, &old, NULL, &attr, err);
@@ -92,7 +93,7 @@ int ingest_folder (dfs_t *dfs, const char *object, const metadata_t *metadata,
 }
 
 /* The key `a/` without bytes is the directory. */
-static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *object,
+static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *path,
                                     const metadata_t *metadata, content_t *content)
 {
     const failure_t *failure;
@@ -101,7 +102,7 @@ static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *object,
 
     free (body_read_all (s3, 0, &len, &failure));
     content_parse ("", 0, 0, content);
-    return !failure && ingest_folder (dfs, object, metadata, &err) < 0
+    return !failure && ingest_folder (dfs, path, metadata, &err) < 0
                ? failure_from_error (&err, &FAILURE_NO_BUCKET)
                : failure;
 }
@@ -115,31 +116,31 @@ static bool is_empty (const s3_t *s3)
 
 /* Whether something has to be known of what is there, or of the bucket, before the body
  * comes. A short one is soon here; then storing it tells. */
-static bool must_look (const s3_t *s3, const object_t *place)
+static bool needs_lookup (const s3_t *s3, const object_t *object)
 {
-    return place->folder || head_length (request_head (s3->request)) > SHORT ||
+    return object->folder || head_length (request_head (s3->request)) > SMALL_BODY ||
            head_field (s3->head, "if-match") || head_field (s3->head, "if-none-match");
 }
 
 const failure_t *ingest_object (s3_t *s3, content_t *content)
 {
-    object_t place = {0};
+    object_t object = {0};
     metadata_t metadata = {0};
     ingest_options_t options = {.metadata = &metadata};
     dfs_t *dfs = s3->dfs;
     const failure_t *failure = metadata_from_request (s3, &metadata);
 
-    object_init (s3, s3->bucket, s3->key, &place);
+    object_init (s3, s3->bucket, s3->key, &object);
     if (!failure)
-        failure = must_look (s3, &place)
-                      ? headers_find_target (s3, dfs, &place, &options.upload)
+        failure = needs_lookup (s3, &object)
+                      ? headers_find_target (s3, dfs, &object, &options.upload)
                       : headers_check_write (s3, dfs, NULL, &options.upload);
     headers_read_mtime (s3->head, &options.upload);
     if (!failure)
-        failure = place.folder && place.st.type != DFS_FILE && is_empty (s3)
-                      ? put_folder (s3, dfs, place.object, &metadata, content)
-                      : ingest_body (s3, place.bytes, &options, content);
+        failure = object.folder && object.st.type != DFS_FILE && is_empty (s3)
+                      ? put_folder (s3, dfs, object.path, &metadata, content)
+                      : ingest_body (s3, object.data_path, &options, content);
     metadata_clear (&metadata);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }

@@ -16,13 +16,13 @@ typedef struct ingest_options {
 
 /* Stores the body as the file PATH, and describes it in CONTENT. */
 const failure_t *ingest_body (s3_t *s3, const char *path,
-                               const ingest_options_t *options, content_t *content);
+                              const ingest_options_t *options, content_t *content);
 /* Stores the body as the request's object, with its metadata and under its conditions.
  */
 const failure_t *ingest_object (s3_t *s3, content_t *content);
 /* Makes the directory for OBJECT, whose key ends in a slash, and gives it ATTACHED. */
-int ingest_folder (dfs_t *dfs, const char *object, const metadata_t *metadata,
-                  dfs_error_t *err);
+int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
+                   dfs_error_t *err);
 /* Adds the ETag and the checksum of a stored body to the reply. */
 void ingest_add_headers (s3_t *s3, const content_t *content);
 

@@ -11,17 +11,17 @@
 #include "client/gateway/s3/storage/acl.h"
 
 #define COUNT(a)    (sizeof (a) / sizeof (a)[0])
-#define OWN         "x-amz-meta-"
-#define MTIME       OWN "mtime" /* the file has it, too */
+#define USER_PREFIX "x-amz-meta-"
+#define MTIME       USER_PREFIX "mtime" /* the file has it, too */
 #define FIELDS_MAX  40
-#define BYTES_MAX   (8 * 1024) /* of names and values, as Amazon has it */
+#define BYTES_MAX   (8 * 1024)           /* of names and values, as Amazon has it */
 #define READ_MAX    (METADATA_KINDS + 1) /* attributes at once */
 
 static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
                                              CONTENT_XATTR};
 
 /* By name in a request, in a reply, and in a query that asks for something else. */
-static const char *const kept[][3] = {
+static const char *const stored_headers[][3] = {
     {"content-type", "Content-Type", "response-content-type"},
     {"content-disposition", "Content-Disposition", "response-content-disposition"},
     {"content-encoding", "Content-Encoding", "response-content-encoding"},
@@ -51,14 +51,14 @@ static const char *type_of (const char *key)
     return "binary/octet-stream";
 }
 
-static bool is_own (const char *name)
+static bool is_user_metadata (const char *name)
 {
-    return strncmp (name, OWN, strlen (OWN)) == 0;
+    return strncmp (name, USER_PREFIX, strlen (USER_PREFIX)) == 0;
 }
 
 /* The encodings of LIST but for `aws-chunked`, which is about the request. Returns
  * owned. */
-static char *own_encodings (const char *list)
+static char *stored_encodings (const char *list)
 {
     char *out = calloc (1, strlen (list) + 1);
     assert (out);
@@ -75,17 +75,17 @@ static char *own_encodings (const char *list)
 }
 
 /* Whether the field is kept. The type that the name says goes without. */
-static bool is_kept (const field_t *field, const char *key)
+static bool is_stored (const field_t *field, const char *key)
 {
     if (strcmp (field->name, "content-type") == 0)
         return strcmp (field->value, type_of (key)) != 0;
-    for (size_t i = 0; i < COUNT (kept); i++)
-        if (strcmp (field->name, kept[i][0]) == 0)
+    for (size_t i = 0; i < COUNT (stored_headers); i++)
+        if (strcmp (field->name, stored_headers[i][0]) == 0)
             return true;
-    return is_own (field->name);
+    return is_user_metadata (field->name);
 }
 
-static char *take_headers (const s3_t *s3, const failure_t **failure)
+static char *encode_headers (const s3_t *s3, const failure_t **failure)
 {
     const char *key = s3->key;
     size_t len, bytes = 0, n = 0;
@@ -94,18 +94,19 @@ static char *take_headers (const s3_t *s3, const failure_t **failure)
     assert (file);
     for (size_t i = 0; i < s3->head->n_fields; i++) {
         const field_t *field = &s3->head->fields[i];
-        if (!is_kept (field, key))
+        if (!is_stored (field, key))
             continue;
         bool coding = strcmp (field->name, "content-encoding") == 0;
-        char *said = coding                 ? own_encodings (field->value)
-                     : is_own (field->name) ? mime_decode (field->value)
-                                            : strdup (field->value);
-        assert (said);
-        char *name = url_encode (field->name, true), *value = url_encode (said, true);
-        if (*said || !coding)
+        char *decoded = coding ? stored_encodings (field->value)
+                        : is_user_metadata (field->name) ? mime_decode (field->value)
+                                                         : strdup (field->value);
+        assert (decoded);
+        char *name = url_encode (field->name, true),
+             *value = url_encode (decoded, true);
+        if (*decoded || !coding)
             fprintf (file, "%s%s=%s", n++ > 0 ? "&" : "", name, value);
         bytes += strlen (field->name) + strlen (field->value);
-        free (said);
+        free (decoded);
         free (name);
         free (value);
     }
@@ -131,7 +132,7 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
 
     self->text[METADATA_GRANT] = acl_from_request (s3);
     self->text[METADATA_TAGS] = tags_from_header (tags ? tags : "", &failure);
-    self->text[METADATA_HEADERS] = take_headers (s3, &failure);
+    self->text[METADATA_HEADERS] = encode_headers (s3, &failure);
     return failure;
 }
 
@@ -166,10 +167,11 @@ int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
 int metadata_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,
                          dfs_error_t *err)
 {
-    dfs_error_t why = {0};
-    int rc = dfs_xattr_set (dfs, at, name, *text ? text : NULL, strlen (text), 0, &why);
+    dfs_error_t set_err = {0};
+    int rc =
+        dfs_xattr_set (dfs, at, name, *text ? text : NULL, strlen (text), 0, &set_err);
 
-    return rc == 0 || rc == DFS_ENOATTR ? 0 : fail (err, rc, "%s", why.text);
+    return rc == 0 || rc == DFS_ENOATTR ? 0 : fail (err, rc, "%s", set_err.text);
 }
 
 int metadata_write (dfs_t *dfs, dfs_at_t at, const metadata_t *self,
@@ -215,7 +217,7 @@ char *metadata_mtime (const metadata_t *self)
 
 /* Browsers share cookies between the ports of a host, so a stored page must not run
  * with this origin. They refuse to show a PDF in a sandbox. */
-static void confine (s3_t *s3, const char *type)
+static void add_sandbox_headers (s3_t *s3, const char *type)
 {
     reply_field (s3->request, "X-Content-Type-Options", "nosniff");
     if (strcasecmp (type, "application/pdf") != 0)
@@ -228,21 +230,21 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
     const size_t tags = tags_count (self->text[METADATA_TAGS]);
     field_t *fields = NULL;
     int n = url_parse_query (text, FIELDS_MAX, false, &fields);
-    size_t there = n > 0 ? (size_t)n : 0;
-    for (size_t i = 0; i < COUNT (kept); i++) {
-        const char *value = s3_query (s3, kept[i][2]);
+    size_t count = n > 0 ? (size_t)n : 0;
+    for (size_t i = 0; i < COUNT (stored_headers); i++) {
+        const char *value = s3_query (s3, stored_headers[i][2]);
         if (!value)
-            value = field_find (fields, there, kept[i][0]);
+            value = field_find (fields, count, stored_headers[i][0]);
         if (!value && i == 0)
             value = type_of (key);
         if (i == 0)
-            confine (s3, value);
+            add_sandbox_headers (s3, value);
         if (value)
-            reply_field (s3->request, kept[i][1], "%s", value);
+            reply_field (s3->request, stored_headers[i][1], "%s", value);
     }
     size_t missing = 0;
-    for (size_t i = 0; i < there; i++) {
-        if (!is_own (fields[i].name) || strcmp (fields[i].name, MTIME) == 0)
+    for (size_t i = 0; i < count; i++) {
+        if (!is_user_metadata (fields[i].name) || strcmp (fields[i].name, MTIME) == 0)
             continue;
         char *value = mime_encode (fields[i].value);
         /* Others can write the attribute, too: a name has only what names may have. */
@@ -258,5 +260,5 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
     if (missing > 0)
         reply_field (s3->request, "x-amz-missing-meta", "%zu", missing);
     if (n >= 0)
-        fields_free (fields, there);
+        fields_free (fields, count);
 }

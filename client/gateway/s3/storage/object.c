@@ -12,7 +12,7 @@
 #include "client/lib/dfs_people.h"
 #include "msgs/path.h"
 
-#define LOOK_TRIES 5 /* at a file that is replaced again and again */
+#define LOAD_TRIES 5 /* at a file that is replaced again and again */
 
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {
@@ -57,10 +57,10 @@ bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
     bool folder;
     char *name = key ? key_path_encode (key, &folder) : NULL;
     char *path = s3_path_join (self, bucket, name);
-    bool reaches = s3_path_in_scope (self, path);
+    bool in_scope = s3_path_in_scope (self, path);
     free (name);
     free (path);
-    return reaches;
+    return in_scope;
 }
 
 bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix)
@@ -68,17 +68,17 @@ bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefi
     const char *slash = strrchr (prefix, '/');
     char *dir = strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
     assert (dir);
-    bool reaches = s3_key_in_scope (self, bucket, dir);
+    bool in_scope = s3_key_in_scope (self, bucket, dir);
     free (dir);
-    return reaches;
+    return in_scope;
 }
 
 bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
 {
     char *top = s3_path_join (self, bucket, NULL);
-    bool leads = is_below (self->access.dir, top) || s3_path_in_scope (self, top);
+    bool visible = is_below (self->access.dir, top) || s3_path_in_scope (self, top);
     free (top);
-    return leads;
+    return visible;
 }
 
 /* --- finding --- */
@@ -86,7 +86,8 @@ bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
 char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
 {
     bool folder;
-    char *dir = s3_path_join (self, bucket, NULL), *name = key_path_encode (key, &folder);
+    char *dir = s3_path_join (self, bucket, NULL),
+         *name = key_path_encode (key, &folder);
     char *path = NULL;
     if (asprintf (&path, "%s//%s%s", dir, name, folder ? "/" : "") < 0)
         abort ();
@@ -95,7 +96,7 @@ char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
     return path;
 }
 
-static int look_at (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
+static int stat_path (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
 {
     dfs_stat_clear (st);
     *st = (dfs_stat_t){0};
@@ -124,7 +125,7 @@ int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
     int rc;
 
     /* DFS_ENOTDIR means that PATH became a file again between the two look-ups. */
-    while ((rc = look_at (dfs, path, st, err)) == 0 && st->type == DFS_DIRECTORY) {
+    while ((rc = stat_path (dfs, path, st, err)) == 0 && st->type == DFS_DIRECTORY) {
         dfs_stat_clear (st);
         *st = (dfs_stat_t){0};
         if ((rc = dfs_stat (dfs, inside, true, st, err)) != DFS_ENOTDIR)
@@ -135,35 +136,37 @@ int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
 }
 
 /* Finds the file with the bytes of the object, else the directory that is one. */
-static int seek (dfs_t *dfs, object_t *place, dfs_error_t *err)
+static int resolve (dfs_t *dfs, object_t *object, dfs_error_t *err)
 {
-    int rc = object_find_file (dfs, place->bytes, &place->st, err);
-    if (rc != DFS_ENOENT || !place->folder)
+    int rc = object_find_file (dfs, object->data_path, &object->st, err);
+    if (rc != DFS_ENOENT || !object->folder)
         return rc;
-    rc = look_at (dfs, place->object, &place->st, err);
-    if (rc == 0 && place->st.type == DFS_DIRECTORY)
-        rc = is_key (dfs, place->object, err);
+    rc = stat_path (dfs, object->path, &object->st, err);
+    if (rc == 0 && object->st.type == DFS_DIRECTORY)
+        rc = is_key (dfs, object->path, err);
     rc = rc == 0 ? fail (err, DFS_ENOENT, "no such key") : rc < 0 ? rc : 0;
     if (rc < 0) {
-        dfs_stat_clear (&place->st);
-        place->st = (dfs_stat_t){0};
+        dfs_stat_clear (&object->st);
+        object->st = (dfs_stat_t){0};
     }
     return rc;
 }
 
-void object_init (const s3_t *self, const char *bucket, const char *key, object_t *place)
+void object_init (const s3_t *self, const char *bucket, const char *key,
+                  object_t *object)
 {
-    char *object = s3_object_path (self, bucket, key);
-    *place = (object_t){.object = object, .folder = object[strlen (object) - 1] == '/'};
-    if (asprintf (&place->bytes, "%s%s", object, place->folder ? OBJECT_SLASH : "") < 0)
+    char *path = s3_object_path (self, bucket, key);
+    *object = (object_t){.path = path, .folder = path[strlen (path) - 1] == '/'};
+    if (asprintf (&object->data_path, "%s%s", path,
+                  object->folder ? OBJECT_SLASH : "") < 0)
         abort ();
 }
 
 int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
-                object_t *place, dfs_error_t *err)
+                 object_t *object, dfs_error_t *err)
 {
-    object_init (self, bucket, key, place);
-    return seek (dfs, place, err);
+    object_init (self, bucket, key, object);
+    return resolve (dfs, object, err);
 }
 
 const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs)
@@ -172,18 +175,18 @@ const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs)
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     int rc = dfs_stat (dfs, path, true, &st, &err);
-    bool there = rc == 0 && st.type == DFS_DIRECTORY;
+    bool exists = rc == 0 && st.type == DFS_DIRECTORY;
     dfs_stat_clear (&st);
     free (path);
-    return there     ? NULL
+    return exists    ? NULL
            : rc == 0 ? &FAILURE_NO_BUCKET
                      : failure_from_error (&err, &FAILURE_NO_BUCKET);
 }
 
-const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *place)
+const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object)
 {
     dfs_error_t err = {0};
-    int rc = self->key ? object_find (self, dfs, self->bucket, self->key, place, &err)
+    int rc = self->key ? object_find (self, dfs, self->bucket, self->key, object, &err)
                        : DFS_ENOENT;
     if (rc != DFS_ENOENT)
         return rc < 0 ? failure_from_error (&err, &FAILURE_NO_KEY) : NULL;
@@ -191,17 +194,17 @@ const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *place)
     return failure ? failure : self->key ? &FAILURE_NO_KEY : NULL;
 }
 
-void object_clear (object_t *place)
+void object_clear (object_t *object)
 {
-    free (place->object);
-    free (place->bytes);
-    metadata_clear (&place->metadata);
-    content_clear (&place->content);
-    dfs_stat_clear (&place->st);
-    *place = (object_t){0};
+    free (object->path);
+    free (object->data_path);
+    metadata_clear (&object->metadata);
+    content_clear (&object->content);
+    dfs_stat_clear (&object->st);
+    *object = (object_t){0};
 }
 
-static void take_attr (const dfs_attr_t *attr, dfs_stat_t *st)
+static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
 {
     *st = (dfs_stat_t){.type = DFS_FILE,
                        .mode = attr->mode & 07777,
@@ -214,7 +217,7 @@ static void take_attr (const dfs_attr_t *attr, dfs_stat_t *st)
 
 /* Reads what is attached to the file AT, which PLACE is, and opens it when FILE is not
  * NULL. *SAME: all is of one version, that which was found before, if it was. */
-static int read_all (dfs_t *dfs, dfs_at_t at, object_t *place, dfs_file_t **file,
+static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **file,
                      bool *same, dfs_error_t *err)
 {
     metadata_t metadata;
@@ -222,17 +225,17 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *place, dfs_file_t **file
     dfs_attr_t attr, now;
     int rc = metadata_read (dfs, at, &metadata, &content, &attr, err);
     *same = rc == 0 && S_ISREG (attr.mode);
-    if (*same && !place->st.inode)
-        take_attr (&attr, &place->st);
-    *same = *same && attr.version == place->st.version;
+    if (*same && !object->st.inode)
+        attr_to_stat (&attr, &object->st);
+    *same = *same && attr.version == object->st.version;
     if (*same && file) {
         *file = dfs_file_open_at (dfs, (dfs_at_t){attr.inode, ""}, O_RDONLY, NULL, err);
         rc = *file ? dfs_file_stat (*file, &now, err) : err->code;
         *same = rc == 0 && now.version == attr.version;
     }
     if (*same) {
-        content_parse (content, attr.size, attr.version, &place->content);
-        place->metadata = metadata;
+        content_parse (content, attr.size, attr.version, &object->content);
+        object->metadata = metadata;
     } else {
         metadata_clear (&metadata);
         if (file)
@@ -242,100 +245,102 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *place, dfs_file_t **file
     return rc;
 }
 
-const failure_t *object_load (dfs_t *dfs, object_t *place, dfs_file_t **file)
+const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
 {
-    for (int i = 0; i < LOOK_TRIES && place->st.type == DFS_FILE; i++) {
+    for (int i = 0; i < LOAD_TRIES && object->st.type == DFS_FILE; i++) {
         dfs_error_t err = {0};
         bool same;
         int rc =
-            read_all (dfs, (dfs_at_t){place->st.inode, ""}, place, file, &same, &err);
+            read_all (dfs, (dfs_at_t){object->st.inode, ""}, object, file, &same, &err);
         if (same)
             return NULL;
         if (rc == 0 || rc == DFS_ESTALE) /* another file has its name */
-            rc = seek (dfs, place, &err);
+            rc = resolve (dfs, object, &err);
         if (rc < 0)
             return failure_from_error (&err, &FAILURE_NO_KEY);
     }
-    if (place->st.type == DFS_FILE)
+    if (object->st.type == DFS_FILE)
         return &FAILURE_SLOW_DOWN;
-    content_parse ("", 0, 0, &place->content);
+    content_parse ("", 0, 0, &object->content);
     dfs_error_t err = {0};
     dfs_attr_t attr;
-    if (metadata_read (dfs, (dfs_at_t){place->st.inode, ""}, &place->metadata, NULL,
+    if (metadata_read (dfs, (dfs_at_t){object->st.inode, ""}, &object->metadata, NULL,
                        &attr, &err) < 0)
         return err.code == DFS_ESTALE ? &FAILURE_NO_KEY
                                       : failure_from_error (&err, &FAILURE_NO_KEY);
     return NULL;
 }
 
-const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *place,
-                             dfs_file_t **file)
+const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
+                              dfs_file_t **file)
 {
     dfs_error_t err = {0};
     bool same;
     /* Most are files, and one answer tells of them. */
-    object_init (self, self->bucket, self->key, place);
-    int rc = read_all (dfs, (dfs_at_t){0, place->bytes}, place, file, &same, &err);
+    object_init (self, self->bucket, self->key, object);
+    int rc =
+        read_all (dfs, (dfs_at_t){0, object->data_path}, object, file, &same, &err);
     if (same)
         return NULL;
-    bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !place->folder;
-    object_clear (place);
+    bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder;
+    object_clear (object);
     const failure_t *failure =
-        missing ? object_check_bucket (self, dfs) : object_require (self, dfs, place);
+        missing ? object_check_bucket (self, dfs) : object_require (self, dfs, object);
     if (missing && !failure)
         failure = &FAILURE_NO_KEY;
-    return failure ? failure : object_load (dfs, place, file);
+    return failure ? failure : object_load (dfs, object, file);
 }
 
 /* --- the object or bucket of the request --- */
 
 const failure_t *object_check_exists (const s3_t *self)
 {
-    object_t place = {0};
+    object_t object = {0};
     const failure_t *failure = s3_bucket_is_visible (self, self->bucket)
-                                   ? object_require (self, self->dfs, &place)
+                                   ? object_require (self, self->dfs, &object)
                                    : &FAILURE_ACCESS_DENIED;
 
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 
-const failure_t *object_read_subject (const s3_t *self, object_t *place)
+const failure_t *object_read_subject (const s3_t *self, object_t *object)
 {
     dfs_error_t err = {0};
 
     if (self->key)
-        return object_read (self, self->dfs, place, NULL);
+        return object_read (self, self->dfs, object, NULL);
     if (!s3_bucket_is_visible (self, self->bucket))
         return &FAILURE_ACCESS_DENIED;
-    place->object = s3_path_join (self, self->bucket, NULL);
-    if (look_at (self->dfs, place->object, &place->st, &err) < 0)
+    object->path = s3_path_join (self, self->bucket, NULL);
+    if (stat_path (self->dfs, object->path, &object->st, &err) < 0)
         return failure_from_error (&err, &FAILURE_NO_BUCKET);
-    return place->st.type == DFS_DIRECTORY ? object_load (self->dfs, place, NULL)
-                                           : &FAILURE_NO_BUCKET;
+    return object->st.type == DFS_DIRECTORY ? object_load (self->dfs, object, NULL)
+                                            : &FAILURE_NO_BUCKET;
 }
 
 const failure_t *object_set_xattr (const s3_t *self, const char *name, const char *text,
-                            unsigned status)
+                                   unsigned status)
 {
-    object_t place = {0};
+    object_t object = {0};
     dfs_error_t err = {0};
-    const failure_t *failure = object_read_subject (self, &place);
+    const failure_t *failure = object_read_subject (self, &object);
 
-    if (!failure && metadata_write_text (self->dfs, (dfs_at_t){place.st.inode, ""},
+    if (!failure && metadata_write_text (self->dfs, (dfs_at_t){object.st.inode, ""},
                                          name, text, &err) < 0)
-        failure = failure_from_error (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
+        failure =
+            failure_from_error (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
     if (!failure)
         reply_send (self->request, status, NULL, "", 0);
-    object_clear (&place);
+    object_clear (&object);
     return failure;
 }
 
-const failure_t *object_get_setting (const s3_t *self, const char *path, const char *name,
-                                char **value)
+const failure_t *object_get_setting (const s3_t *self, const char *path,
+                                     const char *name, char **value)
 {
     dfs_error_t err = {0};
-    dfs_t *dfs = backend_dfs (self->gateway->store, &err);
+    dfs_t *dfs = backend_dfs (self->gateway->backend, &err);
 
     *value = NULL;
     if (dfs && dfs_setting_get (dfs, path, name, value, &err) == 0)

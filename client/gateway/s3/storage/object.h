@@ -21,45 +21,48 @@ bool s3_bucket_is_visible (const s3_t *self, const char *bucket);
  * `a/` ends in a slash. Returns owned. */
 char *s3_object_path (const s3_t *self, const char *bucket, const char *key);
 
-/* The object KEY of BUCKET: clear it with object_clear. DFS_ENOENT: there is none. Where
- * it is may change at any time: it is read by its inode, and written as OBJECT. */
-typedef struct place {
-    char *object;  /* s3_object_path */
-    char *bytes;   /* the path of an object, too: what is stored there are its bytes */
-    bool folder;   /* the key ends in a slash */
-    dfs_stat_t st; /* DFS_DIRECTORY: it is one, and has no bytes */
-    content_t content; /* of object_load */
+/* The object KEY of BUCKET: clear it with object_clear. DFS_ENOENT: there is none.
+ * Where it is may change at any time: it is read by its inode, and written as OBJECT.
+ */
+typedef struct object {
+    char *path; /* s3_object_path */
+    char
+        *data_path; /* the path of an object, too: what is stored there are its bytes */
+    bool folder;    /* the key ends in a slash */
+    dfs_stat_t st;  /* DFS_DIRECTORY: it is one, and has no bytes */
+    content_t content;   /* of object_load */
     metadata_t metadata; /* of object_load */
 } object_t;
 int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
-                object_t *place, dfs_error_t *err);
+                 object_t *object, dfs_error_t *err);
 /* Only its paths: there may be none. */
-void object_init (const s3_t *self, const char *bucket, const char *key, object_t *place);
-void object_clear (object_t *place);
+void object_init (const s3_t *self, const char *bucket, const char *key,
+                  object_t *object);
+void object_clear (object_t *object);
 /* Looks at what else is known of the object that was found, and opens it when FILE is
  * not NULL: all is of one version, which may be newer. */
-const failure_t *object_load (dfs_t *dfs, object_t *place, dfs_file_t **file);
+const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file);
 /* The same for what the request names, which must be there; without a key, the bucket.
  * Returns NULL, or which of the two is missing. */
-const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *place);
+const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object);
 /* Both, of the key that the request names. */
-const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *place,
-                             dfs_file_t **file);
+const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
+                              dfs_file_t **file);
 /* NULL when the bucket of the request is there. */
 const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs);
 /* Returns NULL if the request's object exists, or for a request without a key its
  * bucket. */
 const failure_t *object_check_exists (const s3_t *self);
 /* As object_check_exists, and reads the attached metadata into PLACE. */
-const failure_t *object_read_subject (const s3_t *self, object_t *place);
+const failure_t *object_read_subject (const s3_t *self, object_t *object);
 /* Sets the attribute NAME of that object or bucket to TEXT, or removes it for "", and
  * replies with STATUS. */
 const failure_t *object_set_xattr (const s3_t *self, const char *name, const char *text,
-                            unsigned status);
+                                   unsigned status);
 /* Reads the setting NAME of PATH as the gateway itself, before the request has an
  * access key. *VALUE is owned, or NULL. */
-const failure_t *object_get_setting (const s3_t *self, const char *path, const char *name,
-                                char **value);
+const failure_t *object_get_setting (const s3_t *self, const char *path,
+                                     const char *name, char **value);
 
 /* Finds the file with the bytes of the object PATH. That is PATH itself, or PATH/%=
  * while other keys lie below it. Returns DFS_ENOENT if there is neither. */
