@@ -24,17 +24,17 @@ static struct {
     pthread_cond_t work;  /* wakes the writer thread */
     pthread_cond_t idle;  /* all lines have been written */
     pthread_t thread;
-    lines_t two[2];
+    lines_t buffers[2];
     lines_t *filling;
     uint64_t dropped; /* lines dropped since the buffers were last swapped */
-    bool runs;
+    bool running;
     bool writing;
-    bool stalls; /* a flush timed out, and the write has not finished */
+    bool stalled; /* a flush timed out, and the write has not finished */
     bool stop;
 } queue = {.lock = PTHREAD_MUTEX_INITIALIZER,
            .work = PTHREAD_COND_INITIALIZER,
            .idle = PTHREAD_COND_INITIALIZER,
-           .filling = &queue.two[0]};
+           .filling = &queue.buffers[0]};
 
 static void write_line (const char *line, size_t len)
 {
@@ -82,7 +82,7 @@ static void *queue_main (void *arg)
         if (queue.filling->len == 0)
             break;
         lines_t *lines = queue.filling;
-        queue.filling = &queue.two[lines == &queue.two[0]];
+        queue.filling = &queue.buffers[lines == &queue.buffers[0]];
         queue.filling->len = 0;
         uint64_t dropped = queue.dropped;
         queue.dropped = 0;
@@ -92,11 +92,11 @@ static void *queue_main (void *arg)
         if (dropped)
             write_dropped (dropped);
         pthread_mutex_lock (&queue.lock);
-        queue.writing = queue.stalls = false;
+        queue.writing = queue.stalled = false;
         if (queue.filling->len == 0)
             pthread_cond_broadcast (&queue.idle);
     }
-    queue.runs = false;
+    queue.running = false;
     pthread_mutex_unlock (&queue.lock);
     return NULL;
 }
@@ -105,17 +105,17 @@ bool log_queue_start (void)
 {
     pthread_mutex_lock (&queue.lock);
     queue.stop = false;
-    if (!queue.runs)
-        queue.runs = pthread_create (&queue.thread, NULL, queue_main, NULL) == 0;
-    bool runs = queue.runs;
+    if (!queue.running)
+        queue.running = pthread_create (&queue.thread, NULL, queue_main, NULL) == 0;
+    bool running = queue.running;
     pthread_mutex_unlock (&queue.lock);
-    return runs;
+    return running;
 }
 
 bool log_queue_put (const char *line, size_t len)
 {
     pthread_mutex_lock (&queue.lock);
-    bool taken = queue.runs;
+    bool taken = queue.running;
     lines_t *to = queue.filling;
     if (taken && to->len + len <= sizeof to->text) {
         memcpy (to->text + to->len, line, len);
@@ -134,10 +134,10 @@ static void wait_idle (uint64_t ns)
     uint64_t at = clock_mono () + ns;
     struct timespec ts = {.tv_sec = (time_t)(at / SEC), .tv_nsec = (long)(at % SEC)};
     int rc = 0;
-    while (queue.runs && (queue.writing || queue.filling->len) && !queue.stalls &&
+    while (queue.running && (queue.writing || queue.filling->len) && !queue.stalled &&
            rc == 0)
         rc = pthread_cond_clockwait (&queue.idle, &queue.lock, CLOCK_MONOTONIC, &ts);
-    queue.stalls |= rc != 0;
+    queue.stalled |= rc != 0;
 }
 
 void log_queue_flush (uint64_t ns)
@@ -151,10 +151,10 @@ void log_queue_stop (void)
 {
     pthread_mutex_lock (&queue.lock);
     wait_idle (SEC);
-    bool ends = queue.runs && !queue.stalls;
+    bool will_exit = queue.running && !queue.stalled;
     queue.stop = true;
     pthread_cond_signal (&queue.work);
     pthread_mutex_unlock (&queue.lock);
-    if (ends)
+    if (will_exit)
         pthread_join (queue.thread, NULL);
 }

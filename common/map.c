@@ -23,14 +23,14 @@ typedef struct slots {
 struct map {
     map_match_f *match; /* NULL if the hash alone identifies an entry */
     uint64_t seed;
-    slots_t now;
+    slots_t current;
     slots_t old;
-    size_t left; /* slots of OLD that have not been migrated */
+    size_t unmigrated; /* slots of OLD that have not been migrated */
 };
 
 #define MOVE_SLOTS 32 /* per call; enough to finish before the next resize */
 
-static void make (slots_t *self, size_t size)
+static void slots_init (slots_t *self, size_t size)
 {
     self->slots = memory_zalloc (size * sizeof *self->slots);
     self->mask = size - 1;
@@ -42,7 +42,7 @@ map_t *map_new_keyed (map_match_f *match)
     map_t *self = memory_zalloc (sizeof *self);
 
     self->match = match;
-    make (&self->now, 16);
+    slots_init (&self->current, 16);
     return self;
 }
 
@@ -64,7 +64,7 @@ void map_destroy (map_t **self_p, void (*drop) (void *entry))
         return;
     while (drop && (entry = map_next (self, &cursor)))
         drop (entry);
-    free (self->now.slots);
+    free (self->current.slots);
     free (self->old.slots);
     free (self);
     *self_p = NULL;
@@ -72,7 +72,7 @@ void map_destroy (map_t **self_p, void (*drop) (void *entry))
 
 size_t map_count (const map_t *self)
 {
-    return self->now.count + self->old.count;
+    return self->current.count + self->old.count;
 }
 
 uint64_t map_hash (uint64_t number)
@@ -105,19 +105,19 @@ static size_t find (const slots_t *in, map_match_f *match, uint64_t hash,
 }
 
 /* Returns the address of the pointer to the entry with KEY, or NULL. */
-static void **place (const map_t *self, uint64_t hash, const void *key)
+static void **find_pointer (const map_t *self, uint64_t hash, const void *key)
 {
-    size_t i = find (&self->now, self->match, hash, key);
+    size_t i = find (&self->current, self->match, hash, key);
 
     if (i != SIZE_MAX)
-        return &self->now.slots[i].entry;
+        return &self->current.slots[i].entry;
     i = find (&self->old, self->match, hash, key);
     return i == SIZE_MAX ? NULL : &self->old.slots[i].entry;
 }
 
 void *map_find (const map_t *self, uint64_t hash, const void *key)
 {
-    void **at = place (self, hash, key);
+    void **at = find_pointer (self, hash, key);
 
     return at ? *at : NULL;
 }
@@ -151,23 +151,23 @@ static void clear (slots_t *from, size_t hole)
 
 /* Migrates the last N remaining slots of the old table. Going backward moves entries
  * that wrapped around to the start first, so all other entries can still be found. */
-static void move_some (map_t *self, size_t n)
+static void migrate (map_t *self, size_t n)
 {
     slots_t *old = &self->old;
 
     if (!old->slots)
         return;
-    for (; n > 0 && self->left > 0; n--, self->left--) {
-        size_t i = self->left - 1;
+    for (; n > 0 && self->unmigrated > 0; n--, self->unmigrated--) {
+        size_t i = self->unmigrated - 1;
 
         while (old->slots[i].entry) {
             map_slot_t slot = old->slots[i];
 
             clear (old, i);
-            put (&self->now, slot.hash, slot.entry);
+            put (&self->current, slot.hash, slot.entry);
         }
     }
-    if (self->left > 0)
+    if (self->unmigrated > 0)
         return;
     free (old->slots);
     *old = (slots_t){0};
@@ -175,25 +175,25 @@ static void move_some (map_t *self, size_t n)
 
 static void resize (map_t *self, size_t size)
 {
-    move_some (self, SIZE_MAX);
-    self->old = self->now;
-    self->left = self->old.mask + 1;
-    make (&self->now, size);
+    migrate (self, SIZE_MAX);
+    self->old = self->current;
+    self->unmigrated = self->old.mask + 1;
+    slots_init (&self->current, size);
 }
 
 void map_add (map_t *self, uint64_t hash, void *entry)
 {
-    size_t size = self->now.mask + 1;
+    size_t size = self->current.mask + 1;
 
-    move_some (self, MOVE_SLOTS);
+    migrate (self, MOVE_SLOTS);
     if ((map_count (self) + 1) * 4 > size * 3)
         resize (self, size * 2);
-    put (&self->now, hash, entry);
+    put (&self->current, hash, entry);
 }
 
 void *map_take (map_t *self, uint64_t hash, const void *key)
 {
-    slots_t *from = &self->now;
+    slots_t *from = &self->current;
     size_t hole = find (from, self->match, hash, key), size;
     void *entry;
 
@@ -205,8 +205,8 @@ void *map_take (map_t *self, uint64_t hash, const void *key)
         return NULL;
     entry = from->slots[hole].entry;
     clear (from, hole);
-    move_some (self, MOVE_SLOTS);
-    size = self->now.mask + 1;
+    migrate (self, MOVE_SLOTS);
+    size = self->current.mask + 1;
     if (size > 1024 && map_count (self) * 8 < size)
         resize (self, size / 2);
     return entry;
@@ -220,7 +220,7 @@ void *map_get (const map_t *self, uint64_t number)
 void map_put (map_t *self, uint64_t number, void *entry)
 {
     uint64_t hash = map_hash (number ^ self->seed);
-    void **at = place (self, hash, NULL);
+    void **at = find_pointer (self, hash, NULL);
 
     if (at)
         *at = entry;
@@ -235,13 +235,13 @@ void *map_remove (map_t *self, uint64_t number)
 
 void *map_next (const map_t *self, size_t *cursor)
 {
-    size_t first = self->now.mask + 1;
+    size_t first = self->current.mask + 1;
     size_t all = first + (self->old.slots ? self->old.mask + 1 : 0);
 
     while (*cursor < all) {
         size_t i = (*cursor)++;
         void *entry =
-            i < first ? self->now.slots[i].entry : self->old.slots[i - first].entry;
+            i < first ? self->current.slots[i].entry : self->old.slots[i - first].entry;
 
         if (entry)
             return entry;

@@ -11,25 +11,27 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-typedef struct figure {
+typedef struct named_counter {
     const char *name; /* a static string */
     uint64_t value;
 } named_counter_t;
 
 /* Stores up to MAX of the unsigned integer and boolean fields that are set in MESSAGE,
  * and returns their number. */
-size_t counters_read (const ProtobufCMessage *message, named_counter_t *out, size_t max);
+size_t counters_read (const ProtobufCMessage *message, named_counter_t *out,
+                      size_t max);
 /* Sets the fields of MESSAGE that have the names of COUNTERS. Other counters are
  * ignored. */
-void counters_write (ProtobufCMessage *message, const named_counter_t *figures, size_t n);
+void counters_write (ProtobufCMessage *message, const named_counter_t *counters,
+                     size_t n);
 
 /* Describes a member of a C struct, whose type is uint64_t, uint32_t or bool. */
 typedef struct counter_field {
     const char *name;
-    size_t at, size;
+    size_t offset, size;
 } counter_field_t;
 
-#define COUNTER_FIELD(type, field)                                                      \
+#define COUNTER_FIELD(type, field)                                                     \
     {                                                                                  \
 #field, offsetof(type, field), sizeof(((type *)0)->field)                      \
     }
@@ -37,6 +39,6 @@ typedef struct counter_field {
 /* Sets the N members FIELDS of the struct TO from the fields of MESSAGE with the same
  * names. A member without such a field becomes 0. */
 void counters_to_struct (const ProtobufCMessage *message, void *to,
-                    const counter_field_t *places, size_t n);
+                         const counter_field_t *fields, size_t n);
 
 #endif

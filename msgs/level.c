@@ -7,7 +7,7 @@
 #include <string.h>
 
 static const struct level {
-    const char *version, *brings;
+    const char *version, *features;
 } levels[LEVEL_MAX + 1] = {
     [0] = {"0.1.0", ""},
     [1] = {"0.1.0", ""},
@@ -23,10 +23,11 @@ const char *level_version (uint32_t level)
 
 const char *level_features (uint32_t level)
 {
-    return levels[level <= LEVEL_MAX ? level : LEVEL_MAX].brings;
+    return levels[level <= LEVEL_MAX ? level : LEVEL_MAX].features;
 }
 
-int level_check_supported (uint32_t level, const char *needs, const char *where, dfs_error_t *err)
+int level_check_supported (uint32_t level, const char *needs, const char *where,
+                           dfs_error_t *err)
 {
     if (level >= LEVEL_FIRST && level <= LEVEL_MAX)
         return DFS_OK;
@@ -40,11 +41,11 @@ int level_check_supported (uint32_t level, const char *needs, const char *where,
 
 uint32_t level_of_op (uint32_t level, const Dfs__Op *op)
 {
-    uint32_t brings = op->op_case == DFS__OP__OP_SEED    ? op->seed->feature_level
+    uint32_t raised = op->op_case == DFS__OP__OP_SEED    ? op->seed->feature_level
                       : op->op_case == DFS__OP__OP_LEVEL ? op->level->level
                                                          : 0;
 
-    return brings > level ? brings : level;
+    return raised > level ? raised : level;
 }
 
 /* --- table lookups --- */
@@ -158,16 +159,16 @@ typedef struct walk {
     bool strip;   /* clear fields of a higher level instead of stopping at one */
     const ProtobufCMessageDescriptor *message;
     const ProtobufCFieldDescriptor *field; /* the first field of a higher level */
-    uint32_t wants;
+    uint32_t required;
 } walk_t;
 
 static bool walk (walk_t *self, ProtobufCMessage *message);
 
 /* Returns the level that FIELD requires. Enum values count for a check but not for
  * stripping, because an older program preserves values that it does not know. */
-static uint32_t wanted (walk_t *self, const ProtobufCMessage *message,
-                        const ProtobufCFieldDescriptor *field, const void *list,
-                        size_t n)
+static uint32_t required_level (walk_t *self, const ProtobufCMessage *message,
+                                const ProtobufCFieldDescriptor *field, const void *list,
+                                size_t n)
 {
     uint32_t level = field_level (message->descriptor, field, self->program);
 
@@ -175,13 +176,13 @@ static uint32_t wanted (walk_t *self, const ProtobufCMessage *message,
          i++) {
         int value;
         memcpy (&value, (const int *)list + i, sizeof value);
-        uint32_t its = value_level (field->descriptor, value);
-        level = its > level ? its : level;
+        uint32_t of_value = value_level (field->descriptor, value);
+        level = of_value > level ? of_value : level;
     }
-    if (level > self->level && !self->wants) {
+    if (level > self->level && !self->required) {
         self->message = message->descriptor;
         self->field = field;
-        self->wants = level;
+        self->required = level;
     }
     return level;
 }
@@ -194,7 +195,7 @@ static bool walk_field (walk_t *self, ProtobufCMessage *message,
 
     if (n == 0)
         return true;
-    if (wanted (self, message, field, list, n) > self->level) {
+    if (required_level (self, message, field, list, n) > self->level) {
         if (self->strip)
             clear (message, field);
         return self->strip;
@@ -238,7 +239,7 @@ int level_check (uint32_t level, const ProtobufCMessage *message, dfs_error_t *e
         err, DFS_EVERSION,
         "this request (%s.%s) needs format level %u, but the cluster is at level %u: "
         "an administrator can raise the level with 'dfs-client admin upgrade'",
-        self.message->short_name, self.field->name, self.wants, level);
+        self.message->short_name, self.field->name, self.required, level);
 }
 
 int level_check_program (uint32_t level, const ProtobufCMessage *message,
@@ -251,8 +252,8 @@ int level_check_program (uint32_t level, const ProtobufCMessage *message,
     return fail (err, DFS_EVERSION,
                  "this request (%s.%s) needs format level %u, which the broker does "
                  "not support: install dfs %s or later on the broker",
-                 self.message->short_name, self.field->name, self.wants,
-                 level_version (self.wants));
+                 self.message->short_name, self.field->name, self.required,
+                 level_version (self.required));
 }
 
 int level_check_entry (uint32_t level, const Dfs__Entry *entry, dfs_error_t *err)
@@ -260,8 +261,8 @@ int level_check_entry (uint32_t level, const Dfs__Entry *entry, dfs_error_t *err
     return level_check (level_of_op (level, entry->op), &entry->base, err);
 }
 
-const ProtobufCMessage *level_downgrade (uint32_t level, const ProtobufCMessage *message,
-                                   arena_t *arena)
+const ProtobufCMessage *
+level_downgrade (uint32_t level, const ProtobufCMessage *message, arena_t *arena)
 {
     walk_t self = {.level = level};
 

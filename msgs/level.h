@@ -52,7 +52,8 @@ const char *level_features (uint32_t level);
 /* Returns DFS_EVERSION, with advice on the version to install, if this program does not
  * support LEVEL. WHAT names the data at that level. NEEDS is a version that supports
  * the level, or NULL. */
-int level_check_supported (uint32_t level, const char *needs, const char *what, dfs_error_t *err);
+int level_check_supported (uint32_t level, const char *needs, const char *what,
+                           dfs_error_t *err);
 
 /* Returns the level at which OP is written and read: the active LEVEL, or a higher
  * level that OP itself activates. */
@@ -69,7 +70,7 @@ int level_check_program (uint32_t level, const ProtobufCMessage *message,
 int level_check_entry (uint32_t level, const Dfs__Entry *entry, dfs_error_t *err);
 /* Returns MESSAGE as a program of LEVEL reads it: either MESSAGE itself, or a copy in
  * ARENA without the fields that need a higher level. Returns NULL if ARENA is full. */
-const ProtobufCMessage *level_downgrade (uint32_t level, const ProtobufCMessage *message,
-                                   arena_t *arena);
+const ProtobufCMessage *
+level_downgrade (uint32_t level, const ProtobufCMessage *message, arena_t *arena);
 
 #endif

@@ -37,7 +37,8 @@ size_t listing_entry_size (size_t path_len, const Dfs__Attr *attr)
     return FIXED + path_len + xattrs_size (attr);
 }
 
-void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out)
+void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr,
+                         uint8_t *out)
 {
     put_le64 (out + AT_INODE, attr->inode);
     put_le64 (out + AT_SIZE, attr->size);
@@ -60,7 +61,8 @@ void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *att
     }
 }
 
-bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, listing_entry_t *row)
+bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at,
+                           listing_entry_t *entry)
 {
     size_t left = rows->len - *at;
 
@@ -71,32 +73,33 @@ bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, listing_
            xattrs_len = get_le32 (p + AT_XATTRS_LEN);
     if (path_len > left - FIXED || xattrs_len > left - FIXED - path_len)
         return false;
-    row->path = (ProtobufCBinaryData){path_len, p + FIXED};
-    row->xattrs = (ProtobufCBinaryData){xattrs_len, p + FIXED + path_len};
-    dfs__attr__init (&row->attr);
-    row->attr.inode = get_le64 (p + AT_INODE);
-    row->attr.size = get_le64 (p + AT_SIZE);
-    row->attr.version = get_le64 (p + AT_VERSION);
-    row->attr.mtime_ns = get_le64 (p + AT_MTIME);
-    row->attr.has_ctime_ns = true;
-    row->attr.ctime_ns = get_le64 (p + AT_CTIME);
-    row->attr.mode = get_le16 (p + AT_MODE);
-    row->attr.type = p[AT_TYPE];
-    if (row->attr.type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        row->attr.has_setuid = row->attr.setuid = p[AT_SPECIAL] != 0;
+    entry->path = (ProtobufCBinaryData){path_len, p + FIXED};
+    entry->xattrs = (ProtobufCBinaryData){xattrs_len, p + FIXED + path_len};
+    dfs__attr__init (&entry->attr);
+    entry->attr.inode = get_le64 (p + AT_INODE);
+    entry->attr.size = get_le64 (p + AT_SIZE);
+    entry->attr.version = get_le64 (p + AT_VERSION);
+    entry->attr.mtime_ns = get_le64 (p + AT_MTIME);
+    entry->attr.has_ctime_ns = true;
+    entry->attr.ctime_ns = get_le64 (p + AT_CTIME);
+    entry->attr.mode = get_le16 (p + AT_MODE);
+    entry->attr.type = p[AT_TYPE];
+    if (entry->attr.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        entry->attr.has_setuid = entry->attr.setuid = p[AT_SPECIAL] != 0;
     else {
-        row->attr.has_special = p[AT_SPECIAL] != 0;
-        row->attr.special = p[AT_SPECIAL];
+        entry->attr.has_special = p[AT_SPECIAL] != 0;
+        entry->attr.special = p[AT_SPECIAL];
     }
     *at += FIXED + path_len + xattrs_len;
     return true;
 }
 
-const void *listing_entry_xattr (const listing_entry_t *row, const char *name, size_t *size)
+const void *listing_entry_xattr (const listing_entry_t *entry, const char *name,
+                                 size_t *size)
 {
-    const uint8_t *p = row->xattrs.data;
+    const uint8_t *p = entry->xattrs.data;
 
-    for (size_t left = row->xattrs.len; left >= XATTR_FIXED;) {
+    for (size_t left = entry->xattrs.len; left >= XATTR_FIXED;) {
         size_t name_len = get_le16 (p), value_len = get_le32 (p + 2);
 
         p += XATTR_FIXED;

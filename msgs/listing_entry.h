@@ -11,7 +11,7 @@
 #include "msgs/control.pb-c.h"
 
 /* An unpacked entry, which borrows from the listing. */
-typedef struct row {
+typedef struct listing_entry {
     ProtobufCBinaryData path;
     Dfs__Attr attr; /* only the required fields, ctime_ns, special and setuid */
     ProtobufCBinaryData xattrs;
@@ -19,13 +19,16 @@ typedef struct row {
 
 size_t listing_entry_size (size_t path_len, const Dfs__Attr *attr);
 /* Writes listing_entry_size bytes to OUT. */
-void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr, uint8_t *out);
+void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *attr,
+                         uint8_t *out);
 
 /* Unpacks the entry at offset *AT of ROWS, and advances *AT. Returns false if the entry
  * is truncated. */
-bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at, listing_entry_t *row);
+bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at,
+                           listing_entry_t *entry);
 /* Returns the value of the extended attribute NAME and stores its length in *SIZE.
  * Returns NULL if the entry has no such attribute. */
-const void *listing_entry_xattr (const listing_entry_t *row, const char *name, size_t *size);
+const void *listing_entry_xattr (const listing_entry_t *entry, const char *name,
+                                 size_t *size);
 
 #endif

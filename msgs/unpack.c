@@ -14,7 +14,7 @@ typedef struct input {
 } input_t;
 
 /* Returns false if the varint is truncated or longer than necessary. */
-static inline bool take_varint (input_t *in, uint64_t *out)
+static inline bool read_varint (input_t *in, uint64_t *out)
 {
     uint64_t value = 0;
 
@@ -35,22 +35,22 @@ static inline bool take_varint (input_t *in, uint64_t *out)
 }
 
 /* Reads a length-prefixed range of bytes. */
-static inline bool take_span (input_t *in, input_t *span)
+static inline bool read_span (input_t *in, input_t *span)
 {
     uint64_t len;
 
-    if (!take_varint (in, &len) || len > (uint64_t)(in->end - in->at))
+    if (!read_varint (in, &len) || len > (uint64_t)(in->end - in->at))
         return false;
     *span = (input_t){in->at, in->at + len};
     in->at = span->end;
     return true;
 }
 
-static bool take_bytes (input_t *in, arena_t *arena, ProtobufCBinaryData *to)
+static bool read_bytes (input_t *in, arena_t *arena, ProtobufCBinaryData *to)
 {
     input_t span;
 
-    if (!take_span (in, &span))
+    if (!read_span (in, &span))
         return false;
     to->len = (size_t)(span.end - span.at);
     to->data = to->len ? arena_dup (arena, span.at, to->len) : NULL;
@@ -58,13 +58,13 @@ static bool take_bytes (input_t *in, arena_t *arena, ProtobufCBinaryData *to)
 }
 
 /* Reads the value that follows TAG, for a FIELD that is not repeated. */
-static bool take_value (input_t *in, uint64_t tag,
+static bool read_value (input_t *in, uint64_t tag,
                         const ProtobufCFieldDescriptor *field, arena_t *arena, void *to)
 {
     uint64_t number;
 
     if (field->type == PROTOBUF_C_TYPE_BYTES)
-        return tag == TAG (field->id, LENGTH_PREFIXED) && take_bytes (in, arena, to);
+        return tag == TAG (field->id, LENGTH_PREFIXED) && read_bytes (in, arena, to);
     if (field->type == PROTOBUF_C_TYPE_FIXED64) {
         if (tag != TAG (field->id, 64BIT) || in->end - in->at < 8)
             return false;
@@ -72,7 +72,7 @@ static bool take_value (input_t *in, uint64_t tag,
         in->at += 8;
         return true;
     }
-    if (tag != TAG (field->id, VARINT) || !take_varint (in, &number))
+    if (tag != TAG (field->id, VARINT) || !read_varint (in, &number))
         return false;
     if (field->type == PROTOBUF_C_TYPE_UINT64)
         *(uint64_t *)to = number;
@@ -87,19 +87,19 @@ static bool take_value (input_t *in, uint64_t tag,
 }
 
 /* Consumes the next tag and returns true if it equals TAG. */
-static inline bool take_tag (input_t *in, uint64_t tag)
+static inline bool accept_tag (input_t *in, uint64_t tag)
 {
-    input_t behind = *in;
+    input_t rest = *in;
     uint64_t next;
 
-    if (!take_varint (&behind, &next) || next != tag)
+    if (!read_varint (&rest, &next) || next != tag)
         return false;
-    *in = behind;
+    *in = rest;
     return true;
 }
 
 /* Reads the messages of a repeated FIELD. The first message follows TAG. */
-static bool take_messages (input_t *in, uint64_t tag,
+static bool read_messages (input_t *in, uint64_t tag,
                            const ProtobufCFieldDescriptor *field, arena_t *arena,
                            void *message)
 {
@@ -110,35 +110,35 @@ static bool take_messages (input_t *in, uint64_t tag,
         tag != TAG (field->id, LENGTH_PREFIXED))
         return false;
     do {
-        if (!take_span (&ahead, &span))
+        if (!read_span (&ahead, &span))
             return false;
         n++;
-    } while (take_tag (&ahead, tag));
+    } while (accept_tag (&ahead, tag));
     void **all = arena_alloc (arena, n * sizeof *all);
     if (!all)
         return false;
     for (size_t i = 0; i < n; i++) {
-        take_span (in, &span);
+        read_span (in, &span);
         all[i] = unpack_in_order (field->descriptor, arena, span.at,
                                   (size_t)(span.end - span.at));
         if (!all[i])
             return false;
-        take_tag (in, tag);
+        accept_tag (in, tag);
     }
     *(void ***)((char *)message + field->offset) = all;
     *(size_t *)((char *)message + field->quantifier_offset) = n;
     return true;
 }
 
-static bool take_field (input_t *in, uint64_t tag,
+static bool read_field (input_t *in, uint64_t tag,
                         const ProtobufCFieldDescriptor *field, arena_t *arena,
                         void *message)
 {
     if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF)
         return false;
     if (field->label == PROTOBUF_C_LABEL_REPEATED)
-        return take_messages (in, tag, field, arena, message);
-    if (!take_value (in, tag, field, arena, (char *)message + field->offset))
+        return read_messages (in, tag, field, arena, message);
+    if (!read_value (in, tag, field, arena, (char *)message + field->offset))
         return false;
     if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
         *(protobuf_c_boolean *)((char *)message + field->quantifier_offset) = true;
@@ -157,12 +157,12 @@ void *unpack_in_order (const ProtobufCMessageDescriptor *type, arena_t *arena,
         return NULL;
     type->message_init (message);
     for (; in.at < in.end; field++) {
-        if (!take_varint (&in, &tag))
+        if (!read_varint (&in, &tag))
             return NULL;
         while (field < end && field->id < tag >> 3 &&
                field->label != PROTOBUF_C_LABEL_REQUIRED)
             field++;
-        if (field == end || !take_field (&in, tag, field, arena, message))
+        if (field == end || !read_field (&in, tag, field, arena, message))
             return NULL;
     }
     for (; field < end; field++)

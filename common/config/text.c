@@ -52,7 +52,7 @@ static char *convert (char *data, size_t len, const char *encoding, size_t *out_
 }
 
 /* Replaces CR LF and a lone CR with LF. */
-static void end_lines (char *text)
+static void normalize_newlines (char *text)
 {
     char *to = text;
     for (const char *from = text; *from; from++)
@@ -86,7 +86,7 @@ char *text_load (const char *path, size_t max, dfs_error_t *err)
         free (text);
         return NULL;
     }
-    end_lines (text);
+    normalize_newlines (text);
     return text;
 }
 

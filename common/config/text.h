@@ -21,7 +21,7 @@ char *text_load (const char *path, size_t max, dfs_error_t *err);
 typedef struct text_typo {
     unsigned code; /* Unicode code point */
     enum { TYPO_SPACE, TYPO_QUOTE, TYPO_DASH } kind;
-    const char *name, *meant; /* for the error message */
+    const char *name, *remedy; /* for the error message */
 } text_typo_t;
 /* Returns the look-alike character at P, in UTF-8 or Windows-1252, or NULL if there is
  * none. */

@@ -48,7 +48,7 @@ static int refuse_typo (const zpl_t *self, int line, const text_typo_t *typo,
                         dfs_error_t *err)
 {
     return zpl_fail (self, line, err, "unexpected %s (U+%04X): %s", typo->name,
-                     typo->code, typo->meant);
+                     typo->code, typo->remedy);
 }
 
 static bool rest_is_blank (const char *p)

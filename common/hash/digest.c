@@ -71,7 +71,7 @@ static bool side_by_side (const sha256_impl_t *way, digest_input_t *inputs, size
             taken[used++] = input;
             len = input->len < len ? input->len : len;
         }
-    if (used == 0 || used < way->least)
+    if (used == 0 || used < way->min_lanes)
         return false;
     len -= len % SHA256_CBLOCK;
     for (size_t i = 0; i < way->lanes; i++) {

@@ -11,13 +11,13 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define STRETCH ((size_t)64 * 1024) /* bytes per step; new inputs can then join */
+#define STEP_BYTES ((size_t)64 * 1024) /* bytes per step; new inputs can then join */
 /* An input of at least WAIT_MIN_BYTES waits briefly for other inputs. Those arrive at
  * the speed of the network, so the timeout grows with the length of the input. */
-#define WORTH     ((size_t)128 * 1024)
-#define WAIT_BYTE 32  /* timeout in ns per byte of the input */
-#define ENOUGH    4   /* inputs that clients commonly send at once */
-#define SCARCE    255 /* upper limit of `backoff` */
+#define WAIT_MIN_BYTES   ((size_t)128 * 1024)
+#define WAIT_NS_PER_BYTE 32  /* timeout in ns per byte of the input */
+#define FULL_BATCH       4   /* inputs that clients commonly send at once */
+#define BACKOFF_MAX      255 /* upper limit of `backoff` */
 
 /* The data that one thread wants hashed. The struct is on that thread's stack. */
 typedef struct input {
@@ -29,19 +29,18 @@ typedef struct input {
     pthread_cond_t changed;
 } input_t;
 
-struct beside {
-    unsigned
-        /* Limits the threads that hash at once, so that under load each finds several
-         * inputs. */
-        most;
+struct hash_batch {
+    /* Limits the threads that hash at once, so that under load each finds several
+     * inputs. */
+    unsigned max_hashing;
     pthread_mutex_t lock; /* guards the members below */
     input_t *first;       /* queue of the inputs that no thread is hashing */
     unsigned hashing;     /* threads that are hashing now */
     unsigned entered;     /* threads between hash_batch_enter and hash_batch_leave */
     unsigned inputs;      /* inputs that are queued or being hashed */
-    unsigned met;         /* inputs that were present at the last timeout */
-    unsigned scarce;      /* length of the last backoff; doubles with each timeout */
-    unsigned left;        /* remaining waits that settle for `inputs_at_timeout` */
+    unsigned inputs_at_timeout; /* inputs that were present at the last timeout */
+    unsigned backoff;      /* length of the last backoff; doubles with each timeout */
+    unsigned backoff_left; /* remaining waits that settle for `inputs_at_timeout` */
 };
 
 hash_batch_t *hash_batch_new (void)
@@ -49,7 +48,7 @@ hash_batch_t *hash_batch_new (void)
     hash_batch_t *self = calloc (1, sizeof *self);
     long cpus = sysconf (_SC_NPROCESSORS_ONLN);
     assert (self);
-    self->most = cpus < 4 ? 1 : (unsigned)cpus / 2;
+    self->max_hashing = cpus < 4 ? 1 : (unsigned)cpus / 2;
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
@@ -82,7 +81,7 @@ void hash_batch_leave (hash_batch_t *self)
 }
 
 /* Removes and returns the first queued input of KIND, or NULL. */
-static input_t *take (hash_batch_t *self, const hash_batch_kind_t *kind)
+static input_t *dequeue (hash_batch_t *self, const hash_batch_kind_t *kind)
 {
     input_t **at = &self->first;
     while (*at && (*at)->kind != kind)
@@ -93,7 +92,7 @@ static input_t *take (hash_batch_t *self, const hash_batch_kind_t *kind)
     return found;
 }
 
-static void hashed (hash_batch_t *self, input_t *input, size_t len)
+static void advance (hash_batch_t *self, input_t *input, size_t len)
 {
     input->data += len;
     input->len -= len;
@@ -108,32 +107,32 @@ static void hashed (hash_batch_t *self, input_t *input, size_t len)
 
 /* Hashes one step of up to one input per lane. The caller holds the lock, which is
  * released during the hashing. */
-static void hash_some (hash_batch_t *self)
+static void hash_step (hash_batch_t *self)
 {
     const hash_batch_kind_t *kind = self->first->kind;
     input_t *inputs[DIGEST_LANES];
     void *states[DIGEST_LANES];
     const uint8_t *data[DIGEST_LANES];
-    size_t n = 0, len = STRETCH;
-    for (; n < kind->lanes && (inputs[n] = take (self, kind)); n++) {
+    size_t n = 0, len = STEP_BYTES;
+    for (; n < kind->lanes && (inputs[n] = dequeue (self, kind)); n++) {
         states[n] = inputs[n]->state;
         data[n] = inputs[n]->data;
         len = inputs[n]->len < len ? inputs[n]->len : len;
     }
     self->hashing++;
     pthread_mutex_unlock (&self->lock);
-    kind->all (states, data, n, len);
+    kind->update (states, data, n, len);
     pthread_mutex_lock (&self->lock);
     self->hashing--;
     while (n > 0)
-        hashed (self, inputs[--n], len);
+        advance (self, inputs[--n], len);
 }
 
 /* Returns true if WANTED inputs are present, or one from every thread that has
  * entered. */
-static bool have_come (const hash_batch_t *self, unsigned most)
+static bool batch_ready (const hash_batch_t *self, unsigned wanted)
 {
-    return self->inputs >= most || self->inputs >= self->entered;
+    return self->inputs >= wanted || self->inputs >= self->entered;
 }
 
 /* Waits for a full batch. The thread that completes the batch hashes OWN together with
@@ -141,25 +140,27 @@ static bool have_come (const hash_batch_t *self, unsigned most)
 static void wait_for_others (hash_batch_t *self, input_t *own)
 {
     const size_t len = own->len;
-    const unsigned enough = self->left > 0 ? self->met : ENOUGH;
-    uint64_t end = clock_mono () + len * WAIT_BYTE;
+    const unsigned wanted =
+        self->backoff_left > 0 ? self->inputs_at_timeout : FULL_BATCH;
+    uint64_t end = clock_mono () + len * WAIT_NS_PER_BYTE;
     const struct timespec until = {(time_t)(end / SEC), (long)(end % SEC)};
     int rc = 0;
-    self->left -= self->left > 0;
-    while (rc == 0 && !have_come (self, enough) && own->len == len)
+    self->backoff_left -= self->backoff_left > 0;
+    while (rc == 0 && !batch_ready (self, wanted) && own->len == len)
         rc = pthread_cond_clockwait (&own->changed, &self->lock, CLOCK_MONOTONIC,
                                      &until);
-    if (have_come (self, ENOUGH))
-        self->scarce = self->left = 0;
-    else if (!have_come (self, enough) && own->len == len && self->hashing == 0) {
-        self->met = self->inputs;
-        self->scarce = 2 * self->scarce + 1;
-        self->left = self->scarce = self->scarce < SCARCE ? self->scarce : SCARCE;
+    if (batch_ready (self, FULL_BATCH))
+        self->backoff = self->backoff_left = 0;
+    else if (!batch_ready (self, wanted) && own->len == len && self->hashing == 0) {
+        self->inputs_at_timeout = self->inputs;
+        self->backoff = 2 * self->backoff + 1;
+        self->backoff_left = self->backoff =
+            self->backoff < BACKOFF_MAX ? self->backoff : BACKOFF_MAX;
     }
 }
 
 void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void *state,
-                    const void *data, size_t len)
+                        const void *data, size_t len)
 {
     input_t own = {.kind = kind, .state = state, .data = data, .len = len};
     pthread_cond_init (&own.changed, NULL);
@@ -169,11 +170,11 @@ void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void 
         end = &(*end)->next;
     *end = &own;
     self->inputs++;
-    if (len >= WORTH)
+    if (len >= WAIT_MIN_BYTES)
         wait_for_others (self, &own);
     while (own.len > 0)
-        if (self->first && self->hashing < self->most)
-            hash_some (self);
+        if (self->first && self->hashing < self->max_hashing)
+            hash_step (self);
         else
             pthread_cond_wait (&own.changed, &self->lock);
     /* Another thread must continue with the remaining inputs. */
@@ -183,8 +184,8 @@ void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void 
     pthread_cond_destroy (&own.changed);
 }
 
-static void digest_all (void *const states[], const uint8_t *const data[], size_t n,
-                        size_t len)
+static void update_digests (void *const states[], const uint8_t *const data[], size_t n,
+                            size_t len)
 {
     digest_input_t inputs[DIGEST_LANES];
     for (size_t i = 0; i < n; i++)
@@ -192,9 +193,10 @@ static void digest_all (void *const states[], const uint8_t *const data[], size_
     digest_update_all (inputs, n);
 }
 
-void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data, size_t len)
+void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data,
+                        size_t len)
 {
-    static const hash_batch_kind_t kind = {DIGEST_LANES, digest_all};
+    static const hash_batch_kind_t kind = {DIGEST_LANES, update_digests};
     if (digest_lanes () > 1 && len > 0)
         hash_batch_update (self, &kind, digest, data, len);
     else

@@ -8,7 +8,7 @@
 
 #include "common/hash/digest.h"
 
-typedef struct beside hash_batch_t;
+typedef struct hash_batch hash_batch_t;
 
 hash_batch_t *hash_batch_new (void);
 /* No thread may be using the batcher. */
@@ -23,16 +23,17 @@ void hash_batch_leave (hash_batch_t *self);
  * most LANES. */
 typedef struct hash_batch_kind {
     size_t lanes; /* at most DIGEST_LANES */
-    void (*all) (void *const states[], const uint8_t *const data[], size_t n,
-                 size_t len);
+    void (*update) (void *const states[], const uint8_t *const data[], size_t n,
+                    size_t len);
 } hash_batch_kind_t;
 
 /* Hashes LEN bytes of DATA into STATE, possibly together with data of the same KIND
  * from other threads. The call may wait briefly for such data. It returns when all of
  * DATA is hashed. */
 void hash_batch_update (hash_batch_t *self, const hash_batch_kind_t *kind, void *state,
-                    const void *data, size_t len);
+                        const void *data, size_t len);
 /* Has the same effect as digest_update. */
-void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data, size_t len);
+void hash_batch_digest (hash_batch_t *self, digest_t *digest, const void *data,
+                        size_t len);
 
 #endif

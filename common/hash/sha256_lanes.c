@@ -20,12 +20,12 @@ const uint32_t sha256_constants[64] __attribute__ ((aligned (16))) = {
     0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7,
     0xc67178f2};
 
-static sha256_impl_t ways[SHA256_IMPLS];
+static sha256_impl_t impls[SHA256_IMPLS];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 /* Runs only once, because in a virtual machine each CPUID instruction traps to the
  * host. */
-static void ask_cpu (void)
+static void detect_cpu (void)
 {
 #if defined __x86_64__
     unsigned a, b, c, d;
@@ -33,25 +33,26 @@ static void ask_cpu (void)
     __builtin_cpu_init ();
     if (__builtin_cpu_supports ("sse4.1") && __get_cpuid_count (7, 0, &a, &b, &c, &d) &&
         (b & bit_SHA))
-        ways[SHA256_SHA_NI] = (sha256_impl_t){sha256_two_sha_ni, 2, 2};
+        impls[SHA256_SHA_NI] = (sha256_impl_t){sha256_two_sha_ni, 2, 2};
     if (__builtin_cpu_supports ("avx512vl"))
-        ways[SHA256_AVX512] = (sha256_impl_t){sha256_eight_avx512, 8, 2};
+        impls[SHA256_AVX512] = (sha256_impl_t){sha256_eight_avx512, 8, 2};
     if (__builtin_cpu_supports ("avx2"))
-        ways[SHA256_AVX2] = (sha256_impl_t){sha256_eight_avx2, 8, 3};
+        impls[SHA256_AVX2] = (sha256_impl_t){sha256_eight_avx2, 8, 3};
 #endif
 }
 
 const sha256_impl_t *sha256_impl_for (enum sha256_instructions instructions)
 {
-    pthread_once (&once, ask_cpu);
-    return ways[instructions].step ? &ways[instructions] : NULL;
+    pthread_once (&once, detect_cpu);
+    return impls[instructions].step ? &impls[instructions] : NULL;
 }
 
 const sha256_impl_t *sha256_impl_best (void)
 {
-    const sha256_impl_t *way = NULL;
+    const sha256_impl_t *impl = NULL;
 
-    for (enum sha256_instructions by = 0; by < SHA256_IMPLS && !way; by++)
-        way = sha256_impl_for (by);
-    return way;
+    for (enum sha256_instructions instructions = 0;
+         instructions < SHA256_IMPLS && !impl; instructions++)
+        impl = sha256_impl_for (instructions);
+    return impl;
 }

@@ -15,7 +15,7 @@ typedef void sha256_step_f (uint32_t *const states[], const uint8_t *const data[
 typedef struct sha256_impl {
     sha256_step_f *step;
     size_t lanes;
-    size_t least; /* fewer messages are faster in sequence */
+    size_t min_lanes; /* fewer messages are faster in sequence */
 } sha256_impl_t;
 
 /* The instruction sets, fastest first. */

@@ -79,7 +79,8 @@ INLINE void compress (words_t state[8], const uint8_t *const data[LANES], size_t
     state[4] += e, state[5] += f, state[6] += g, state[7] += h;
 }
 
-INLINE void all (uint32_t *const states[], const uint8_t *const data[], size_t blocks)
+INLINE void hash_blocks (uint32_t *const states[], const uint8_t *const data[],
+                         size_t blocks)
 {
     words_t state[8];
 
@@ -96,12 +97,12 @@ INLINE void all (uint32_t *const states[], const uint8_t *const data[], size_t b
 WITH_AVX512 void sha256_eight_avx512 (uint32_t *const states[],
                                       const uint8_t *const data[], size_t blocks)
 {
-    all (states, data, blocks);
+    hash_blocks (states, data, blocks);
 }
 
 WITH_AVX2 void sha256_eight_avx2 (uint32_t *const states[], const uint8_t *const data[],
                                   size_t blocks)
 {
-    all (states, data, blocks);
+    hash_blocks (states, data, blocks);
 }
 #endif

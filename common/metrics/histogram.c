@@ -27,26 +27,26 @@ void histogram_add (histogram_t *self, uint64_t ns)
 void histogram_write (histogram_t *self, FILE *file, const char *name,
                       const char *const *labels)
 {
-    const char *with[LABELS_MAX] = {0};
-    char whole[128], le[16] = "+Inf";
+    const char *bucket_labels[LABELS_MAX] = {0};
+    char sample_name[128], le[16] = "+Inf";
     uint64_t n = 0;
     size_t k = 0;
     for (; labels[k] && k < LABELS_MAX - 3; k++)
-        with[k] = labels[k];
-    with[k] = "le";
-    with[k + 1] = le;
-    snprintf (whole, sizeof whole, "%s_bucket", name);
+        bucket_labels[k] = labels[k];
+    bucket_labels[k] = "le";
+    bucket_labels[k + 1] = le;
+    snprintf (sample_name, sizeof sample_name, "%s_bucket", name);
     for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
         n += atomic_load_explicit (&self->buckets[i], memory_order_relaxed);
         if (i < HISTOGRAM_BOUNDS)
             snprintf (le, sizeof le, "%g", bounds[i]);
         else
             snprintf (le, sizeof le, "+Inf");
-        metrics_labeled (file, whole, (double)n, with);
+        metrics_labeled (file, sample_name, (double)n, bucket_labels);
     }
-    snprintf (whole, sizeof whole, "%s_sum", name);
-    metrics_labeled (file, whole, (double)atomic_load (&self->ns) / (double)SEC,
-                      labels);
-    snprintf (whole, sizeof whole, "%s_count", name);
-    metrics_labeled (file, whole, (double)n, labels);
+    snprintf (sample_name, sizeof sample_name, "%s_sum", name);
+    metrics_labeled (file, sample_name, (double)atomic_load (&self->ns) / (double)SEC,
+                     labels);
+    snprintf (sample_name, sizeof sample_name, "%s_count", name);
+    metrics_labeled (file, sample_name, (double)n, labels);
 }

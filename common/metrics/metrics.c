@@ -33,18 +33,18 @@ static void write_label (FILE *file, const char *value)
 }
 
 void metrics_labeled (FILE *file, const char *name, double value,
-                       const char *const *labels)
+                      const char *const *labels)
 {
-    const char *before = "{";
+    const char *separator = "{";
     fputs (name, file);
     for (; *labels; labels += 2) {
-        fprintf (file, "%s%s=\"", before, labels[0]);
+        fprintf (file, "%s%s=\"", separator, labels[0]);
         write_label (file, labels[1]);
         fputc ('"', file);
-        before = ",";
+        separator = ",";
     }
     /* With 17 digits, every double is parsed back exactly. */
-    fprintf (file, "%s %.17g\n", *before == ',' ? "}" : "", value);
+    fprintf (file, "%s %.17g\n", *separator == ',' ? "}" : "", value);
 }
 
 void metrics_value (FILE *file, const char *name, double value, ...)
@@ -59,7 +59,7 @@ void metrics_value (FILE *file, const char *name, double value, ...)
 }
 
 void metrics_single (FILE *file, const char *name, const char *type, const char *help,
-                  double value)
+                     double value)
 {
     metrics_family (file, name, type, help);
     metrics_value (file, name, value, NULL);
@@ -102,14 +102,14 @@ void metrics_process (FILE *file)
     struct rusage used;
     getrusage (RUSAGE_SELF, &used);
     metrics_single (file, "process_cpu_seconds_total", "counter",
-                 "Total user and system CPU time in seconds.",
-                 (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-                     (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
+                    "Total user and system CPU time in seconds.",
+                    (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+                        (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
     metrics_single (file, "process_resident_memory_bytes", "gauge",
-                 "Resident memory size in bytes.", (double)memory_resident ());
-    metrics_single (file, "process_open_fds", "gauge", "Number of open file descriptors.",
-                 open_descriptors ());
+                    "Resident memory size in bytes.", (double)memory_resident ());
+    metrics_single (file, "process_open_fds", "gauge",
+                    "Number of open file descriptors.", open_descriptors ());
     metrics_single (file, "process_start_time_seconds", "gauge",
-                 "Start time of the process in seconds since the Unix epoch.",
-                 start_time ());
+                    "Start time of the process in seconds since the Unix epoch.",
+                    start_time ());
 }

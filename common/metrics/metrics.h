@@ -14,10 +14,10 @@ void metrics_value (FILE *file, const char *name, double value, ...)
     __attribute__ ((sentinel));
 /* Like metrics_value, but takes the labels as an array. */
 void metrics_labeled (FILE *file, const char *name, double value,
-                       const char *const *labels);
+                      const char *const *labels);
 /* Writes a family that has one sample without labels. */
 void metrics_single (FILE *file, const char *name, const char *type, const char *help,
-                  double value);
+                     double value);
 /* Writes the CPU time, memory, open descriptors and start time of this process. */
 void metrics_process (FILE *file);
 

@@ -17,12 +17,12 @@
 #define CONNECTIONS 16
 #define TIMEOUT     10 /* seconds until an idle connection is closed */
 
-struct figures {
+struct metrics_server {
     const metrics_server_family_t *families;
     struct MHD_Daemon *http;
 };
 
-static char *write_all (const metrics_server_t *self, size_t *len)
+static char *format_metrics (const metrics_server_t *self, size_t *len)
 {
     static const char *const none[] = {NULL};
     char *text = NULL;
@@ -39,39 +39,41 @@ static char *write_all (const metrics_server_t *self, size_t *len)
     return text;
 }
 
-static enum MHD_Result answer (void *arg, struct MHD_Connection *connection,
-                               const char *url, const char *method, const char *version,
-                               const char *body, size_t *body_len, void **request)
+static enum MHD_Result handle_request (void *arg, struct MHD_Connection *connection,
+                                       const char *url, const char *method,
+                                       const char *version, const char *body,
+                                       size_t *body_len, void **request)
 {
     (void)version;
     (void)body;
     (void)request;
-    bool reads = strcmp (method, "GET") == 0 || strcmp (method, "HEAD") == 0;
+    bool is_read = strcmp (method, "GET") == 0 || strcmp (method, "HEAD") == 0;
     bool known = strcmp (url, "/metrics") == 0;
     size_t len = 0;
     if (*body_len > 0) { /* discard the request body */
         *body_len = 0;
         return MHD_YES;
     }
-    char *text = reads && known ? write_all (arg, &len) : strdup ("See /metrics.\n");
+    char *text =
+        is_read && known ? format_metrics (arg, &len) : strdup ("See /metrics.\n");
     assert (text);
     struct MHD_Response *response = MHD_create_response_from_buffer (
-        reads && known ? len : strlen (text), text, MHD_RESPMEM_MUST_FREE);
+        is_read && known ? len : strlen (text), text, MHD_RESPMEM_MUST_FREE);
     assert (response);
     MHD_add_response_header (response, "Content-Type",
                              known ? "text/plain; version=0.0.4; charset=utf-8"
                                    : "text/plain; charset=utf-8");
     enum MHD_Result rc = MHD_queue_response (connection,
-                                             !known  ? 404u
-                                             : reads ? 200u
-                                                     : 405u,
+                                             !known    ? 404u
+                                             : is_read ? 200u
+                                                       : 405u,
                                              response);
     MHD_destroy_response (response);
     return rc;
 }
 
 int metrics_server_start (metrics_server_t **self_p, const char *address,
-                   const metrics_server_family_t *families, dfs_error_t *err)
+                          const metrics_server_family_t *families, dfs_error_t *err)
 {
     uint16_t port;
     *self_p = NULL;
@@ -88,8 +90,8 @@ int metrics_server_start (metrics_server_t **self_p, const char *address,
     assert (self);
     self->families = families;
     self->http = MHD_start_daemon (
-        MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, answer, self,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS,
+        MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, handle_request,
+        self, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS,
         MHD_OPTION_CONNECTION_TIMEOUT, TIMEOUT, MHD_OPTION_END);
     if (!self->http) {
         close (fd);

@@ -17,19 +17,20 @@
 
 #define PREFIX "dfs1_"
 
-enum { TEXT_MAX = 8192, SUM = 4, BROKERS_MAX = 64, HOST_MAX = 253 };
+enum { TEXT_MAX = 8192, CRC_LEN = 4, BROKERS_MAX = 64, HOST_MAX = 253 };
 
 char *invitation_encode (const Dfs__Invitation *invitation)
 {
     size_t len = dfs__invitation__get_packed_size (invitation);
-    uint8_t *packed = malloc (len + SUM);
-    char *text = malloc (strlen (PREFIX) + (len + SUM + 2) / 3 * 4 + 1);
+    uint8_t *packed = malloc (len + CRC_LEN);
+    char *text = malloc (strlen (PREFIX) + (len + CRC_LEN + 2) / 3 * 4 + 1);
 
     assert (packed && text);
     dfs__invitation__pack (invitation, packed);
     put_le32 (packed + len, digest_crc32c (0, packed, len));
     strcpy (text, PREFIX);
-    EVP_EncodeBlock ((unsigned char *)text + strlen (PREFIX), packed, (int)len + SUM);
+    EVP_EncodeBlock ((unsigned char *)text + strlen (PREFIX), packed,
+                     (int)len + CRC_LEN);
     for (char *p = text + strlen (PREFIX); *p; p++)
         *p = (char)(*p == '+' ? '-' : *p == '/' ? '_' : *p == '=' ? 0 : *p);
     OPENSSL_cleanse (packed, len);
@@ -39,7 +40,7 @@ char *invitation_encode (const Dfs__Invitation *invitation)
 
 /* Copies the characters after the prefix to OUT as standard base64. Returns their
  * number, or 0 if TEXT is not a token. */
-static size_t letters (const char *text, char out[TEXT_MAX + 4])
+static size_t extract_base64 (const char *text, char out[TEXT_MAX + 4])
 {
     size_t n = 0;
 
@@ -65,16 +66,16 @@ static size_t letters (const char *text, char out[TEXT_MAX + 4])
 static size_t decode (const char *text, uint8_t out[TEXT_MAX])
 {
     char base64[TEXT_MAX + 4];
-    size_t n = letters (text, base64), fill = (4 - n % 4) % 4;
+    size_t n = extract_base64 (text, base64), padding = (4 - n % 4) % 4;
 
-    if (n == 0 || fill == 3)
+    if (n == 0 || padding == 3)
         return 0;
-    memset (base64 + n, '=', fill);
-    int len = EVP_DecodeBlock (out, (const unsigned char *)base64, (int)(n + fill));
+    memset (base64 + n, '=', padding);
+    int len = EVP_DecodeBlock (out, (const unsigned char *)base64, (int)(n + padding));
     OPENSSL_cleanse (base64, sizeof base64);
-    if (len <= SUM + (int)fill)
+    if (len <= CRC_LEN + (int)padding)
         return 0;
-    size_t size = (size_t)len - fill - SUM;
+    size_t size = (size_t)len - padding - CRC_LEN;
     return get_le32 (out + size) == digest_crc32c (0, out, size) ? size : 0;
 }
 

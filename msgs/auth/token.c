@@ -13,8 +13,8 @@
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 
-#define FRONT   33 /* "EXPIRES-ID", with 16 hexadecimal digits each */
-#define PURPOSE 160
+#define SIGNED_LEN  33 /* "EXPIRES-ID", with 16 hexadecimal digits each */
+#define PURPOSE_MAX 160
 
 int token_key (const cluster_t *cluster, const char *user, uint8_t key[32],
                dfs_error_t *err)
@@ -27,12 +27,12 @@ int token_key (const cluster_t *cluster, const char *user, uint8_t key[32],
     return rc;
 }
 
-static void seal (const uint8_t key[32], const char *purpose, const char *front,
+static void sign (const uint8_t key[32], const char *purpose, const char *signed_text,
                   char out[2 * DIGEST_LEN + 1])
 {
-    uint8_t own[32], mac[DIGEST_LEN];
-    keys_derive (key, purpose, own);
-    digest_hmac (own, sizeof own, front, FRONT, mac);
+    uint8_t derived[32], mac[DIGEST_LEN];
+    keys_derive (key, purpose, derived);
+    digest_hmac (derived, sizeof derived, signed_text, SIGNED_LEN, mac);
     digest_hex (mac, sizeof mac, out);
 }
 
@@ -42,8 +42,8 @@ void token_make (const uint8_t key[32], const char *purpose, uint64_t expires,
     char mac[2 * DIGEST_LEN + 1];
     snprintf (text, TOKEN_TEXT, "%016" PRIx64 "-%016" PRIx64, expires,
               rng_secret_u64 ());
-    seal (key, purpose, text, mac);
-    snprintf (text + FRONT, TOKEN_TEXT - FRONT, "-%s", mac);
+    sign (key, purpose, text, mac);
+    snprintf (text + SIGNED_LEN, TOKEN_TEXT - SIGNED_LEN, "-%s", mac);
 }
 
 bool token_check (const uint8_t key[32], const char *purpose, const char *text,
@@ -51,48 +51,49 @@ bool token_check (const uint8_t key[32], const char *purpose, const char *text,
 {
     char mac[2 * DIGEST_LEN + 1];
     uint64_t expires;
-    if (strlen (text) != FRONT + sizeof mac || text[FRONT] != '-')
+    if (strlen (text) != SIGNED_LEN + sizeof mac || text[SIGNED_LEN] != '-')
         return false;
-    seal (key, purpose, text, mac);
-    if (CRYPTO_memcmp (mac, text + FRONT + 1, sizeof mac - 1) != 0)
+    sign (key, purpose, text, mac);
+    if (CRYPTO_memcmp (mac, text + SIGNED_LEN + 1, sizeof mac - 1) != 0)
         return false;
     return sscanf (text, "%16" SCNx64 "-%16" SCNx64, &expires, id) == 2 &&
            (expires == 0 || now < expires);
 }
 
-#define USER 9 /* "USER-", with 8 hexadecimal digits */
+#define USER_PREFIX_LEN 9 /* "USER-", with 8 hexadecimal digits */
 
-static void purpose_of (const char *purpose, uint32_t user, char out[PURPOSE])
+static void purpose_of (const char *purpose, uint32_t user, char out[PURPOSE_MAX])
 {
-    snprintf (out, PURPOSE, "%s of user %" PRIu32, purpose, user);
+    snprintf (out, PURPOSE_MAX, "%s of user %" PRIu32, purpose, user);
 }
 
 void token_make_for_user (const uint8_t key[32], const char *purpose, uint32_t user,
-                    uint64_t expires, char text[TOKEN_USER])
+                          uint64_t expires, char text[TOKEN_USER])
 {
-    char own[PURPOSE];
-    purpose_of (purpose, user, own);
-    snprintf (text, USER + 1, "%08" PRIx32 "-", user);
-    token_make (key, own, expires, text + USER);
+    char derived[PURPOSE_MAX];
+    purpose_of (purpose, user, derived);
+    snprintf (text, USER_PREFIX_LEN + 1, "%08" PRIx32 "-", user);
+    token_make (key, derived, expires, text + USER_PREFIX_LEN);
 }
 
 uint32_t token_check_user (const uint8_t key[32], const char *purpose, const char *text,
-                     uint64_t now)
+                           uint64_t now)
 {
-    char own[PURPOSE];
+    char derived[PURPOSE_MAX];
     uint32_t user;
     uint64_t id;
-    if (strlen (text) <= USER || text[USER - 1] != '-' ||
+    if (strlen (text) <= USER_PREFIX_LEN || text[USER_PREFIX_LEN - 1] != '-' ||
         sscanf (text, "%8" SCNx32, &user) != 1)
         return 0;
-    purpose_of (purpose, user, own);
-    return token_check (key, own, text + USER, now, &id) ? user : 0;
+    purpose_of (purpose, user, derived);
+    return token_check (key, derived, text + USER_PREFIX_LEN, now, &id) ? user : 0;
 }
 
 bool token_parse (const char *text, uint64_t *id, uint64_t *expires)
 {
-    return strlen (text) > USER &&
-           sscanf (text + USER, "%16" SCNx64 "-%16" SCNx64, expires, id) == 2;
+    return strlen (text) > USER_PREFIX_LEN &&
+           sscanf (text + USER_PREFIX_LEN, "%16" SCNx64 "-%16" SCNx64, expires, id) ==
+               2;
 }
 
 void token_secret (const uint8_t key[32], const char *id, char secret[TOKEN_SECRET])

@@ -32,10 +32,10 @@ bool token_check (const uint8_t key[32], const char *purpose, const char *text,
  * only they have. */
 #define TOKEN_USER (TOKEN_TEXT + 9)
 void token_make_for_user (const uint8_t key[32], const char *purpose, uint32_t user,
-                    uint64_t expires, char text[TOKEN_USER]);
+                          uint64_t expires, char text[TOKEN_USER]);
 /* Returns the user that TEXT names, or 0 if TEXT is not a valid token at NOW. */
 uint32_t token_check_user (const uint8_t key[32], const char *purpose, const char *text,
-                     uint64_t now);
+                           uint64_t now);
 /* Extracts the ID and expiry of a user's token without verifying it. Returns false if
  * TEXT is malformed. */
 bool token_parse (const char *text, uint64_t *id, uint64_t *expires);

@@ -18,7 +18,7 @@ struct backup {
     uint64_t written;
     uint64_t copy;   /* ID of the state being received; 0 if none */
     uint64_t offset; /* next offset in the state, or in an entry that spans replies */
-    uint8_t *part;   /* owned buffer for an entry that spans replies */
+    uint8_t *partial_entry; /* owned buffer for an entry that spans replies */
     uint8_t cluster_id[16];
     uint8_t chain[DIGEST_LEN];
 };
@@ -83,7 +83,7 @@ void backup_destroy (backup_t **self_p)
 {
     if (!*self_p)
         return;
-    free ((*self_p)->part);
+    free ((*self_p)->partial_entry);
     free (*self_p);
     *self_p = NULL;
 }
@@ -98,15 +98,15 @@ uint64_t backup_written (const backup_t *self)
     return self->written;
 }
 
-void backup_next_request (const backup_t *self, Dfs__Backup *ask)
+void backup_next_request (const backup_t *self, Dfs__Backup *request)
 {
-    dfs__backup__init (ask);
-    ask->has_after = self->index > 0;
-    ask->after = self->index;
-    ask->has_copy = self->copy > 0;
-    ask->copy = self->copy;
-    ask->has_offset = self->offset > 0;
-    ask->offset = self->offset;
+    dfs__backup__init (request);
+    request->has_after = self->index > 0;
+    request->after = self->index;
+    request->has_copy = self->copy > 0;
+    request->copy = self->copy;
+    request->has_offset = self->offset > 0;
+    request->offset = self->offset;
 }
 
 bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply)
@@ -157,7 +157,7 @@ static int put_block (backup_t *self, enum block_kind kind, const void *data,
 /* --- the state --- */
 
 /* Starts a new copy of the state, which supersedes any incomplete one. */
-static int begin (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+static int begin_state (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
 {
     uint8_t head[BACKUP_HEAD] = {0};
 
@@ -179,9 +179,10 @@ static int begin (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *er
     return put_block (self, BLOCK_HEADER, head, sizeof head, err);
 }
 
-static int take_state (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+static int append_state (backup_t *self, const Dfs__BackupReply *reply,
+                         dfs_error_t *err)
 {
-    int rc = reply->copy == self->copy ? DFS_OK : begin (self, reply, err);
+    int rc = reply->copy == self->copy ? DFS_OK : begin_state (self, reply, err);
 
     if (rc < 0)
         return rc;
@@ -220,8 +221,8 @@ static int check_entries (const backup_t *self, const uint8_t *data, size_t len,
                                  "log entries are missing from the broker's reply");
 }
 
-static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
-                         dfs_error_t *err)
+static int append_entries (backup_t *self, const Dfs__BackupReply *reply,
+                           dfs_error_t *err)
 {
     const uint8_t *data = reply->piece.data;
     size_t len = reply->piece.len;
@@ -233,13 +234,13 @@ static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
         return fail (err, DFS_EPROTO,
                      "the broker sent a different part of a log entry than requested");
     if (len < reply->size) { /* a single entry that spans several replies */
-        if (!self->part)
-            self->part = memory_zalloc (BLOCK_MAX);
-        memcpy (self->part + self->offset, data, len);
+        if (!self->partial_entry)
+            self->partial_entry = memory_zalloc (BLOCK_MAX);
+        memcpy (self->partial_entry + self->offset, data, len);
         self->offset += len;
         if (self->offset < reply->size)
             return 1;
-        data = self->part;
+        data = self->partial_entry;
         len = reply->size;
     }
     int rc = check_entries (self, data, len, reply->index, err);
@@ -252,14 +253,15 @@ static int take_entries (backup_t *self, const Dfs__BackupReply *reply,
     return reply->index < reply->last;
 }
 
-int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply,
+                         dfs_error_t *err)
 {
     if (reply->cluster_id.len != sizeof self->cluster_id)
         return fail (err, DFS_EPROTO,
                      "invalid cluster ID in the broker's backup reply");
     if (self->index == 0)
-        return take_state (self, reply, err);
+        return append_state (self, reply, err);
     if (memcmp (reply->cluster_id.data, self->cluster_id, sizeof self->cluster_id) != 0)
         return fail (err, DFS_ECLUSTER, "the backup belongs to another cluster");
-    return take_entries (self, reply, err);
+    return append_entries (self, reply, err);
 }

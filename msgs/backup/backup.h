@@ -38,13 +38,14 @@ backup_t *backup_new (int fd);
  * at its end. */
 backup_t *backup_resume (int fd, dfs_error_t *err);
 void backup_destroy (backup_t **self_p);
-void backup_next_request (const backup_t *self, Dfs__Backup *ask);
+void backup_next_request (const backup_t *self, Dfs__Backup *request);
 /* Returns true if REPLY holds the next expected data. A request that was repeated to a
  * slow broker produces two replies. */
 bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply);
 /* Appends the data in REPLY. Returns 1 if more can be requested at once, 0 if the
  * backup has caught up with the broker, or a negative error code. */
-int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err);
+int backup_append_reply (backup_t *self, const Dfs__BackupReply *reply,
+                         dfs_error_t *err);
 /* Returns the last log index in the backup, or 0 while the state is incomplete. */
 uint64_t backup_index (const backup_t *self);
 /* Returns the bytes written so far, including those of an incomplete state. */
@@ -78,7 +79,7 @@ typedef struct backup_visitor {
 } backup_visitor_t;
 
 /* Reads FD from its start. Returns DFS_EINVAL if the file is not a backup. */
-int backup_read (int fd, const backup_visitor_t *use, backup_summary_t *found,
+int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *found,
                  dfs_error_t *err);
 
 #endif

@@ -20,7 +20,7 @@ typedef struct block {
     enum block_kind kind;
     size_t len;
     uint32_t crc;
-    uint8_t before[32];
+    uint8_t prev_hash[32];
 } block_t;
 
 /* Fills HEAD for a block with DATA. CHAIN is the SHA-256 of the previous block's

@@ -31,7 +31,7 @@ bool block_get (const uint8_t head[BLOCK_HEAD], block_t *out)
     out->kind = (enum block_kind)get_le32 (head + 8);
     out->len = get_le32 (head + 12);
     out->crc = get_le32 (head + 16);
-    memcpy (out->before, head + 28, 32);
+    memcpy (out->prev_hash, head + 28, 32);
     return out->len <= BLOCK_MAX;
 }
 
@@ -47,12 +47,12 @@ size_t block_entry (const uint8_t *data, size_t len, backup_entry_t *out)
 }
 
 typedef struct scan {
-    const backup_visitor_t *use;
+    const backup_visitor_t *visitor;
     backup_summary_t *found;
     uint64_t state; /* bytes of the state that have been read */
 } scan_t;
 
-static int use_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
+static int visit_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
 {
     backup_head_t *head = &s->found->head;
 
@@ -60,12 +60,13 @@ static int use_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
     head->index = get_le64 (data + 16);
     head->size = get_le64 (data + 24);
     s->found->index = s->state = 0;
-    return s->use->head ? s->use->head (head, s->use->arg, err) : 0;
+    return s->visitor->head ? s->visitor->head (head, s->visitor->arg, err) : 0;
 }
 
-static int use_state (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
+static int visit_state (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
 {
-    int rc = s->use->state ? s->use->state (data, len, s->use->arg, err) : 0;
+    int rc =
+        s->visitor->state ? s->visitor->state (data, len, s->visitor->arg, err) : 0;
 
     s->state += len;
     if (s->state == s->found->head.size)
@@ -73,7 +74,7 @@ static int use_state (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *e
     return rc;
 }
 
-static int use_entries (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
+static int visit_entries (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
 {
     backup_entry_t entry;
     int rc = 0;
@@ -83,29 +84,29 @@ static int use_entries (scan_t *s, const uint8_t *data, size_t len, dfs_error_t 
         if (n == 0 || entry.index != s->found->index + 1)
             return fail (err, DFS_EDAMAGED, "log entry %llu is missing from the backup",
                          (unsigned long long)s->found->index + 1);
-        if (s->use->entry)
-            rc = s->use->entry (&entry, s->use->arg, err);
+        if (s->visitor->entry)
+            rc = s->visitor->entry (&entry, s->visitor->arg, err);
         s->found->index = entry.index;
     }
     return rc;
 }
 
-static int use_block (scan_t *s, const block_t *block, const uint8_t *data,
-                      dfs_error_t *err)
+static int visit_block (scan_t *s, const block_t *block, const uint8_t *data,
+                        dfs_error_t *err)
 {
     switch (block->kind) {
     case BLOCK_HEADER:
         if (block->len != BACKUP_HEAD)
             break;
-        return use_header (s, data, err);
+        return visit_header (s, data, err);
     case BLOCK_STATE:
         if (s->found->index || block->len > s->found->head.size - s->state)
             break;
-        return use_state (s, data, block->len, err);
+        return visit_state (s, data, block->len, err);
     case BLOCK_ENTRIES:
         if (!s->found->index)
             break;
-        return use_entries (s, data, block->len, err);
+        return visit_entries (s, data, block->len, err);
     }
     return fail (err, DFS_EDAMAGED, "the backup contains an unexpected block");
 }
@@ -123,13 +124,14 @@ static bool read_block (int fd, uint64_t at, uint64_t size, const uint8_t chain[
         io_pread (fd, data, block->len, at + BLOCK_HEAD, err) < 0)
         return false;
     return digest_crc32c (0, data, block->len) == block->crc &&
-           memcmp (block->before, block->kind == BLOCK_HEADER ? first : chain, 32) == 0;
+           memcmp (block->prev_hash, block->kind == BLOCK_HEADER ? first : chain, 32) ==
+               0;
 }
 
-int backup_read (int fd, const backup_visitor_t *use, backup_summary_t *found,
+int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *found,
                  dfs_error_t *err)
 {
-    scan_t scan = {.use = use, .found = found};
+    scan_t scan = {.visitor = visitor, .found = found};
     uint8_t head[BLOCK_HEAD], *data = memory_zalloc (BLOCK_MAX);
     uint64_t size = 0;
     block_t block;
@@ -139,7 +141,7 @@ int backup_read (int fd, const backup_visitor_t *use, backup_summary_t *found,
     int rc = io_size (fd, &size, err);
     while (rc == 0 && found->end < size &&
            read_block (fd, found->end, size, found->chain, head, &block, data, err)) {
-        rc = use_block (&scan, &block, data, err);
+        rc = visit_block (&scan, &block, data, err);
         if (rc == 0) {
             digest_sha256 (head, sizeof head, found->chain);
             found->end += BLOCK_HEAD + block.len;

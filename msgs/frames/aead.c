@@ -132,7 +132,7 @@ const char *aead_name (uint32_t cipher)
 
 /* --- keys --- */
 
-static bool known (uint8_t cipher)
+static bool is_supported (uint8_t cipher)
 {
     return aead_best () != AEAD_NONE && cipher != AEAD_NONE &&
            cipher <= AEAD_CHACHA20_POLY1305;
@@ -163,7 +163,7 @@ int aead_key_unpack (const void *data, size_t len, aead_key_t *key, dfs_error_t 
 
     if (len != AEAD_KEY_MESSAGE || get_le16 (p) != KEY_MAGIC || p[2] != KEY_VERSION)
         return fail (err, DFS_EPROTO, "malformed stream key message");
-    if (!known (p[3]))
+    if (!is_supported (p[3]))
         return fail (err, DFS_EPROTO, "stream key uses unknown cipher %u", p[3]);
     key->cipher = p[3];
     memcpy (key->secret, p + 4, sizeof key->secret);
@@ -174,7 +174,7 @@ aead_t *aead_new (const aead_key_t *key)
 {
     uint8_t token[32];
 
-    if (!known (key->cipher))
+    if (!is_supported (key->cipher))
         return NULL;
     aead_t *self = calloc (1, sizeof *self);
     assert (self);

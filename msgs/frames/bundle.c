@@ -12,7 +12,8 @@ size_t bundle_frame_size (size_t length)
 
 bool bundle_fits (const bundle_t *self, size_t length)
 {
-    return length <= BUNDLE_FRAME_MAX && bundle_frame_size (length) <= self->cap - self->len;
+    return length <= BUNDLE_FRAME_MAX &&
+           bundle_frame_size (length) <= self->cap - self->len;
 }
 
 void bundle_add (bundle_t *self, const frame_t *frame, const void *bytes)

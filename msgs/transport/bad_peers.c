@@ -8,18 +8,18 @@
 #include "msgs/transport/bad_peers.h"
 #include "msgs/transport/sock.h"
 
-static void forget (bad_peers_t *self, unsigned at)
+static void remove_open (bad_peers_t *self, unsigned at)
 {
     self->n_open--;
     memmove (&self->open[at], &self->open[at + 1],
              (self->n_open - at) * sizeof self->open[0]);
 }
 
-static void came (bad_peers_t *self, int fd)
+static void on_accept (bad_peers_t *self, int fd)
 {
     if (self->n_open == BAD_PEERS_OPEN) {
         /* The oldest connection is the most likely to have finished its handshake. */
-        forget (self, 0);
+        remove_open (self, 0);
         self->succeeded -= self->succeeded > 0;
     }
     self->open[self->n_open].fd = fd;
@@ -27,18 +27,19 @@ static void came (bad_peers_t *self, int fd)
     self->n_open++;
 }
 
-static void tell (bad_peers_t *self, const char *door, const char *from,
-                  const char *why, uint64_t now)
+static void report (bad_peers_t *self, const char *socket_name, const char *from,
+                    const char *why, uint64_t now)
 {
     self->bad++;
-    if (self->said_at && now - self->said_at < SEC)
+    if (self->logged_at && now - self->logged_at < SEC)
         return;
-    self->said_at = now;
-    log_warn ("bad_peer", "door=%s peer=%s total=%llu text=\"%s\"", door, from,
+    self->logged_at = now;
+    log_warn ("bad_peer", "door=%s peer=%s total=%llu text=\"%s\"", socket_name, from,
               (unsigned long long)self->bad, why);
 }
 
-static void went (bad_peers_t *self, const char *door, int fd, uint64_t now)
+static void on_disconnect (bad_peers_t *self, const char *socket_name, int fd,
+                           uint64_t now)
 {
     const char *why = self->why;
     self->why = NULL;
@@ -47,29 +48,30 @@ static void went (bad_peers_t *self, const char *door, int fd, uint64_t now)
         at++;
     bool open = at < self->n_open;
     if (why)
-        tell (self, door, open ? self->open[at].from : "-", why, now);
+        report (self, socket_name, open ? self->open[at].from : "-", why, now);
     else if (open && self->succeeded)
         self->succeeded--;
     else if (open)
-        tell (self, door, self->open[at].from,
-              "the peer did not send a valid handshake", now);
+        report (self, socket_name, self->open[at].from,
+                "the peer did not send a valid handshake", now);
     if (open)
-        forget (self, at);
+        remove_open (self, at);
 }
 
-void bad_peers_drain (bad_peers_t *self, const char *door, void *monitor, uint64_t now)
+void bad_peers_drain (bad_peers_t *self, const char *socket_name, void *monitor,
+                      uint64_t now)
 {
     sock_event_t event;
     while (sock_monitor_read (monitor, &event))
-        bad_peers_event (self, door, &event, now);
+        bad_peers_event (self, socket_name, &event, now);
 }
 
-void bad_peers_event (bad_peers_t *self, const char *door,
+void bad_peers_event (bad_peers_t *self, const char *socket_name,
                       const struct sock_event *event, uint64_t now)
 {
     switch (event->event) {
     case ZMQ_EVENT_ACCEPTED:
-        came (self, event->value);
+        on_accept (self, event->value);
         break;
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: /* the ZAP handler has logged it */
@@ -83,7 +85,7 @@ void bad_peers_event (bad_peers_t *self, const char *door,
         self->why = "the peer did not complete the handshake";
         break;
     case ZMQ_EVENT_DISCONNECTED:
-        went (self, door, event->value, now);
+        on_disconnect (self, socket_name, event->value, now);
         break;
     default:
         break;

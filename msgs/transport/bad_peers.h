@@ -29,7 +29,7 @@ typedef struct bad_peers {
     unsigned succeeded; /* successful handshakes among those in `open` */
     const char *why;    /* failure of the next connection to close, or NULL */
     uint64_t bad;       /* total of bad connections */
-    uint64_t said_at;   /* clock_mono of the last log line, or 0 */
+    uint64_t logged_at; /* clock_mono of the last log line, or 0 */
 } bad_peers_t;
 
 /* The events to which the monitor of the listening socket must subscribe. */
@@ -40,9 +40,10 @@ typedef struct bad_peers {
 
 /* Processes a monitor event. Pass every event, in order. A zeroed bad_peers_t is ready
  * for use. SOCKET_NAME identifies the socket in the log. */
-void bad_peers_event (bad_peers_t *self, const char *door,
+void bad_peers_event (bad_peers_t *self, const char *socket_name,
                       const struct sock_event *event, uint64_t now);
 /* Reads and processes all pending events of a monitor that has no other reader. */
-void bad_peers_drain (bad_peers_t *self, const char *door, void *monitor, uint64_t now);
+void bad_peers_drain (bad_peers_t *self, const char *socket_name, void *monitor,
+                      uint64_t now);
 
 #endif

@@ -16,15 +16,15 @@
      ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |                        \
      ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |      \
      ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
-#define REACH_NS     (500 * MS)           /* then the AEAD port counts as blocked */
-#define AGAIN_NS     (10 * MS)            /* the worker did not have the key yet */
-#define BUNDLE_BYTES ((size_t)120 * 1024) /* malloc uses mmap from 128 KiB on */
+#define CONNECT_TIMEOUT_NS (500 * MS) /* then the AEAD port counts as blocked */
+#define RETRY_NS           (10 * MS)  /* the worker did not have the key yet */
+#define BUNDLE_BYTES       ((size_t)120 * 1024) /* malloc uses mmap from 128 KiB on */
 
 enum state {
-    STATE_CURVE,   /* frames use the CURVE connection */
-    STATE_TELL,    /* the key must be sent first */
-    STATE_DIAL,    /* the AEAD connection is being established */
-    STATE_REFUSED, /* connect at `due`, when the worker may have the key */
+    STATE_CURVE,      /* frames use the CURVE connection */
+    STATE_SEND_KEY,   /* the key must be sent first */
+    STATE_CONNECTING, /* the AEAD connection is being established */
+    STATE_RETRY,      /* connect at `due`, when the worker may have the key */
     STATE_SEALED,
 };
 
@@ -43,15 +43,15 @@ struct frame_link {
     uint64_t due;    /* start of the next attempt, or timeout of this one */
 };
 
-static void hang_up (void **sock, void **monitor)
+static void close_socket (void **sock, void **monitor)
 {
     if (*monitor)
         sock_monitor_close (*sock, monitor);
     sock_close (sock);
 }
 
-static void *dial (frame_link_t *self, enum sock_kind kind, void **monitor,
-                   dfs_error_t *err)
+static void *open_socket (frame_link_t *self, enum sock_kind kind, void **monitor,
+                          dfs_error_t *err)
 {
     void *sock = sock_new (self->ctx, kind, self->id, NULL, err);
 
@@ -77,9 +77,9 @@ frame_link_t *frame_link_new (void *ctx, enum sock_kind kind, const sock_identit
     if (cipher != AEAD_NONE) {
         aead_new_key (cipher, &self->key);
         self->aead = aead_new (&self->key);
-        self->state = STATE_TELL;
+        self->state = STATE_SEND_KEY;
     }
-    self->curve = dial (self, kind, &self->curve_monitor, err);
+    self->curve = open_socket (self, kind, &self->curve_monitor, err);
     if (!self->curve ||
         sock_connect (self->curve, id, peer->host, peer->port, peer->key, err) < 0)
         frame_link_destroy (&self);
@@ -92,19 +92,19 @@ void frame_link_destroy (frame_link_t **self_p)
 
     if (!self)
         return;
-    hang_up (&self->sealed, &self->sealed_monitor);
-    hang_up (&self->curve, &self->curve_monitor);
+    close_socket (&self->sealed, &self->sealed_monitor);
+    close_socket (&self->curve, &self->curve_monitor);
     aead_destroy (&self->aead);
     free (self->bundle.data);
     free (self);
     *self_p = NULL;
 }
 
-static void go_by_curve (frame_link_t *self, const char *why)
+static void fall_back_to_curve (frame_link_t *self, const char *why)
 {
     log_info ("frames_by_curve", "peer=%s port=%u why=\"%s\"", self->host,
               self->sealed_port, why);
-    hang_up (&self->sealed, &self->sealed_monitor);
+    close_socket (&self->sealed, &self->sealed_monitor);
     self->state = STATE_CURVE;
 }
 
@@ -117,39 +117,39 @@ static bool can_write (void *sock)
            events & ZMQ_POLLOUT;
 }
 
-static void tell_key (frame_link_t *self)
+static void send_key (frame_link_t *self)
 {
     uint8_t message[AEAD_KEY_MESSAGE];
 
     aead_key_pack (&self->key, message);
     if (can_write (self->curve) &&
         zmq_send (self->curve, message, sizeof message, ZMQ_DONTWAIT) >= 0) {
-        self->state = STATE_REFUSED;
+        self->state = STATE_RETRY;
         self->due = 0;
     }
 }
 
-static void dial_sealed (frame_link_t *self, uint64_t now)
+static void connect_sealed (frame_link_t *self, uint64_t now)
 {
     dfs_error_t err = {0};
     uint8_t token[32];
 
     aead_token (&self->key, token);
-    hang_up (&self->sealed, &self->sealed_monitor);
-    self->sealed = dial (self, SOCK_SEALED_PUSH, &self->sealed_monitor, &err);
+    close_socket (&self->sealed, &self->sealed_monitor);
+    self->sealed = open_socket (self, SOCK_SEALED_PUSH, &self->sealed_monitor, &err);
     if (!self->sealed || sock_connect_sealed (self->sealed, self->host,
                                               self->sealed_port, token, &err) < 0) {
-        go_by_curve (self, err.text);
+        fall_back_to_curve (self, err.text);
         return;
     }
-    self->state = STATE_DIAL;
-    self->due = now + REACH_NS;
+    self->state = STATE_CONNECTING;
+    self->due = now + CONNECT_TIMEOUT_NS;
 }
 
 /* Handles an event of the AEAD connection. Returns true if the owner must see it. */
-static bool take_event (frame_link_t *self, const sock_event_t *event, uint64_t now)
+static bool handle_event (frame_link_t *self, const sock_event_t *event, uint64_t now)
 {
-    if (self->state != STATE_DIAL)
+    if (self->state != STATE_CONNECTING)
         return self->state == STATE_SEALED;
     switch (event->event) {
     case ZMQ_EVENT_CONNECTED:
@@ -160,11 +160,11 @@ static bool take_event (frame_link_t *self, const sock_event_t *event, uint64_t 
         break;
     case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
     case ZMQ_EVENT_DISCONNECTED:
-        self->state = STATE_REFUSED;
-        self->due = now + AGAIN_NS;
+        self->state = STATE_RETRY;
+        self->due = now + RETRY_NS;
         break;
     default:
-        go_by_curve (
+        fall_back_to_curve (
             self, "the peer's port for AEAD-encrypted frames rejected the connection");
     }
     return false;
@@ -173,7 +173,7 @@ static bool take_event (frame_link_t *self, const sock_event_t *event, uint64_t 
 int frame_link_event (frame_link_t *self, sock_event_t *event, uint64_t now)
 {
     while (self->sealed_monitor && sock_monitor_read (self->sealed_monitor, event))
-        if (take_event (self, event, now))
+        if (handle_event (self, event, now))
             return 1;
     while (sock_monitor_read (self->curve_monitor, event))
         if (event->event != ZMQ_EVENT_CONNECTED)
@@ -189,15 +189,16 @@ bool frame_link_writable (frame_link_t *self, uint64_t now)
         return true;
     /* On a busy machine, an event that occurred before the timeout may be read after
      * it. */
-    while (self->state == STATE_DIAL &&
+    while (self->state == STATE_CONNECTING &&
            sock_monitor_read (self->sealed_monitor, &event))
-        take_event (self, &event, now);
-    if (self->state == STATE_TELL)
-        tell_key (self);
-    if (self->state == STATE_REFUSED && now >= self->due)
-        dial_sealed (self, now);
-    if (self->state == STATE_DIAL && !self->reached && now >= self->due)
-        go_by_curve (self, "the peer's port for AEAD-encrypted frames is unreachable");
+        handle_event (self, &event, now);
+    if (self->state == STATE_SEND_KEY)
+        send_key (self);
+    if (self->state == STATE_RETRY && now >= self->due)
+        connect_sealed (self, now);
+    if (self->state == STATE_CONNECTING && !self->reached && now >= self->due)
+        fall_back_to_curve (self,
+                            "the peer's port for AEAD-encrypted frames is unreachable");
     return (self->state == STATE_SEALED && can_write (self->sealed)) ||
            (self->state == STATE_CURVE && can_write (self->curve));
 }
@@ -253,7 +254,7 @@ bool frame_link_sealed (const frame_link_t *self)
 
 bool frame_link_connecting (const frame_link_t *self)
 {
-    return self->state == STATE_DIAL || self->state == STATE_REFUSED;
+    return self->state == STATE_CONNECTING || self->state == STATE_RETRY;
 }
 
 int frame_link_poll (const frame_link_t *self, bool write, zmq_pollitem_t *items)
@@ -264,7 +265,7 @@ int frame_link_poll (const frame_link_t *self, bool write, zmq_pollitem_t *items
     if (self->sealed)
         items[n++] =
             (zmq_pollitem_t){.socket = self->sealed_monitor, .events = ZMQ_POLLIN};
-    if (write && (self->state == STATE_CURVE || self->state == STATE_TELL))
+    if (write && (self->state == STATE_CURVE || self->state == STATE_SEND_KEY))
         items[n++] = (zmq_pollitem_t){.socket = self->curve, .events = ZMQ_POLLOUT};
     if (write && self->state == STATE_SEALED)
         items[n++] = (zmq_pollitem_t){.socket = self->sealed, .events = ZMQ_POLLOUT};

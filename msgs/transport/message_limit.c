@@ -16,36 +16,36 @@
 #include "msgs/transport/sock.h"
 
 enum {
-    LOOKS_MAX = 512,  /* connections per check, which takes 1 ms */
-    FREE_RATE = 1024, /* bytes per second allowed for ZeroMQ's heartbeats */
-    SMALL = 64 * 1024 /* a connection with no more in flight is idle */
+    CHECK_CONNS_MAX = 512, /* connections per check, which takes 1 ms */
+    HEARTBEAT_RATE = 1024, /* bytes per second allowed for ZeroMQ's heartbeats */
+    IDLE_BYTES = 64 * 1024 /* a connection with no more in flight is idle */
 };
 
-typedef struct caller {
+typedef struct conn {
     int fd;
-    size_t place;     /* index in `conns` */
-    bool heard;       /* a message was read since `baseline` was set */
-    uint64_t brought; /* byte count at or after the end of the last message */
-    uint64_t at;      /* time at which `baseline` was set */
-    uint64_t now;     /* byte count at the current check */
+    size_t index;         /* index in `conns` */
+    bool received;        /* a message was read since `baseline` was set */
+    uint64_t baseline;    /* byte count at or after the end of the last message */
+    uint64_t baseline_at; /* time at which `baseline` was set */
+    uint64_t sampled;     /* byte count at the current check */
     char from[64];
-} caller_t;
+} tracked_conn_t;
 
-struct endless {
-    const char *door;
+struct message_limit {
+    const char *socket_name;
     map_t *by_fd;
-    caller_t **callers;
+    tracked_conn_t **conns;
     size_t n;
     size_t cap;
-    size_t next;      /* index of the next connection to check */
-    uint64_t soon_at; /* earliest time of the next check */
-    uint64_t look_at; /* time at which the next check is due */
+    size_t next;          /* index of the next connection to check */
+    uint64_t earliest_at; /* earliest time of the next check */
+    uint64_t due_at;      /* time at which the next check is due */
 };
 
-message_limit_t *message_limit_new (const char *door)
+message_limit_t *message_limit_new (const char *socket_name)
 {
     message_limit_t *self = memory_zalloc (sizeof *self);
-    self->door = door;
+    self->socket_name = socket_name;
     self->by_fd = map_new (0); /* the kernel chooses the descriptors */
     return self;
 }
@@ -56,54 +56,56 @@ void message_limit_destroy (message_limit_t **self_p)
     if (!self)
         return;
     map_destroy (&self->by_fd, free);
-    free (self->callers);
+    free (self->conns);
     free (self);
     *self_p = NULL;
 }
 
-static void drop (message_limit_t *self, caller_t *caller)
+static void drop (message_limit_t *self, tracked_conn_t *conn)
 {
-    caller_t *last = self->callers[--self->n];
-    self->callers[caller->place] = last;
-    last->place = caller->place;
-    map_remove (self->by_fd, (uint64_t)caller->fd);
-    free (caller);
+    tracked_conn_t *last = self->conns[--self->n];
+    self->conns[conn->index] = last;
+    last->index = conn->index;
+    map_remove (self->by_fd, (uint64_t)conn->fd);
+    free (conn);
 }
 
-static caller_t *add (message_limit_t *self, int fd)
+static tracked_conn_t *add (message_limit_t *self, int fd)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 4;
-        self->callers = realloc (self->callers, self->cap * sizeof (caller_t *));
-        assert (self->callers);
+        self->conns = realloc (self->conns, self->cap * sizeof (tracked_conn_t *));
+        assert (self->conns);
     }
-    caller_t *caller = memory_zalloc (sizeof *caller);
-    caller->place = self->n;
-    self->callers[self->n++] = caller;
-    map_put (self->by_fd, (uint64_t)fd, caller);
-    return caller;
+    tracked_conn_t *conn = memory_zalloc (sizeof *conn);
+    conn->index = self->n;
+    self->conns[self->n++] = conn;
+    map_put (self->by_fd, (uint64_t)fd, conn);
+    return conn;
 }
 
-void message_limit_event (message_limit_t *self, const struct sock_event *event, uint64_t now)
+void message_limit_event (message_limit_t *self, const struct sock_event *event,
+                          uint64_t now)
 {
-    caller_t *caller = map_get (self->by_fd, (uint64_t)event->value);
-    if (event->event == ZMQ_EVENT_DISCONNECTED && caller)
-        drop (self, caller);
+    tracked_conn_t *conn = map_get (self->by_fd, (uint64_t)event->value);
+    if (event->event == ZMQ_EVENT_DISCONNECTED && conn)
+        drop (self, conn);
     if (event->event != ZMQ_EVENT_ACCEPTED || event->value < 0)
         return;
-    if (!caller)
-        caller = add (self, event->value);
-    if (self->look_at > now + MESSAGE_LIMIT_INTERVAL)
-        self->soon_at = self->look_at = now + MESSAGE_LIMIT_INTERVAL;
-    *caller = (caller_t){.fd = event->value, .place = caller->place, .at = now};
-    peername_text (caller->fd, caller->from, sizeof caller->from);
+    if (!conn)
+        conn = add (self, event->value);
+    if (self->due_at > now + MESSAGE_LIMIT_INTERVAL)
+        self->earliest_at = self->due_at = now + MESSAGE_LIMIT_INTERVAL;
+    *conn =
+        (tracked_conn_t){.fd = event->value, .index = conn->index, .baseline_at = now};
+    peername_text (conn->fd, conn->from, sizeof conn->from);
 }
 
 void message_limit_received (message_limit_t *self, int fd)
 {
-    caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
-    if (caller)
-        caller->heard = true;
+    tracked_conn_t *conn = map_get (self->by_fd, (uint64_t)fd);
+    if (conn)
+        conn->received = true;
 }
 
 static bool readable (void *sock)
@@ -114,40 +116,40 @@ static bool readable (void *sock)
 }
 
 /* The descriptor may have been reused for another connection. */
-static bool is_there (const caller_t *caller)
+static bool is_same_peer (const tracked_conn_t *conn)
 {
-    char from[sizeof caller->from];
-    peername_text (caller->fd, from, sizeof from);
-    return strcmp (from, caller->from) == 0;
+    char from[sizeof conn->from];
+    peername_text (conn->fd, from, sizeof from);
+    return strcmp (from, conn->from) == 0;
 }
 
 void message_limit_disconnect (const message_limit_t *self, int fd)
 {
-    const caller_t *caller = map_get (self->by_fd, (uint64_t)fd);
-    if (caller && is_there (caller))
+    const tracked_conn_t *conn = map_get (self->by_fd, (uint64_t)fd);
+    if (conn && is_same_peer (conn))
         tcp_conn_shutdown (fd);
 }
 
 /* Disconnects CONN if it exceeds the limit. Returns false if much of its data is in
  * flight. */
-static bool judge (const message_limit_t *self, caller_t *caller, uint64_t now)
+static bool check_conn (const message_limit_t *self, tracked_conn_t *conn, uint64_t now)
 {
-    uint64_t free_bytes = (now - caller->at) / SEC * FREE_RATE;
-    if (caller->heard || caller->now < caller->brought) {
-        caller->heard = false;
-        caller->brought = caller->now;
-        caller->at = now;
+    uint64_t allowance = (now - conn->baseline_at) / SEC * HEARTBEAT_RATE;
+    if (conn->received || conn->sampled < conn->baseline) {
+        conn->received = false;
+        conn->baseline = conn->sampled;
+        conn->baseline_at = now;
         return true;
     }
-    if (caller->now - caller->brought <= MESSAGE_LIMIT_BYTES + free_bytes)
-        return caller->now - caller->brought <= SMALL + free_bytes;
-    if (!is_there (caller))
+    if (conn->sampled - conn->baseline <= MESSAGE_LIMIT_BYTES + allowance)
+        return conn->sampled - conn->baseline <= IDLE_BYTES + allowance;
+    if (!is_same_peer (conn))
         return true;
     log_warn ("bad_peer",
               "door=%s peer=%s text=\"the peer is sending a message that exceeds the "
               "size limit\"",
-              self->door, caller->from);
-    tcp_conn_shutdown (caller->fd);
+              self->socket_name, conn->from);
+    tcp_conn_shutdown (conn->fd);
     return false;
 }
 
@@ -157,31 +159,31 @@ uint64_t message_limit_next_check (const message_limit_t *self, uint64_t now)
 {
     if (!self->n)
         return UINT64_MAX;
-    return self->look_at > now ? self->look_at : now + MESSAGE_LIMIT_INTERVAL;
+    return self->due_at > now ? self->due_at : now + MESSAGE_LIMIT_INTERVAL;
 }
 
 void message_limit_check (message_limit_t *self, void *sock, uint64_t now)
 {
-    size_t n = self->n < LOOKS_MAX ? self->n : LOOKS_MAX;
-    if (now < self->soon_at || readable (sock))
+    size_t n = self->n < CHECK_CONNS_MAX ? self->n : CHECK_CONNS_MAX;
+    if (now < self->earliest_at || readable (sock))
         return;
-    self->soon_at = self->look_at = now + MESSAGE_LIMIT_INTERVAL;
+    self->earliest_at = self->due_at = now + MESSAGE_LIMIT_INTERVAL;
     for (size_t i = 0; i < n; i++) {
-        caller_t *caller = self->callers[(self->next + i) % self->n];
-        if (!tcp_conn_bytes_read (caller->fd, &caller->now))
-            caller->now = caller->brought;
+        tracked_conn_t *conn = self->conns[(self->next + i) % self->n];
+        if (!tcp_conn_bytes_read (conn->fd, &conn->sampled))
+            conn->sampled = conn->baseline;
     }
     /* A message may have become complete before the counters were sampled. */
     if (readable (sock))
         return;
-    bool quiet = n == self->n;
+    bool idle = n == self->n;
     for (size_t i = 0; i < n; i++)
-        quiet &= judge (self, self->callers[(self->next + i) % self->n], now);
+        idle &= check_conn (self, self->conns[(self->next + i) % self->n], now);
     /* The range of times lets a thread with several sockets check them all in one
      * wake-up. */
-    if (quiet) {
-        self->soon_at = now + MESSAGE_LIMIT_IDLE_INTERVAL / 2;
-        self->look_at = now + MESSAGE_LIMIT_IDLE_INTERVAL;
+    if (idle) {
+        self->earliest_at = now + MESSAGE_LIMIT_IDLE_INTERVAL / 2;
+        self->due_at = now + MESSAGE_LIMIT_IDLE_INTERVAL;
     }
     self->next = n ? (self->next + n) % self->n : 0;
 }

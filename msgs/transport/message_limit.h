@@ -15,17 +15,18 @@
 /* sock.h is not included here, because its names conflict with <sys/socket.h>. */
 struct sock_event;
 
-#define MESSAGE_LIMIT_BYTES   (4 * 1024 * 1024) /* twice any dfs message */
-#define MESSAGE_LIMIT_INTERVAL 100000000ULL      /* ns between checks */
+#define MESSAGE_LIMIT_BYTES         (4 * 1024 * 1024) /* over twice any dfs message */
+#define MESSAGE_LIMIT_INTERVAL      100000000ULL      /* ns between checks */
 #define MESSAGE_LIMIT_IDLE_INTERVAL 500000000ULL      /* the same, when idle */
 
-typedef struct endless message_limit_t;
+typedef struct message_limit message_limit_t;
 
 /* SOCKET_NAME identifies the socket in the log, and is borrowed. */
-message_limit_t *message_limit_new (const char *door);
+message_limit_t *message_limit_new (const char *socket_name);
 void message_limit_destroy (message_limit_t **self_p);
 /* Processes an event of the socket's monitor. Pass every event. */
-void message_limit_event (message_limit_t *self, const struct sock_event *event, uint64_t now);
+void message_limit_event (message_limit_t *self, const struct sock_event *event,
+                          uint64_t now);
 /* Records that a complete message was read from the connection FD. */
 void message_limit_received (message_limit_t *self, int fd);
 /* Shuts down the connection FD. libzmq has no function for this. */

@@ -10,11 +10,11 @@
 #include "common/units.h"
 #include "msgs/transport/sock.h"
 
-#define FEW 1024 /* items that fit on the stack */
+#define STACK_ITEMS 1024 /* items that fit on the stack */
 
 /* Reading ZMQ_EVENTS processes the socket's pending notifications. Its descriptor then
  * becomes readable with the next notification. */
-static int ask (zmq_pollitem_t *item)
+static int read_events (zmq_pollitem_t *item)
 {
     int events = 0;
     size_t len = sizeof events;
@@ -30,26 +30,27 @@ static int prepare (zmq_pollitem_t *item, struct pollfd *fd)
     item->revents = 0;
     *fd = (struct pollfd){.fd = item->fd, .events = POLLIN};
     if (item->socket)
-        return zmq_getsockopt (item->socket, ZMQ_FD, &fd->fd, &len) < 0 ? -1
-                                                                        : ask (item);
+        return zmq_getsockopt (item->socket, ZMQ_FD, &fd->fd, &len) < 0
+                   ? -1
+                   : read_events (item);
     fd->events = (short)((item->events & ZMQ_POLLIN ? POLLIN : 0) |
                          (item->events & ZMQ_POLLOUT ? POLLOUT : 0));
     return 0;
 }
 
-static int take (zmq_pollitem_t *item, const struct pollfd *fd)
+static int update_item (zmq_pollitem_t *item, const struct pollfd *fd)
 {
     if (!fd->revents)
         return 0;
     if (item->socket)
-        return ask (item);
+        return read_events (item);
     item->revents = (short)((fd->revents & POLLIN ? ZMQ_POLLIN : 0) |
                             (fd->revents & POLLOUT ? ZMQ_POLLOUT : 0) |
                             (fd->revents & ~(POLLIN | POLLOUT) ? ZMQ_POLLERR : 0));
     return 0;
 }
 
-static int count (const zmq_pollitem_t *items, int n)
+static int count_ready (const zmq_pollitem_t *items, int n)
 {
     int ready = 0;
     for (int i = 0; i < n; i++)
@@ -64,17 +65,17 @@ static int wait_for (zmq_pollitem_t *items, struct pollfd *fds, int n,
         if (prepare (&items[i], &fds[i]) < 0)
             return -1;
     uint64_t until = timeout_ns > 0 ? clock_mono () + (uint64_t)timeout_ns : 0;
-    int64_t wait = count (items, n) ? 0 : timeout_ns;
+    int64_t wait = count_ready (items, n) ? 0 : timeout_ns;
     for (;;) {
-        const struct timespec most = {.tv_sec = (time_t)(wait / (int64_t)SEC),
-                                      .tv_nsec = (long)(wait % (int64_t)SEC)};
-        int rc = ppoll (fds, (nfds_t)n, wait < 0 ? NULL : &most, NULL);
+        const struct timespec timeout = {.tv_sec = (time_t)(wait / (int64_t)SEC),
+                                         .tv_nsec = (long)(wait % (int64_t)SEC)};
+        int rc = ppoll (fds, (nfds_t)n, wait < 0 ? NULL : &timeout, NULL);
         if (rc < 0)
             return -1;
         for (int i = 0; i < n; i++)
-            if (take (&items[i], &fds[i]) < 0)
+            if (update_item (&items[i], &fds[i]) < 0)
                 return -1;
-        int ready = count (items, n);
+        int ready = count_ready (items, n);
         if (ready || rc == 0 || wait == 0)
             return ready;
         /* The wake-up was for another event, such as a new connection or space to
@@ -87,13 +88,13 @@ static int wait_for (zmq_pollitem_t *items, struct pollfd *fds, int n,
 
 int sock_poll_ns (zmq_pollitem_t *items, int n, int64_t timeout_ns)
 {
-    struct pollfd few[FEW];
-    if (n <= FEW)
-        return wait_for (items, few, n, timeout_ns);
-    struct pollfd *many = calloc ((size_t)n, sizeof *many);
-    assert (many);
-    int rc = wait_for (items, many, n, timeout_ns), code = errno;
-    free (many);
+    struct pollfd on_stack[STACK_ITEMS];
+    if (n <= STACK_ITEMS)
+        return wait_for (items, on_stack, n, timeout_ns);
+    struct pollfd *on_heap = calloc ((size_t)n, sizeof *on_heap);
+    assert (on_heap);
+    int rc = wait_for (items, on_heap, n, timeout_ns), code = errno;
+    free (on_heap);
     errno = code;
     return rc;
 }

@@ -34,7 +34,7 @@ static void agrees (enum sha256_instructions instructions)
         skip_because ("this CPU lacks the instructions of a SHA-256 variant");
         return;
     }
-    assert_in_range (way->lanes, way->least, DIGEST_LANES);
+    assert_in_range (way->lanes, way->min_lanes, DIGEST_LANES);
     rng_seed (&rng, 256);
     for (size_t i = 0; i < way->lanes; i++) {
         SHA256_Init (&got[i]);

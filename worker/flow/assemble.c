@@ -60,8 +60,8 @@ typedef struct arrival {
     uint64_t step; /* bytes that are worth a credit before the end */
     store_append_t *append;
     settle_t *settle;
-    store_new_t what; /* PROVING */
-    hasher_chunk_t *hash;     /* NULL: an earlier hop checked SHA-256 */
+    store_new_t what;     /* PROVING */
+    hasher_chunk_t *hash; /* NULL: an earlier hop checked SHA-256 */
 } arrival_t;
 
 struct assemble {

@@ -10,11 +10,11 @@
 typedef struct unhashed {
     STAILQ_ENTRY (unhashed) link;
     zmq_msg_t body;
-    uint64_t came_at;
+    uint64_t arrived_at;
 } unhashed_t;
 
-struct hash {
-    TAILQ_ENTRY (hash) link; /* in `waiting` while it has frames */
+struct hasher_chunk {
+    TAILQ_ENTRY (hasher_chunk) link; /* in `waiting` while it has frames */
     STAILQ_HEAD (, unhashed) frames;
     hasher_t *owner;
     digest_t *digest;
@@ -26,10 +26,10 @@ struct hasher {
     size_t lanes;
     hasher_done_f *done;
     void *arg;
-    TAILQ_HEAD (, hash) waiting; /* chunks with frames, longest wait first */
+    TAILQ_HEAD (, hasher_chunk) waiting; /* chunks with frames, longest wait first */
     size_t n_waiting;
-    uint64_t bytes;    /* total size of the waiting frames */
-    uint64_t quiet_at; /* no further frame is expected after this time */
+    uint64_t bytes;   /* total size of the waiting frames */
+    uint64_t idle_at; /* no further frame is expected after this time */
 };
 
 hasher_t *hasher_new (size_t lanes, hasher_done_f *done, void *arg)
@@ -73,8 +73,8 @@ void hasher_chunk_add (hasher_chunk_t *self, zmq_msg_t *body, bool more, uint64_
     zmq_msg_init (&frame->body);
     int rc = zmq_msg_copy (&frame->body, body);
     assert (rc == 0);
-    frame->came_at = now;
-    owner->quiet_at = now + (more ? (owner->lanes - 1) * HASHER_MORE : HASHER_QUIET);
+    frame->arrived_at = now;
+    owner->idle_at = now + (more ? (owner->lanes - 1) * HASHER_MORE : HASHER_QUIET);
     if (STAILQ_EMPTY (&self->frames)) {
         TAILQ_INSERT_TAIL (&owner->waiting, self, link);
         owner->n_waiting++;
@@ -147,8 +147,8 @@ static uint64_t due_at (const hasher_t *self)
         return UINT64_MAX;
     if (self->n_waiting >= self->lanes || self->bytes >= HASHER_BYTES)
         return 0;
-    uint64_t longest = STAILQ_FIRST (&first->frames)->came_at + HASHER_LONGEST;
-    return self->quiet_at < longest ? self->quiet_at : longest;
+    uint64_t longest = STAILQ_FIRST (&first->frames)->arrived_at + HASHER_LONGEST;
+    return self->idle_at < longest ? self->idle_at : longest;
 }
 
 uint64_t hasher_run (hasher_t *self, uint64_t now)

@@ -20,7 +20,7 @@
 #define HASHER_MORE  (6 * MS)
 
 typedef struct hasher hasher_t;
-typedef struct hash hasher_chunk_t; /* the hash of one chunk */
+typedef struct hasher_chunk hasher_chunk_t; /* the hash of one chunk */
 
 /* Receives the digest SUM of the chunk with COOKIE. The callback may destroy that
  * chunk's hasher_chunk_t. */

@@ -69,8 +69,8 @@ static int open_frame (ingest_t *self, zmq_msg_t *header, zmq_msg_t *body, size_
                        sender_t *sender, dfs_error_t *err)
 {
     aead_body_t seal;
-    int rc =
-        stream_keys_open_header (self->senders, zmq_msg_data (header), *len, sender, &seal, err);
+    int rc = stream_keys_open_header (self->senders, zmq_msg_data (header), *len,
+                                      sender, &seal, err);
     if (rc == DFS_OK)
         rc = aead_open_body (&seal, zmq_msg_data (body), zmq_msg_size (body), err);
     *len -= AEAD_TRAILER;
@@ -143,7 +143,7 @@ static void take_key (ingest_t *self, const door_t *door, zmq_msg_t *msg)
     if (door != &self->doors[DOOR_CURVE] || !self->senders)
         note_garbage (self, msg, "unexpected single-part message");
     else if (stream_keys_add (self->senders, zmq_msg_data (msg), zmq_msg_size (msg),
-                          &sender, &err) < 0)
+                              &sender, &err) < 0)
         note_garbage (self, msg, err.text);
 }
 

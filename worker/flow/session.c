@@ -39,7 +39,7 @@ session_t *session_open (const session_config_t *config, uint64_t id,
     self->id = id;
     self->progress = now;
     self->share = share_new (config->window);
-    self->endless = message_limit_new ("stream");
+    self->message_limit = message_limit_new ("stream");
     snprintf (self->domain, sizeof self->domain, "stream-%016" PRIx64, id);
     if (client_key && cipher != AEAD_NONE) {
         aead_new_key (aead_choose (aead_best (), cipher), &self->seal);
@@ -66,16 +66,16 @@ failed:
 static void refuse_all (session_t *self, int code)
 {
     if (self->share)
-        land (self);
-    if (self->n + self->n_flying == 0)
+        drop_delivered (self);
+    if (self->n + self->n_in_flight == 0)
         return;
     note_t *note = note_new (NOTE_SEND_REFUSED, self->orderer);
     note->session = self->id;
-    note->pieces = calloc (self->n + self->n_flying, sizeof *note->pieces);
+    note->pieces = calloc (self->n + self->n_in_flight, sizeof *note->pieces);
     assert (note->pieces);
-    for (size_t i = 0; i < self->n_flying; i++)
+    for (size_t i = 0; i < self->n_in_flight; i++)
         note->pieces[note->n++] =
-            (note_piece_t){.piece = flying_at (self, i)->piece, .code = code};
+            (note_piece_t){.piece = in_flight_at (self, i)->piece, .code = code};
     for (size_t i = 0; i < self->n; i++)
         note->pieces[note->n++] =
             (note_piece_t){.piece = piece_at (self, i)->piece, .code = code};
@@ -97,10 +97,10 @@ void session_close (session_t **self_p, int code)
     store_close_chunk (&self->chunk);
     share_close (&self->share);
     aead_destroy (&self->aead);
-    message_limit_destroy (&self->endless);
+    message_limit_destroy (&self->message_limit);
     log_debug ("stream_closed", "session=%016" PRIx64 " err=%d", self->id, code);
     free (self->queue);
-    free (self->flying);
+    free (self->in_flight);
     free (self);
     *self_p = NULL;
 }
@@ -113,8 +113,8 @@ int session_queue (session_t *self, const stream_piece_t *piece, int orderer,
         return DFS_EAGAIN;
     if (!self->queue) {
         self->queue = calloc (SESSION_PIECES, sizeof *self->queue);
-        self->flying = calloc (SESSION_PIECES, sizeof *self->flying);
-        assert (self->queue && self->flying);
+        self->in_flight = calloc (SESSION_PIECES, sizeof *self->in_flight);
+        assert (self->queue && self->in_flight);
     }
     if (!session_active (self))
         self->progress = now;
@@ -209,11 +209,11 @@ int session_watch (session_t *self, uint64_t now)
      * the socket may still have its pipe. */
     while (sock_monitor_read (self->monitor, &event)) {
         bad_peers_event (&self->bad_peers, "stream", &event, now);
-        message_limit_event (self->endless, &event, now);
+        message_limit_event (self->message_limit, &event, now);
         if (event.event == ZMQ_EVENT_DISCONNECTED)
             self->refusals = 0;
     }
-    message_limit_check (self->endless, self->socket, now);
+    message_limit_check (self->message_limit, self->socket, now);
     uint64_t returned = share_returned (self->share);
     if (returned != self->returned) {
         self->returned = returned;

@@ -12,10 +12,10 @@
 
 /* A piece that has been sent. It counts as delivered when ZeroMQ returns its last
  * buffer. */
-typedef struct flying {
+typedef struct in_flight {
     uint64_t piece;
     uint64_t last; /* sequence number of that buffer */
-} flying_t;
+} in_flight_t;
 
 struct session {
     const session_config_t *config;
@@ -24,7 +24,7 @@ struct session {
     void *socket;
     void *monitor;
     bad_peers_t bad_peers;
-    message_limit_t *endless;
+    message_limit_t *message_limit;
     uint16_t port;
     aead_key_t seal; /* the key that encrypts the frames */
     aead_t *aead;    /* NULL if frames use CURVE or security is off */
@@ -38,9 +38,9 @@ struct session {
     stream_piece_t *queue; /* ring of SESSION_PIECES, allocated on first use */
     size_t head;
     size_t n;
-    flying_t *flying; /* ring of SESSION_PIECES: sent, perhaps not delivered */
-    size_t flying_head;
-    size_t n_flying;
+    in_flight_t *in_flight; /* ring of SESSION_PIECES: sent, perhaps not delivered */
+    size_t in_flight_head;
+    size_t n_in_flight;
     uint64_t lent;   /* total number of buffers leased */
     uint64_t queued; /* total length of the queued pieces */
     size_t refusals; /* refusals that the socket may still hold; they use no buffer */
@@ -59,18 +59,18 @@ static inline stream_piece_t *piece_at (session_t *self, size_t i)
     return &self->queue[(self->head + i) % SESSION_PIECES];
 }
 
-static inline flying_t *flying_at (session_t *self, size_t i)
+static inline in_flight_t *in_flight_at (session_t *self, size_t i)
 {
-    return &self->flying[(self->flying_head + i) % SESSION_PIECES];
+    return &self->in_flight[(self->in_flight_head + i) % SESSION_PIECES];
 }
 
 /* Removes the delivered pieces from the in-flight ring. */
-static inline void land (session_t *self)
+static inline void drop_delivered (session_t *self)
 {
     uint64_t returned = share_returned (self->share);
-    while (self->n_flying && flying_at (self, 0)->last <= returned) {
-        self->flying_head = (self->flying_head + 1) % SESSION_PIECES;
-        self->n_flying--;
+    while (self->n_in_flight && in_flight_at (self, 0)->last <= returned) {
+        self->in_flight_head = (self->in_flight_head + 1) % SESSION_PIECES;
+        self->n_in_flight--;
     }
 }
 

@@ -73,7 +73,7 @@ static int start_piece (session_t *self, dfs_error_t *err)
 }
 
 /* Reports the timing of a completely sent PIECE if it is traced or was slow. */
-static void tell_time (session_t *self, const stream_piece_t *piece)
+static void report_timing (session_t *self, const stream_piece_t *piece)
 {
     uint64_t now = clock_mono (), wait = self->started_at - piece->queued_at;
     if (piece->traced) {
@@ -140,11 +140,11 @@ static void advance (session_t *self, size_t len)
     self->position += len;
     if (self->position < self->end)
         return;
-    tell_time (self, piece);
-    land (self);
-    if (self->n_flying < SESSION_PIECES)
-        *flying_at (self, self->n_flying++) =
-            (flying_t){.piece = piece->piece, .last = self->lent};
+    report_timing (self, piece);
+    drop_delivered (self);
+    if (self->n_in_flight < SESSION_PIECES)
+        *in_flight_at (self, self->n_in_flight++) =
+            (in_flight_t){.piece = piece->piece, .last = self->lent};
     piece_done (self);
     if (self->n == 0)
         store_close_chunk (&self->chunk);
@@ -160,7 +160,8 @@ static size_t bundle_size (session_t *self, size_t limit)
     if (!self->aead || left > BUNDLE_FRAME_MAX)
         return 0;
     limit = limit < BUNDLE_BYTES ? limit : BUNDLE_BYTES;
-    for (; n < self->n && size < limit && piece_at (self, n)->length <= BUNDLE_FRAME_MAX;
+    for (;
+         n < self->n && size < limit && piece_at (self, n)->length <= BUNDLE_FRAME_MAX;
          n++)
         size += bundle_frame_size ((size_t)piece_at (self, n)->length);
     return n == 1 ? 0 : size < limit ? size : limit;
@@ -212,9 +213,9 @@ enum session_result session_send (session_t *self, size_t frame_limit, size_t sh
     if (held > 0 && held + want > share)
         return SESSION_NO_ROOM;
     /* When memory is short, a session that holds no buffer accepts a smaller one. */
-    size_t least = want < DIGEST_BLOCK ? want : DIGEST_BLOCK;
+    size_t minimum = want < DIGEST_BLOCK ? want : DIGEST_BLOCK;
     lease_t *lease =
-        window_take (self->config->window, self->share, want, held ? want : least);
+        window_take (self->config->window, self->share, want, held ? want : minimum);
     if (!lease)
         return SESSION_NO_ROOM;
     self->lent++;

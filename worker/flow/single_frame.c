@@ -5,8 +5,8 @@
 #include "common/clock.h"
 
 int single_frame_store (const assemble_config_t *config, digest_t *digest,
-                 const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
-                 dfs_error_t *err)
+                        const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
+                        dfs_error_t *err)
 {
     const void *data = zmq_msg_data (body);
     int rc = frame_check (frame, data, zmq_msg_size (body), err);
@@ -29,9 +29,9 @@ int single_frame_store (const assemble_config_t *config, digest_t *digest,
         settle->item = NULL;
         forward_item_keep (item, body, frame);
     }
-    store_new_t what = admit_describe (frame, grant);
+    store_new_t chunk = admit_describe (frame, grant);
     settle->whole_at = clock_mono ();
-    rc = store_put (config->store, &what, data, frame->crcs, settle_cookie (settle),
+    rc = store_put (config->store, &chunk, data, frame->crcs, settle_cookie (settle),
                     err);
     if (rc == DFS_EEXIST)
         settle_had (&settle);

@@ -11,7 +11,7 @@
 /* Verifies BODY, which is borrowed, and then stores and forwards it. DIGEST is used if
  * the SHA-256 must be checked. */
 int single_frame_store (const assemble_config_t *config, digest_t *digest,
-                 const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
-                 dfs_error_t *err);
+                        const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
+                        dfs_error_t *err);
 
 #endif

@@ -11,7 +11,7 @@
 #include "common/units.h"
 #include "msgs/transport/sock.h"
 
-#define SENDERS_MAX 16384
+#define KEYS_MAX    16384
 #define KEYS_PER_FD 8
 #define GRACE_NS    (10 * SEC)
 
@@ -19,11 +19,11 @@ typedef struct sender_key {
     aead_t *aead;
     sender_t sender; /* the CURVE connection that delivered the key */
     uint8_t token[32];
-    uint64_t gone_at;         /* when that connection closed; 0 while it is open */
+    uint64_t closed_at;       /* when that connection closed; 0 while it is open */
     struct sender_key *older; /* previous key from the same descriptor */
 } sender_key_t;
 
-struct senders {
+struct stream_keys {
     zap_t *zap;
     map_t *by_stream;
     /* The newest key of each descriptor. A key can be read after the event that its
@@ -80,23 +80,23 @@ static void limit_keys (stream_keys_t *self, sender_key_t *key)
 }
 
 int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
-                 const sender_t *sender, dfs_error_t *err)
+                     const sender_t *sender, dfs_error_t *err)
 {
-    aead_key_t told;
-    int rc = aead_key_unpack (message, len, &told, err);
+    aead_key_t received;
+    int rc = aead_key_unpack (message, len, &received, err);
 
     if (rc < 0)
         return rc;
     if (!sender->has_key)
         return fail (err, DFS_EPROTO,
                      "received a stream key from an unauthenticated sender");
-    if (map_count (self->by_stream) >= SENDERS_MAX)
+    if (map_count (self->by_stream) >= KEYS_MAX)
         return fail (err, DFS_EAGAIN, "too many stream keys are registered");
     sender_key_t *key = calloc (1, sizeof *key);
     assert (key);
-    key->aead = aead_new (&told);
+    key->aead = aead_new (&received);
     key->sender = *sender;
-    aead_token (&told, key->token);
+    aead_token (&received, key->token);
     if (map_get (self->by_stream, aead_stream (key->aead))) {
         aead_destroy (&key->aead);
         free (key);
@@ -110,8 +110,8 @@ int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
     return DFS_OK;
 }
 
-int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len, sender_t *sender,
-                  aead_body_t *body, dfs_error_t *err)
+int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len,
+                             sender_t *sender, aead_body_t *body, dfs_error_t *err)
 {
     sender_key_t *key = map_get (self->by_stream, aead_stream_of (header, len));
 
@@ -127,7 +127,7 @@ void stream_keys_disconnected (stream_keys_t *self, int fd, uint64_t now)
 {
     for (sender_key_t *key = map_remove (self->by_fd, (uint64_t)fd); key;
          key = key->older)
-        key->gone_at = now;
+        key->closed_at = now;
 }
 
 bool stream_keys_any (const stream_keys_t *self)
@@ -141,7 +141,7 @@ void stream_keys_expire (stream_keys_t *self, uint64_t now)
     sender_key_t *key;
 
     while ((key = map_next (self->by_stream, &pos)))
-        if (key->gone_at && now > key->gone_at + GRACE_NS) {
+        if (key->closed_at && now > key->closed_at + GRACE_NS) {
             drop (self, key);
             pos = 0;
         }

@@ -9,7 +9,7 @@
 #include "msgs/transport/zap.h"
 #include "worker/flow/admit.h"
 
-typedef struct senders stream_keys_t;
+typedef struct stream_keys stream_keys_t;
 
 /* ZAP is borrowed. It admits the connections whose keys are in the table. */
 stream_keys_t *stream_keys_new (zap_t *zap);
@@ -18,11 +18,11 @@ void stream_keys_destroy (stream_keys_t **self_p);
 /* Registers the key in MESSAGE, which SENDER sent over CURVE. Returns DFS_EPROTO if the
  * key is invalid or already registered, and DFS_EAGAIN if the table is full. */
 int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
-                 const sender_t *sender, dfs_error_t *err);
+                     const sender_t *sender, dfs_error_t *err);
 /* Verifies the header of an encrypted frame, and stores the authenticated CURVE key of
  * its sender in SENDER. */
-int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len, sender_t *sender,
-                  aead_body_t *body, dfs_error_t *err);
+int stream_keys_open_header (stream_keys_t *self, const void *header, size_t len,
+                             sender_t *sender, aead_body_t *body, dfs_error_t *err);
 /* Records that the CURVE connection FD has closed. Its keys expire after a grace
  * period, in which frames that were already sent can still be read. */
 void stream_keys_disconnected (stream_keys_t *self, int fd, uint64_t now);

@@ -232,7 +232,7 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
         (self->dial = thread_pool_new_serial (dial_work, free, self, err)) &&
         (self->history = thread_pool_new_serial (history_work, free, self, err)) &&
         (self->names = metadata_backup_new ((const char *const *)config->node->data,
-                                  config->node->n_data, err))) {
+                                            config->node->n_data, err))) {
         self->actor = actor_new (run, self);
         if (self->actor)
             return self;

@@ -20,36 +20,36 @@
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 
-#define EVERY_NS (10 * SEC)
-#define SOON_NS  SEC /* the first retry; the delay doubles up to POLL_NS */
-#define FAILED   UINT64_MAX
-#define LOST_NS  (30 * SEC) /* then a request is repeated */
+#define POLL_NS    (10 * SEC)
+#define RETRY_NS   SEC /* the first retry; the delay doubles up to POLL_NS */
+#define FAILED     UINT64_MAX
+#define TIMEOUT_NS (30 * SEC) /* then a request is repeated */
 /* The backup starts again when the file exceeds twice its initial size by this
  * amount. */
-#define GROWN (64 * MIB)
+#define RESTART_GROWTH (64 * MIB)
 
-struct names {
+struct metadata_backup {
     const char *const *dirs;
     size_t n;
     thread_pool_t *jobs;
     pthread_mutex_t lock; /* guards the members that the link thread reads */
     Dfs__Backup next;
     uint64_t next_at;
-    bool asked;   /* a request is waiting for its reply */
-    bool resting; /* the job thread has no reply to process */
+    bool in_flight; /* a request is waiting for its reply */
+    bool idle;      /* the job thread has no reply to process */
     bool busy;
     /* The members below belong to the job thread. */
     char path[PATH_MAX], part[PATH_MAX + 8];
     int fd; /* -1 if no file is open */
     backup_t *backup;
-    bool whole;     /* the open file is PATH rather than PART */
-    uint64_t retry; /* the last delay after a failure; 0 after a success */
-    uint64_t state; /* file size when the backup was completed or resumed */
+    bool complete;         /* the open file is PATH rather than PART */
+    uint64_t retry;        /* the last delay after a failure; 0 after a success */
+    uint64_t initial_size; /* file size when the backup was completed or resumed */
 };
 
 /* --- the file --- */
 
-static void shut (metadata_backup_t *self)
+static void close_file (metadata_backup_t *self)
 {
     backup_destroy (&self->backup);
     if (self->fd >= 0)
@@ -57,10 +57,10 @@ static void shut (metadata_backup_t *self)
     self->fd = -1;
 }
 
-static int begin (metadata_backup_t *self, dfs_error_t *err)
+static int begin_file (metadata_backup_t *self, dfs_error_t *err)
 {
-    shut (self);
-    self->whole = false;
+    close_file (self);
+    self->complete = false;
     self->fd = io_open (self->part, O_RDWR | O_CREAT | O_TRUNC, 0600, err);
     if (self->fd < 0)
         return self->fd;
@@ -80,31 +80,31 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
         snprintf (self->part, sizeof self->part, "%s.part", self->path);
         self->fd = io_open (self->path, O_RDWR, 0, err);
         self->backup = self->fd < 0 ? NULL : backup_resume (self->fd, err);
-        self->whole = self->backup != NULL;
-        if (self->whole) {
-            self->state = backup_written (self->backup);
+        self->complete = self->backup != NULL;
+        if (self->complete) {
+            self->initial_size = backup_written (self->backup);
             return DFS_OK;
         }
-        rc = begin (self, err);
+        rc = begin_file (self, err);
     }
     return rc;
 }
 
 /* Syncs a backup that has caught up with the leader. A new backup then replaces the
  * previous file. */
-static int keep (metadata_backup_t *self, dfs_error_t *err)
+static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 {
     int rc = io_fdatasync (self->fd, err);
 
-    if (rc < 0 || self->whole)
+    if (rc < 0 || self->complete)
         return rc;
     rc = io_rename (self->part, self->path, err);
     if (rc == DFS_OK) {
-        self->whole = true;
-        self->state = backup_written (self->backup);
+        self->complete = true;
+        self->initial_size = backup_written (self->backup);
         log_info ("names_kept", "index=%llu bytes=%llu",
                   (unsigned long long)backup_index (self->backup),
-                  (unsigned long long)self->state);
+                  (unsigned long long)self->initial_size);
     }
     return rc;
 }
@@ -124,13 +124,14 @@ static int set_aside (metadata_backup_t *self, dfs_error_t *err)
     log_warn ("names_set_aside",
               "path=\"%s\" err=\"the brokers have older metadata than this backup\"",
               aside);
-    return begin (self, err);
+    return begin_file (self, err);
 }
 
 /* --- the job thread --- */
 
 /* Returns the delay until the next request, or FAILED. */
-static uint64_t take (metadata_backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *reply,
+                              dfs_error_t *err)
 {
     int rc = DFS_OK;
 
@@ -139,36 +140,36 @@ static uint64_t take (metadata_backup_t *self, const Dfs__BackupReply *reply, df
     if (rc < 0 || !reply)
         return rc < 0 ? FAILED : 0;
     if (reply->has_code && reply->code == DFS_EEXIST)
-        return EVERY_NS; /* an old backup is better than none, so it stays */
+        return POLL_NS; /* an old backup is better than none, so it stays */
     if (reply->has_code && reply->code == DFS_EPRUNED)
-        return begin (self, err) < 0 ? FAILED : 0;
+        return begin_file (self, err) < 0 ? FAILED : 0;
     if (reply->has_code && (reply->code == DFS_ENOTLEADER || reply->code == DFS_EAGAIN))
-        return SOON_NS;
+        return RETRY_NS;
     if (reply->has_code && reply->code < 0)
         return fail (err, reply->code, "the leader cannot send the metadata: %s",
                      dfs_error_text (reply->code))
                    ? FAILED
                    : 0;
-    if (self->whole && reply->last < backup_index (self->backup))
+    if (self->complete && reply->last < backup_index (self->backup))
         return set_aside (self, err) < 0 ? FAILED : 0;
     rc = backup_append_reply (self->backup, reply, err);
     if (rc > 0)
         return 0;
-    const bool first = !self->whole;
+    const bool first = !self->complete;
     if (rc == 0)
-        rc = keep (self, err);
+        rc = commit_file (self, err);
     if (rc < 0) { /* reopen the file, so that the next request matches its content */
         dfs_error_t why;
-        shut (self);
+        close_file (self);
         open_file (self, &why);
         return FAILED;
     }
-    if (backup_written (self->backup) > 2 * self->state + GROWN)
-        return begin (self, err) < 0 ? FAILED : 0;
-    return first ? 0 : EVERY_NS; /* the next request confirms the copy to the leader */
+    if (backup_written (self->backup) > 2 * self->initial_size + RESTART_GROWTH)
+        return begin_file (self, err) < 0 ? FAILED : 0;
+    return first ? 0 : POLL_NS; /* the next request confirms the copy to the leader */
 }
 
-static void work (void *job, void *arg)
+static void run_job (void *job, void *arg)
 {
     Dfs__BackupReply *reply = job;
     metadata_backup_t *self = arg;
@@ -180,13 +181,13 @@ static void work (void *job, void *arg)
         return; /* the reply to the latest request is still to come */
     }
     uint64_t wait =
-        take (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
+        handle_reply (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
     if (wait == FAILED) {
-        if (self->retry < EVERY_NS) /* a lasting failure is logged a few times only */
+        if (self->retry < POLL_NS) /* a lasting failure is logged a few times only */
             log_warn ("names_not_kept", "err=\"%s\"", err.text);
-        wait = self->retry = !self->retry                 ? SOON_NS
-                             : 2 * self->retry < EVERY_NS ? 2 * self->retry
-                                                          : EVERY_NS;
+        wait = self->retry = !self->retry                ? RETRY_NS
+                             : 2 * self->retry < POLL_NS ? 2 * self->retry
+                                                         : POLL_NS;
     } else if (wait > 0)
         self->retry = 0;
     if (self->backup)
@@ -195,7 +196,7 @@ static void work (void *job, void *arg)
     self->next = next;
     self->next_at = clock_mono () + wait;
     self->busy = wait == 0;
-    self->resting = true;
+    self->idle = true;
     pthread_mutex_unlock (&self->lock);
     dfs__backup_reply__free_unpacked (reply, NULL);
 }
@@ -207,14 +208,15 @@ static void free_reply (void *job)
 
 /* --- the link thread --- */
 
-bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now, Dfs__Backup *ask)
+bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now,
+                                   Dfs__Backup *request)
 {
     pthread_mutex_lock (&self->lock);
     bool due = now >= self->next_at;
     if (due) {
-        *ask = self->next;
-        self->next_at = now + LOST_NS;
-        self->asked = true;
+        *request = self->next;
+        self->next_at = now + TIMEOUT_NS;
+        self->in_flight = true;
     }
     pthread_mutex_unlock (&self->lock);
     return due;
@@ -223,7 +225,7 @@ bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now, Dfs__B
 void metadata_backup_leader_changed (metadata_backup_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    if (self->asked || self->resting)
+    if (self->in_flight || self->idle)
         self->next_at = 0;
     pthread_mutex_unlock (&self->lock);
 }
@@ -234,8 +236,8 @@ void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *rep
     uint8_t *packed = memory_zalloc (len + 1);
 
     pthread_mutex_lock (&self->lock);
-    self->asked = false; /* the job thread schedules the next request */
-    self->resting = false;
+    self->in_flight = false; /* the job thread schedules the next request */
+    self->idle = false;
     pthread_mutex_unlock (&self->lock);
     dfs__backup_reply__pack (reply, packed);
     Dfs__BackupReply *copy = dfs__backup_reply__unpack (NULL, len, packed);
@@ -252,9 +254,10 @@ bool metadata_backup_busy (metadata_backup_t *self)
     return busy;
 }
 
-metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n, dfs_error_t *err)
+metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,
+                                        dfs_error_t *err)
 {
-    static uint8_t nobody[16];
+    static uint8_t no_cluster[16];
     metadata_backup_t *self = memory_zalloc (sizeof *self);
     Dfs__BackupReply first = DFS__BACKUP_REPLY__INIT;
 
@@ -263,14 +266,14 @@ metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n, dfs_e
     self->fd = -1;
     self->next_at = UINT64_MAX;
     pthread_mutex_init (&self->lock, NULL);
-    self->jobs = thread_pool_new_serial (work, free_reply, self, err);
+    self->jobs = thread_pool_new_serial (run_job, free_reply, self, err);
     if (!self->jobs) {
         metadata_backup_destroy (&self);
         return NULL;
     }
     /* A dummy reply makes the job thread open the file before the first request. */
-    first.cluster_id.data = nobody;
-    first.cluster_id.len = sizeof nobody;
+    first.cluster_id.data = no_cluster;
+    first.cluster_id.len = sizeof no_cluster;
     first.has_code = true;
     first.code = 1;
     metadata_backup_reply (self, &first);
@@ -284,7 +287,7 @@ void metadata_backup_destroy (metadata_backup_t **self_p)
     if (!self)
         return;
     thread_pool_destroy (&self->jobs);
-    shut (self);
+    close_file (self);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;

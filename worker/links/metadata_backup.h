@@ -15,14 +15,16 @@
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
 
-typedef struct names metadata_backup_t;
+typedef struct metadata_backup metadata_backup_t;
 
 /* DIRS holds the N data directories, and is borrowed. The backup is stored in the first
  * writable one. */
-metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n, dfs_error_t *err);
+metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,
+                                        dfs_error_t *err);
 void metadata_backup_destroy (metadata_backup_t **self_p);
 /* Returns true and fills REQUEST if a request to the leader is due. */
-bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now, Dfs__Backup *ask);
+bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now,
+                                   Dfs__Backup *request);
 /* Reports a new leader, which then receives any unanswered request. A late reply from
  * the previous leader must not be passed to metadata_backup_reply. */
 void metadata_backup_leader_changed (metadata_backup_t *self);

@@ -11,7 +11,7 @@
 #include "worker/store/records/scan.h"
 
 /* Returns the bytes that the file system has allocated to the volume. */
-static uint64_t held_by (const volume_t *vol)
+static uint64_t allocated_bytes (const volume_t *vol)
 {
     struct stat st;
     return fstat (vol->fd, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
@@ -32,8 +32,8 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
         return;
     /* The extent may have been freed before a crash. In that case, only the space that
      * the hole actually releases is counted. */
-    bool again = was_freed (vol, head);
-    uint64_t before = again ? held_by (vol) : 0;
+    bool already_freed = was_freed (vol, head);
+    uint64_t before = already_freed ? allocated_bytes (vol) : 0;
     extent_head_t freed = *head;
     freed.state = EXTENT_FREED;
     uint8_t packed[EXTENT_HEAD_PACKED];
@@ -42,8 +42,8 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
         return; /* the space stays allocated until the volume is compacted */
     uint64_t len = head->length - EXTENT_DATA;
     if (len && io_punch (vol->fd, head->offset + EXTENT_DATA, len, NULL) == 0) {
-        uint64_t after = again ? held_by (vol) : 0;
-        if (again)
+        uint64_t after = already_freed ? allocated_bytes (vol) : 0;
+        if (already_freed)
             len = before > after && before - after < len ? before - after : 0;
         if (len > vol->end - vol->punched)
             len = vol->end - vol->punched;

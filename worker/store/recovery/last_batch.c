@@ -9,14 +9,15 @@
 
 #define REWRITE_STEP (1024 * 1024)
 
-int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err)
+int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes,
+                             dfs_error_t *err)
 {
-    dfs_error_t mine = {0};
-    volume_t *vol = volume_use (disk, rec->place_volume, &mine);
+    dfs_error_t cause = {0};
+    volume_t *vol = volume_use (disk, rec->place_volume, &cause);
     if (!vol)
-        return error_kind (mine.code) == ERROR_DAMAGE
+        return error_kind (cause.code) == ERROR_DAMAGE
                    ? DFS_EDAMAGED
-                   : fail (err, mine.code, "%s", mine.text);
+                   : fail (err, cause.code, "%s", cause.text);
     scan_item_t item;
     int rc = scan_at (vol->fd, disk->id, vol->number, rec->place_offset, &item, err);
     if (rc == 0 && (item.kind != SCAN_EXTENT || item.extent.state != EXTENT_RESERVED ||
@@ -41,7 +42,7 @@ int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_
 }
 
 int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
-                dfs_error_t *err)
+                          dfs_error_t *err)
 {
     record_t rec;
     uint64_t at;
@@ -50,7 +51,9 @@ int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t 
         n++;
         if (record_check_payload (&rec, batch->data + at + rec.head_len) < 0)
             return 0;
-        int rc = rec.type == RECORD_SEAL ? last_batch_check_extent (disk, &rec, true, err) : 0;
+        int rc = rec.type == RECORD_SEAL
+                     ? last_batch_check_extent (disk, &rec, true, err)
+                     : 0;
         if (rc < 0)
             return rc == DFS_EDAMAGED ? 0 : rc;
     }
@@ -59,8 +62,8 @@ int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t 
 
 /* After a failed fdatasync, the kernel marks the pages as clean, and a second fdatasync
  * succeeds without writing them. The data must therefore be written again first. */
-static int write_again (const volume_t *vol, uint64_t offset, uint64_t len,
-                        dfs_error_t *err)
+static int rewrite (const volume_t *vol, uint64_t offset, uint64_t len,
+                    dfs_error_t *err)
 {
     uint8_t *piece = malloc (REWRITE_STEP);
     assert (piece);
@@ -78,8 +81,8 @@ static int write_again (const volume_t *vol, uint64_t offset, uint64_t len,
     return rc;
 }
 
-int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *home,
-                 const batch_head_t *head, dfs_error_t *err)
+int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *batch_volume,
+                     const batch_head_t *head, dfs_error_t *err)
 {
     record_t rec;
     uint64_t at;
@@ -92,17 +95,17 @@ int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *home,
         volume_t *vol = volume_use (disk, rec.place_volume, err);
         if (!vol)
             return err->code;
-        rc = write_again (vol, 0, VOLUME_HEAD_LEN, err);
+        rc = rewrite (vol, 0, VOLUME_HEAD_LEN, err);
         if (rc == 0)
-            rc = write_again (vol, rec.place_offset, EXTENT_DATA + rec.stored_len, err);
-        if (rc == 0 && vol != home)
+            rc = rewrite (vol, rec.place_offset, EXTENT_DATA + rec.stored_len, err);
+        if (rc == 0 && vol != batch_volume)
             rc = io_fdatasync (vol->fd, err);
         volume_done (disk, vol);
     }
     /* The first batch of a volume also makes the volume's header durable. */
     if (rc == 0)
-        rc = write_again (home, 0, VOLUME_HEAD_LEN, err);
+        rc = rewrite (batch_volume, 0, VOLUME_HEAD_LEN, err);
     if (rc == 0)
-        rc = write_again (home, head->offset, head->length, err);
-    return rc == 0 ? io_fdatasync (home->fd, err) : rc;
+        rc = rewrite (batch_volume, head->offset, head->length, err);
+    return rc == 0 ? io_fdatasync (batch_volume->fd, err) : rc;
 }

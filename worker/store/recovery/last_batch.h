@@ -11,14 +11,15 @@
 /* Checks that the extent that REC completes exists and, with BYTES, that its data
  * matches the CRCs. Returns DFS_EDAMAGED if not. Any other error says nothing about the
  * extent. */
-int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes, dfs_error_t *err);
+int last_batch_check_extent (disk_t *disk, const record_t *rec, bool bytes,
+                             dfs_error_t *err);
 /* Returns 1 if BATCH and all data that it refers to are intact, 0 if not, and a
  * negative error code if that cannot be determined. */
 int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t *head,
-                dfs_error_t *err);
+                          dfs_error_t *err);
 /* Makes BATCH, which is stored in BATCH_VOLUME, and the extents that it completes
  * durable. */
-int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *home,
-                 const batch_head_t *head, dfs_error_t *err);
+int last_batch_sync (disk_t *disk, scan_batch_t *batch, const volume_t *batch_volume,
+                     const batch_head_t *head, dfs_error_t *err);
 
 #endif

@@ -137,7 +137,9 @@ static int apply (walk_t *walk, const batch_head_t *head, bool proven, dfs_error
     int rc = scan_load (&walk->batch, vol->fd, head, err);
     int good = proven ? 1 : 0;
     if (rc == 0 && !proven) /* bad sectors say nothing about what was acknowledged */
-        good = walk->batch.unread ? 1 : last_batch_is_intact (disk, &walk->batch, head, err);
+        good = walk->batch.unread
+                   ? 1
+                   : last_batch_is_intact (disk, &walk->batch, head, err);
     if (rc == 0 && good == 1 && !proven)
         rc = last_batch_sync (disk, &walk->batch, vol, head, err);
     volume_done (disk, vol);
