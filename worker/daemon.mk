@@ -46,9 +46,9 @@ t_unit_worker_parts_LDADD = $(worker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/worker_hasher
 t_unit_worker_hasher_SOURCES = t/unit/worker_hasher.c
 t_unit_worker_hasher_LDADD = $(worker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/worker_names
-t_unit_worker_names_SOURCES = t/unit/worker_names.c
-t_unit_worker_names_LDADD = $(worker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/worker_metadata_backup
+t_unit_worker_metadata_backup_SOURCES = t/unit/worker_metadata_backup.c
+t_unit_worker_metadata_backup_LDADD = $(worker_libs) $(CMOCKA_LIBS)
 worker_rig = t/unit/worker_rig.c t/unit/worker_rig.h t/unit/worker_rig_broker.c \
 	t/unit/worker_rig_client.c t/unit/worker_rig_private.h $(worker_tests)
 worker_rig_libs = $(worker_libs) $(CMOCKA_LIBS)
