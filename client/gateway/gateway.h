@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the doors of one gateway share. Made before the first request and left as it is;
- * each member looks after its own threads. */
+/* The state that the S3 API and the web interface of one gateway share. It is set up
+ * before the first request and does not change afterwards. Each member does its own
+ * locking. A request handler works on a copy whose backend is that of the request's
+ * user. */
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 
@@ -13,9 +15,10 @@
 typedef struct gateway {
     const cluster_t *cluster;
     const cluster_node_t *node;
-    uint8_t key[32];    /* of its user: what tokens and secrets are made from */
-    backend_t *backend; /* for whom a request is; else the gateway's own */
-    backend_pool_t *backend_pool; /* of all who come */
+    /* key of the gateway's user, from which tokens and secrets are derived */
+    uint8_t key[32];
+    backend_t *backend; /* of the request's user, or else of the gateway itself */
+    backend_pool_t *backend_pool; /* the backends of all users and access keys */
     status_cache_t *status_cache;
     request_stats_t *stats;
     keyring_t *keyring;

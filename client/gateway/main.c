@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs-gateway: options, configuration, and the doors opened in order. */
+/* The main program of dfs-gateway. It reads the options and the configuration, and
+ * starts the cluster access, the S3 server and the web server in this order. The main
+ * thread then waits for signals, and reloads the TLS certificate on request. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +33,7 @@ static const struct argp argp = {
 typedef struct daemon {
     gateway_t gateway;
     server_t *web, *s3;
-    bool stuck; /* something would not end */
+    bool stuck; /* a thread could not be stopped */
 } daemon_t;
 
 static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns)
@@ -50,7 +52,8 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     int rc = token_key (g->cluster, g->node->gateway.user, g->key, err);
     if (rc < 0)
         return rc;
-    /* Of the command line's parts the watch knows the cluster by these. */
+    /* The status cache uses code from client/tool, which finds the cluster through
+     * these globals. */
     tool_common.config = g->cluster->path;
     tool_common.user = g->node->gateway.user;
     g->backend = backend_new (g->cluster->path, g->node->gateway.user, NULL);
@@ -64,7 +67,8 @@ static int start_cluster (void *ctx, dfs_error_t *err)
 static void stop_cluster (void *ctx)
 {
     daemon_t *self = ctx;
-    if (self->stuck) /* it may use them still: the process is about to end */
+    /* a handler may still use the objects, and the process will exit */
+    if (self->stuck)
         return;
     self->stuck = !status_cache_destroy (&self->gateway.status_cache);
     keyring_destroy (&self->gateway.keyring);
@@ -126,7 +130,7 @@ static void stop_s3 (void *ctx)
 static const daemon_module_t modules[] = {
     {"cluster", start_cluster, stop_cluster},
     {"s3", start_s3, stop_s3},
-    {"web", start_web, stop_web}, /* it tells where the other one is */
+    {"web", start_web, stop_web}, /* after S3, because it reports the S3 port */
     {0},
 };
 
@@ -216,7 +220,8 @@ int main (int argc, char **argv)
     daemon_options_parse (&options, &argp, NULL, argc, argv);
     int signal_fd = daemon_signals ();
     mallopt (M_ARENA_MAX, 4);
-    /* Buffers of chunks come and go: fresh pages each time cost more than hashing. */
+    /* Chunk buffers are allocated and freed constantly. Keep them on the heap, because
+     * faulting in fresh pages costs more than hashing the data. */
     mallopt (M_MMAP_THRESHOLD, 2 * 1024 * 1024);
     mallopt (M_TRIM_THRESHOLD, 64 * 1024 * 1024);
     char *path = cluster_find (options.config, &err);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A mutex ensures that only one thread at a time tries to open the shared handle. */
 #include "client/gateway/cluster/backend.h"
 
 #include <assert.h>
@@ -13,9 +14,9 @@
 struct backend {
     const char *config, *user, *as;
     atomic_ullong read_limit;
-    pthread_mutex_t lock; /* while it is opened */
+    pthread_mutex_t lock; /* held while the handle is opened */
     _Atomic (dfs_t *) dfs;
-    uint64_t last_attempt; /* when it could not be opened */
+    uint64_t last_attempt; /* when the last attempt to open the handle ended */
     dfs_error_t open_err;
 };
 
@@ -47,10 +48,11 @@ dfs_t *backend_dfs (backend_t *self, dfs_error_t *err)
     dfs_options_t options = {.config = self->config, .user = self->user};
     uint64_t began = clock_mono ();
     pthread_mutex_lock (&self->lock);
-    /* Those who waited for somebody's try that failed do not each try in their turn. */
+    /* Threads that waited for a failed attempt share its error instead of each trying
+     * again. */
     if (!self->dfs && self->last_attempt < began) {
         self->dfs = dfs_open_as (&options, self->as, &self->open_err);
-        dfs_confine (self->dfs); /* its users are not known elsewhere */
+        dfs_confine (self->dfs); /* other clusters do not know the gateway's users */
         dfs_limit_reads (self->dfs, self->read_limit);
         self->last_attempt = clock_mono ();
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The cluster, for all threads of a gateway that do something for the same person or
- * program: they share one handle. Any thread. */
+/* A backend is the gateway's connection to the cluster for one identity: a user, an
+ * access key or the gateway itself. All requests of that identity share the backend's
+ * libdfs handle, which is opened on first use. Any thread may call these functions. */
 #ifndef CLIENT_GATEWAY_CLUSTER_BACKEND_H
 #define CLIENT_GATEWAY_CLUSTER_BACKEND_H
 
@@ -9,29 +10,30 @@
 
 typedef struct backend backend_t;
 
-/* AS: whom it is for (dfs_open_as); NULL: the gateway itself. All is borrowed for its
- * life. Nothing is connected yet. */
+/* Creates a backend without connecting. AS is the identity for dfs_open_as, or NULL for
+ * the gateway itself. The backend borrows all three strings for its lifetime. */
 backend_t *backend_new (const char *config, const char *user, const char *as);
-/* No thread may be in a call. */
+/* No other thread may be using the backend. */
 void backend_destroy (backend_t **self_p);
-/* The handle; returned borrowed. NULL when the cluster did not answer yet: the next
- * call tries again. */
+/* Returns the shared handle, which is borrowed. Returns NULL if the handle cannot be
+ * opened; the next call tries again. */
 dfs_t *backend_dfs (backend_t *self, dfs_error_t *err);
-/* A handle of one's own that reads what was after change VERSION (0: what is). Returns
- * owned. */
+/* Opens a separate handle that reads the namespace as of VERSION (0: the present). The
+ * caller closes it. */
 dfs_t *backend_dfs_at (const backend_t *self, uint64_t version, dfs_error_t *err);
-/* dfs_limit_reads of the handle, also of one that is still to come. Does not wait. */
+/* Applies dfs_limit_reads to the shared handle, now or when it is opened. This function
+ * does not block. */
 void backend_limit_reads (backend_t *self, uint64_t bytes);
 /* Opens a file for reading; dfs_file_close closes it. */
 dfs_file_t *backend_open_file (backend_t *self, const char *path, dfs_error_t *err);
 
 typedef struct backend_put_options {
     int flags;           /* enum dfs_put_flags */
-    uint64_t if_version; /* 0: any */
+    uint64_t if_version; /* 0: no condition */
     uint64_t mtime_ns;   /* UINT64_MAX: now */
-    uint32_t mode;       /* of a new file; 0: 0644 */
+    uint32_t mode;       /* applies to a new file; 0: 0644 */
 } backend_put_options_t;
-/* Begins the file PATH, which appears with dfs_upload_commit, or not at all. */
+/* Starts an upload to PATH. The file appears atomically with dfs_upload_commit. */
 dfs_upload_t *backend_upload (backend_t *self, const char *path,
                               const backend_put_options_t *options, dfs_error_t *err);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The pool is an array of reference-counted backends. Each release evicts at most one
+ * idle backend. */
 #include "client/gateway/cluster/backend_pool.h"
 
 #include <assert.h>
@@ -9,21 +11,22 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define IDLE_TIMEOUT (60 * SEC) /* then its handle is closed */
-#define MAX_ENTRIES  64         /* with more of them, at once */
-/* What all together read of the workers and have not sent yet: clients may be slow. */
+#define IDLE_TIMEOUT (60 * SEC) /* a backend may be closed after this idle time */
+#define MAX_ENTRIES  64         /* with more entries, idle backends close at once */
+/* The bytes that all backends together may have read from workers and not yet sent.
+ * Clients can be slow. */
 #define READ_BUDGET (256 * MIB)
 
 typedef struct pool_entry {
     char *as; /* owned */
     backend_t *backend;
-    unsigned refs;     /* requests that have it */
-    uint64_t released; /* when the last one gave it back */
+    unsigned refs;     /* requests that use the backend */
+    uint64_t released; /* time of the last release */
 } pool_entry_t;
 
 struct backend_pool {
     const char *config, *user;
-    pthread_mutex_t lock; /* what follows */
+    pthread_mutex_t lock; /* guards the following members */
     pool_entry_t *entries;
     size_t n, cap;
 };
@@ -59,8 +62,8 @@ void backend_pool_destroy (backend_pool_t **self_p)
     free (self);
 }
 
-/* With the lock: takes out the one that has been idle for longest, if that is too long;
- * else there is none in it. */
+/* Removes and returns the entry that has been idle longest, if it has timed out or the
+ * pool is too large. Otherwise returns an empty entry. The caller holds the lock. */
 static pool_entry_t evict_idle (backend_pool_t *self)
 {
     pool_entry_t found = {0};
@@ -79,7 +82,8 @@ static pool_entry_t evict_idle (backend_pool_t *self)
     return found;
 }
 
-/* With the lock: who reads now has an equal share of the memory for it. */
+/* Divides the read budget equally among the backends in use. The caller holds the
+ * lock. */
 static void share_reads (const backend_pool_t *self)
 {
     size_t n = 0;
@@ -125,5 +129,5 @@ void backend_pool_release (backend_pool_t *self, backend_t **backend_p)
     pool_entry_t idle = evict_idle (self);
     pthread_mutex_unlock (&self->lock);
     *backend_p = NULL;
-    clear (&idle); /* it may take a while: others go on */
+    clear (&idle); /* outside the lock, because closing can be slow */
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The cluster as each of those sees it who come by a gateway: a handle for each, kept
- * while they come. The gateway's own may nothing by itself. Any thread. */
+/* Keeps one backend for each user and access key that is using the gateway, and closes
+ * idle ones. Requests need these backends because the gateway's own identity has no
+ * permissions. Any thread may call these functions. */
 #ifndef CLIENT_GATEWAY_CLUSTER_BACKEND_POOL_H
 #define CLIENT_GATEWAY_CLUSTER_BACKEND_POOL_H
 
@@ -8,12 +9,12 @@
 
 typedef struct backend_pool backend_pool_t;
 
-/* CONFIG and USER are borrowed for its life. */
+/* The pool borrows CONFIG and USER for its lifetime. */
 backend_pool_t *backend_pool_new (const char *config, const char *user);
-/* Nobody may have one any more. */
+/* All backends must have been released. */
 void backend_pool_destroy (backend_pool_t **self_p);
-/* That of AS (dfs_open_as), until backend_pool_release. Nothing is connected before it
- * is used. */
+/* Returns the backend of the identity AS (dfs_open_as), which stays valid until
+ * backend_pool_release. The backend connects on first use. */
 backend_t *backend_pool_acquire (backend_pool_t *self, const char *as);
 void backend_pool_release (backend_pool_t *self, backend_t **backend_p);
 

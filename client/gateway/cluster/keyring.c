@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The legacy keys and the keys from the metadata have separate caches. No thread holds
+ * the lock during a request to the brokers. */
 #include "client/gateway/cluster/keyring.h"
 
 #include <assert.h>
@@ -21,10 +23,10 @@ typedef struct cached_key {
 struct keyring {
     backend_t *backend;
     const uint8_t *master;
-    pthread_mutex_t lock; /* what follows */
-    access_keys_t keys;   /* of the file */
-    uint64_t fetched;     /* when; 0: never yet */
-    cached_key_t *known;  /* of the log */
+    pthread_mutex_t lock; /* guards the following members */
+    access_keys_t keys;   /* the legacy keys */
+    uint64_t fetched;     /* when the legacy keys were last checked; 0: never */
+    cached_key_t *known;  /* keys from the metadata */
     size_t n_known;
 };
 
@@ -52,8 +54,8 @@ void keyring_destroy (keyring_t **self_p)
     free (self);
 }
 
-/* Loads the keys unless they are those of VERSION. There are none for a gateway that
- * may not read the file. */
+/* Loads the legacy keys, or returns 1 if their file still has VERSION. A gateway that
+ * may not read the file has no legacy keys. */
 static int load_legacy (const keyring_t *self, uint64_t version, access_keys_t *keys,
                         dfs_error_t *err)
 {
@@ -70,7 +72,8 @@ static int load_legacy (const keyring_t *self, uint64_t version, access_keys_t *
     return same ? 1 : none ? 0 : rc;
 }
 
-/* While one asks, the others go by what was known. */
+/* Reloads the legacy keys if they are too old. While one thread reloads them, the
+ * others use the previous keys. */
 static int refresh_legacy (keyring_t *self, dfs_error_t *err)
 {
     access_keys_t keys = {0};
@@ -116,9 +119,9 @@ static bool find_legacy (keyring_t *self, const char *id, keyring_key_t *key)
     return found;
 }
 
-/* --- those of the log --- */
+/* --- keys from the metadata --- */
 
-/* What is known of the key ID, or a new place for it. */
+/* Returns the cache entry of the key ID, or a new empty entry. */
 static cached_key_t *cache_slot (keyring_t *self, const char *id)
 {
     for (size_t i = 0; i < self->n_known; i++)
@@ -147,13 +150,13 @@ static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
     cached_key_t *known = cache_slot (self, id);
     free (known->access.dir);
     *known = rc == 0 ? (cached_key_t){access, clock_mono ()}
-                     : self->known[--self->n_known]; /* it was taken back */
+                     : self->known[--self->n_known]; /* the key was revoked */
     pthread_mutex_unlock (&self->lock);
     explicit_bzero (access.secret, sizeof access.secret);
     return rc;
 }
 
-/* What was asked in the second before BEGAN, or since, holds. */
+/* Uses a cached key only if it was fetched less than MAX_AGE before BEGAN, or later. */
 static bool find_cached (keyring_t *self, const char *id, uint64_t began,
                          keyring_key_t *key)
 {

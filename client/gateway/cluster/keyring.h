@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Keys of access as a gateway knows them. What becomes of one, or of its owner, holds
- * here within a second. Any thread. */
+/* Looks up and caches S3 access keys. A change to a key or to its owner takes effect
+ * here within a second. Any thread may call these functions.
+ *
+ * Access keys are stored in the metadata. Legacy keys are listed in the file
+ * ACCESS_KEYS_FILE instead, and their secrets are derived from the gateway's key. */
 #ifndef CLIENT_GATEWAY_CLUSTER_KEYRING_H
 #define CLIENT_GATEWAY_CLUSTER_KEYRING_H
 
@@ -12,15 +15,15 @@ typedef struct keyring keyring_t;
 
 typedef struct keyring_key {
     char secret[TOKEN_SECRET];
-    char *dir; /* owned: free it */
+    char *dir; /* the key's directory; the caller frees it */
     bool read_only;
-    bool impersonate; /* its id is for dfs_open_as; else it is a key in the file */
+    bool impersonate; /* the ID is valid for dfs_open_as; false for a legacy key */
 } keyring_key_t;
 
-/* Borrows STORE and MASTER, from which the secrets of keys in the file follow. */
+/* Borrows BACKEND and MASTER, from which the secrets of legacy keys are derived. */
 keyring_t *keyring_new (backend_t *backend, const uint8_t master[32]);
 void keyring_destroy (keyring_t **self_p);
-/* DFS_ENOENT: there is no key ID. */
+/* Fills KEY with the access key ID. Returns DFS_ENOENT if there is no such key. */
 int keyring_find (keyring_t *self, const char *id, keyring_key_t *key,
                   dfs_error_t *err);
 

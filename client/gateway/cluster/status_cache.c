@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The cache's thread receives each status from the poller in client/tool, and derives
+ * the throughput from the workers' byte counters. */
 #include "client/gateway/cluster/status_cache.h"
 
 #include <assert.h>
@@ -10,13 +12,13 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define INTERVAL    (1 * SEC) /* between two questions */
-#define LEADER_MS   3000      /* then any broker is asked */
+#define INTERVAL    (1 * SEC) /* between two status requests */
+#define LEADER_MS   3000      /* after this wait for the leader, any broker is asked */
 #define MAX_AGE     (10 * SEC)
 #define POLL_MS     500
 #define MAX_WORKERS 4096
 
-/* Bytes that a worker has counted so far; it begins anew when it does. */
+/* The last byte counters of a worker. They reset when the worker restarts. */
 typedef struct counter {
     uint32_t id;
     uint64_t in, out;
@@ -25,13 +27,13 @@ typedef struct counter {
 struct status_cache {
     look_t *look;
     pthread_t thread;
-    pthread_mutex_t lock; /* what follows */
+    pthread_mutex_t lock; /* guards the following members */
     bool stop;
     dfs_status_t status;
     look_news_t news;
-    counter_t *counters; /* of the thread alone */
+    counter_t *counters; /* used only by the cache's thread */
     size_t n_counters;
-    uint64_t in, out, since; /* of the sample that is not full yet */
+    uint64_t in, out, since; /* the sample in progress */
     status_cache_sample_t samples[STATUS_CACHE_SAMPLES];
     size_t n_samples, next_sample;
 };
@@ -56,7 +58,8 @@ static void update_throughput (status_cache_t *self, const dfs_status_t *status)
     uint64_t now = clock_mono ();
     for (size_t i = 0; i < status->n_workers; i++) {
         const dfs_worker_info_t *worker = &status->workers[i];
-        /* Of a dead one the brokers tell zeros: it goes on where it was. */
+        /* The brokers report zeros for a dead worker. Keep its last counters, from
+         * which it continues if it returns. */
         bool no_data = worker->bytes_in == 0 && worker->bytes_out == 0;
         counter_t *counter = no_data ? NULL : find_counter (self, worker);
         if (!counter)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The cluster's state as it was a moment ago, and the speed of the last hour. One
- * thread asks; who wants to know never waits for a broker. Any thread. */
+/* Caches the latest cluster status and the throughput of the last hour. A background
+ * thread polls the brokers, so readers never wait for a broker. Any thread may read the
+ * cache. */
 #ifndef CLIENT_GATEWAY_CLUSTER_STATUS_CACHE_H
 #define CLIENT_GATEWAY_CLUSTER_STATUS_CACHE_H
 
@@ -9,29 +10,30 @@
 #include "client/lib/dfs.h"
 #include "client/tool/look.h"
 
-#define STATUS_CACHE_STEP    10  /* seconds of a sample */
-#define STATUS_CACHE_SAMPLES 360 /* samples kept: an hour */
+#define STATUS_CACHE_STEP    10  /* seconds covered by one sample */
+#define STATUS_CACHE_SAMPLES 360 /* samples kept, which make one hour */
 
 typedef struct status_cache status_cache_t;
 
-/* Bytes a second that all workers together took in and sent out, mean of
- * STATUS_CACHE_STEP. */
+/* The bytes per second that all workers received and sent, averaged over one sample. */
 typedef struct status_cache_sample {
-    uint64_t wall; /* its end, ns since 1970; 0: there is no such sample */
+    uint64_t wall; /* end of the sample, in ns since 1970 */
     double in, out;
 } status_cache_sample_t;
 
 status_cache_t *status_cache_new (void);
-/* False when a question is in the air: see look_destroy. */
+/* Returns false if a status request is still in flight, so that its thread could not be
+ * stopped. The program should then call _exit. */
 bool status_cache_destroy (status_cache_t **self_p);
 
-/* Calls USE with what is known. FRESH: the brokers have answered within the last
- * seconds; else STATUS is what they said last, all zero when they never did, and WHY
- * says what is wrong. USE must be short: others wait. */
+/* status_cache_read calls USE with the cached status. FRESH is true if a broker replied
+ * within the last seconds. Otherwise STATUS is the last reply (all zeros if there was
+ * none), and WHY describes the problem. USE runs under the cache's lock, so it must
+ * return quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh,
                                     const char *why, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
-/* The samples, oldest first; returns how many. */
+/* Copies the samples, oldest first, and returns their number. */
 size_t status_cache_samples (status_cache_t *self,
                              status_cache_sample_t samples[STATUS_CACHE_SAMPLES]);
 

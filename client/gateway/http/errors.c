@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The mapping from libdfs error codes to HTTP status codes. */
 #include "client/gateway/http/errors.h"
 
 #include "dfs_error.h"
@@ -21,7 +22,7 @@ unsigned errors_http_status (int code)
         return 412;
     case DFS_EPERM:
     case DFS_EAUTH:
-    case DFS_EROFS: /* it belongs to another cluster … */
+    case DFS_EROFS: /* the path belongs to another cluster */
     case DFS_EELSEWHERE:
         return 403;
     case DFS_EINVAL:

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Maps the error codes of libdfs to HTTP status codes. The module has no state. */
 #ifndef GATEWAY_ERRORS_H
 #define GATEWAY_ERRORS_H
 
-/* The HTTP status that says what the DFS_E… CODE says. */
+/* Returns the HTTP status for CODE, which is a DFS_E… constant. */
 unsigned errors_http_status (int code);
 
 #endif

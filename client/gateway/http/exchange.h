@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of a request: what its handler's thread and the HTTP library's thread share.
- * LOCK guards all below it. While the library has to wait for the handler its
- * connection is suspended; whoever ends the reason resumes it. */
+/* The private part of a request, which the handler's thread and a thread of the HTTP
+ * library (libmicrohttpd) share. LOCK guards all members after it.
+ *
+ * The library's thread never blocks on the handler. It suspends the connection instead,
+ * and the handler resumes the connection when progress is possible. */
 #ifndef GATEWAY_EXCHANGE_H
 #define GATEWAY_EXCHANGE_H
 
@@ -14,50 +16,55 @@
 #define EXCHANGE_FIELDS 80
 
 enum exchange_phase {
-    EXCHANGE_NEW,     /* headers are not read */
-    EXCHANGE_HEAD,    /* the handler has not said whether it wants the body */
-    EXCHANGE_BODY,    /* the body comes */
-    EXCHANGE_RECEIVED /* it has come */
+    EXCHANGE_NEW,     /* the headers have not been read */
+    EXCHANGE_HEAD,    /* the handler has not yet asked for the body or replied */
+    EXCHANGE_BODY,    /* the body is arriving */
+    EXCHANGE_RECEIVED /* the body is complete */
 };
 
 struct request {
     head_t head;
     char id[17];
-    const struct server_options *server; /* who answers it */
+    const struct server_options *server; /* the server that handles the request */
     struct MHD_Connection *connection;
-    uint64_t start_ns;         /* monotonic */
-    enum exchange_phase phase; /* of the library's thread alone */
-    size_t prefetch; /* likewise: the handler starts at so many bytes of the body */
+    uint64_t start_ns;         /* monotonic time */
+    enum exchange_phase phase; /* used only by the library's thread */
+    /* body bytes needed before the handler starts; used only by the library's thread */
+    size_t prefetch;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    unsigned refs;  /* of the two threads */
-    bool suspended; /* the connection is */
-    bool closed;    /* the connection is done with this request */
+    unsigned refs;  /* one for each thread that still uses the request */
+    bool suspended; /* the connection is suspended */
+    bool closed;    /* the library has finished with this request */
     bool wants_body;
     bool body_received;
     ring_t in, out;
-    size_t wanted;           /* of the body: the handler waits until so much is in IN */
-    size_t peeked;           /* of what is in IN: the handler has it */
-    const uint8_t *borrowed; /* behind what is in OUT: the handler's, which waits */
+    size_t wanted; /* the handler waits until IN holds this many bytes */
+    size_t peeked; /* bytes at the start of IN that the handler is using */
+    /* reply bytes that follow those in OUT; the handler owns them and waits until they
+     * are consumed */
+    const uint8_t *borrowed;
     size_t n_borrowed;
     const char *operation;
-    unsigned status; /* 0: no reply yet */
+    unsigned status; /* 0 until the reply begins */
     uint64_t length;
     field_t fields[EXCHANGE_FIELDS];
     size_t n_fields;
-    void *buffer; /* the reply's body, when it is short */
+    void *buffer; /* the complete reply body, unless it is streamed */
     bool finished, aborted;
 };
 
 request_t *exchange_new (const char *target);
-/* One of the two has ended. */
+/* Drops the calling thread's reference. The last reference frees the request. */
 void exchange_unref (request_t *self);
-/* The handler's thread is about to end: there is a reply then. */
+/* Marks the reply as finished after the handler has returned. Sends status 500 if the
+ * handler did not reply. */
 void exchange_finish (request_t *self);
-/* Under the lock. */
+/* Suspend and resume the connection. The caller holds the lock. */
 void exchange_suspend (request_t *self);
 void exchange_resume (request_t *self);
-/* Same: the next bytes of the reply's body, at most CAP. Returns how many. */
+/* Copies at most CAP bytes of the reply body to BUF, and returns their number. The
+ * caller holds the lock. */
 size_t exchange_read_reply (request_t *self, void *buf, size_t cap);
 
 #endif

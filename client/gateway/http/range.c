@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The parser accepts the forms "bytes=FIRST-LAST", "bytes=FIRST-" and
+ * "bytes=-SUFFIX". */
 #include "client/gateway/http/range.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Digits at *TEXT, which moves behind them; false when there are none, or too many. */
+/* Parses the decimal number at *TEXT and advances past it. Returns false if there are
+ * no digits or the number overflows. */
 static bool parse_number (const char **text, uint64_t *number)
 {
     char *end;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Parses the HTTP Range header. The module has no state. */
 #ifndef GATEWAY_RANGE_H
 #define GATEWAY_RANGE_H
 
@@ -7,8 +8,9 @@
 
 enum range { RANGE_ALL, RANGE_PART, RANGE_UNSATISFIABLE };
 
-/* What a Range header TEXT (may be NULL) asks of a file of SIZE bytes. One that is not
- * understood, or names several ranges, asks for all, as RFC 9110 allows. */
+/* Sets *OFFSET and *LENGTH to the bytes that the Range header TEXT (may be NULL)
+ * selects in a file of SIZE bytes. A header that is malformed or names several ranges
+ * selects the whole file, as RFC 9110 allows. */
 enum range range_parse (const char *text, uint64_t size, uint64_t *offset,
                         uint64_t *length);
 

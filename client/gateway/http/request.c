@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements request.h and exchange.h. The request body and the reply body each pass
+ * between the two threads through a ring buffer. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -12,11 +14,14 @@
 #include "common/rng.h"
 
 #define BODY_BUFFER  (1024 * 1024)
-#define READ_MAX     (256 * 1024) /* of a body: waited for at once */
+#define READ_MAX     (256 * 1024) /* the most body bytes that one read waits for */
 #define REPLY_BUFFER (512 * 1024)
-#define DETACHED_MAX (64 * 1024)  /* shorter replies need no thread to be sent */
-#define BORROW_MIN   (64 * 1024)  /* of a reply: sent from where it is … */
-#define TAIL_MAX     (128 * 1024) /* … but for its end */
+/* the handler does not wait for a reply up to this size */
+#define DETACHED_MAX (64 * 1024)
+/* writes of this size or more bypass the ring buffer */
+#define BORROW_MIN (64 * 1024)
+/* the tail of such a write is buffered nevertheless */
+#define TAIL_MAX (128 * 1024)
 
 request_t *exchange_new (const char *target)
 {
@@ -75,7 +80,8 @@ size_t exchange_read_reply (request_t *self, void *buf, size_t cap)
     self->n_borrowed -= n;
     if (self->n_borrowed > TAIL_MAX)
         return n;
-    /* The handler need not wait for the last of it, and has more when that is sent. */
+    /* Buffering the tail releases the handler, which can then prepare its next write
+     * while the tail is sent. */
     if (self->n_borrowed > 0)
         ring_put (&self->out, self->borrowed, self->n_borrowed);
     self->n_borrowed = 0;
@@ -129,7 +135,8 @@ ssize_t request_read (request_t *self, uint8_t **data, size_t limit)
     pthread_mutex_lock (&self->lock);
     ring_drop (&self->in, self->peeked);
     self->wants_body = true;
-    /* It comes in short pieces: this thread need not wake for each. */
+    /* The body arrives in small pieces, and this thread should not wake for each of
+     * them. */
     self->wanted = limit < READ_MAX ? limit : READ_MAX;
     while (self->in.len < self->wanted && !self->body_received && !self->closed) {
         exchange_resume (self);
@@ -179,7 +186,7 @@ void reply_field (request_t *self, const char *name, const char *fmt, ...)
     if (vasprintf (&value, fmt, args) < 0)
         abort ();
     va_end (args);
-    /* A line's end in a value would be a field of its own. */
+    /* A line break in a value would inject another header field. */
     for (char *p = value; *p; p++)
         if ((unsigned char)*p < 0x20 || *p == 0x7f)
             *p = ' ';
@@ -234,7 +241,8 @@ void reply_send_owned (request_t *self, unsigned status, const char *type, void 
     begin (self, status, len, data);
     if (len <= DETACHED_MAX)
         return;
-    /* Slow clients keep their threads, so there are not too many such replies. */
+    /* A large reply keeps its thread until it is sent, so the thread limit bounds the
+     * memory that slow clients can hold. */
     pthread_mutex_lock (&self->lock);
     while (!self->closed)
         pthread_cond_wait (&self->changed, &self->lock);
@@ -267,7 +275,8 @@ int reply_write (request_t *self, const void *data, size_t len)
     if (self->head.method && strcmp (self->head.method, "HEAD") == 0)
         return 0;
     pthread_mutex_lock (&self->lock);
-    /* Short pieces are gathered. What finds no room is waited for. */
+    /* Small writes are collected in the ring buffer. The handler waits for the library
+     * to consume the bytes that were not buffered. */
     size_t n = len < BORROW_MIN && !self->closed ? ring_put (&self->out, data, len) : 0;
     self->borrowed = (const uint8_t *)data + n;
     self->n_borrowed = len - n;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A request as its handler sees it. The handler has a thread of its own and may block:
- * in libdfs, on a body that comes slowly, on a client that reads slowly. The threads of
- * the HTTP library never wait for it (exchange.h). */
+/* The interface through which a handler reads an HTTP request and sends the reply.
+ *
+ * Each handler has its own thread, and only that thread calls these functions. The
+ * handler may block in libdfs or on a slow client, because the threads of the HTTP
+ * library never wait for it (exchange.h). A request gets exactly one reply. */
 #ifndef GATEWAY_REQUEST_H
 #define GATEWAY_REQUEST_H
 
@@ -13,36 +15,37 @@
 
 typedef struct request request_t;
 
-/* What came before the body. Plain data. */
+/* The request line and the header fields. */
 typedef struct head {
     char *method;
-    char *path;      /* as it was sent, without the query */
-    char *query;     /* as it was sent; "" when there is none */
-    field_t *fields; /* headers, names in lower case, in order */
+    char *path;      /* not decoded, and without the query */
+    char *query;     /* not decoded; "" if there is none */
+    field_t *fields; /* the headers in order, with names in lower case */
     size_t n_fields;
     bool tls;
 } head_t;
 
-/* Borrowed for the life of the request. */
+/* The result is borrowed for the life of the request. */
 const head_t *request_head (const request_t *self);
-/* Sixteen digits of its own, for people who look for it in logs. */
+/* Returns the request's random ID, which has 16 hexadecimal digits. */
 const char *request_id (const request_t *self);
-/* The first header called NAME (lower case), or NULL. */
+/* Returns the value of the first header called NAME (in lower case), or NULL. */
 const char *head_field (const head_t *head, const char *name);
-/* Content-Length: UINT64_MAX when it is not known. */
+/* Returns the length of the body, or UINT64_MAX if the headers do not state it. */
 uint64_t head_length (const head_t *head);
 
-/* Waits for MOST bytes of the body, or for many, and has some of them at *DATA: these
- * are the caller's, to change as well, until the next call. Returns how many, 0 at the
- * end, -1 when it never will come whole. */
+/* Waits until LIMIT bytes of the body or a large batch of bytes has arrived, and points
+ * *DATA at up to LIMIT of them. The caller may read and modify these bytes until the
+ * next call. Returns their number, 0 at the end of the body, or -1 if the connection
+ * closed early. */
 ssize_t request_read (request_t *self, uint8_t **data, size_t limit);
-/* The whole body, at most MAX bytes and a NUL behind them. Returns owned, NULL when it
- * is longer or does not come whole. */
+/* Returns the whole body with a terminating NUL. The caller frees it. Returns NULL if
+ * the body is longer than MAX or incomplete. */
 char *request_read_all (request_t *self, size_t max, size_t *len);
-/* What it does, for the counters: a constant. */
+/* Sets the name under which the metrics count the request. NAME must be a constant. */
 void request_set_operation (request_t *self, const char *name);
 
-/* --- the reply: fields, then whole, or begun and written --- */
+/* --- the reply: add the fields first, then send the body at once or stream it --- */
 
 #define REPLY_UNKNOWN UINT64_MAX
 
@@ -50,25 +53,28 @@ void reply_field (request_t *self, const char *name, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
 /* Returns the value of the reply's field NAME, or NULL. */
 const char *reply_find (const request_t *self, const char *name);
-/* How many there are; takes back all but the first N, for a reply that is another one
- * now. */
+/* The first function returns the number of reply fields. The second removes all but the
+ * first N fields, so that the handler can send a different reply, such as an error. */
 size_t reply_field_count (const request_t *self);
 void reply_truncate_fields (request_t *self, size_t n);
-/* A reply without type or body has TYPE NULL. */
+/* Sends a complete reply with a copy of DATA. TYPE is NULL for a reply without a
+ * Content-Type. */
 void reply_send (request_t *self, unsigned status, const char *type, const void *data,
                  size_t len);
-/* The same with DATA from malloc, which is the reply's from now on. */
+/* Like reply_send, but takes ownership of DATA, which must come from malloc. */
 void reply_send_owned (request_t *self, unsigned status, const char *type, void *data,
                        size_t len);
 void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
-/* LENGTH bytes follow by reply_write. */
+/* Begins a streamed reply of LENGTH bytes (or REPLY_UNKNOWN), which reply_write
+ * sends. */
 void reply_begin (request_t *self, unsigned status, uint64_t length);
-/* Waits while the client is slow; -1 when it is gone. */
+/* Sends body bytes, and blocks while the client is slow. Returns -1 if the client has
+ * disconnected. */
 int reply_write (request_t *self, const void *data, size_t len);
-/* The rest cannot be had: the client is to notice. */
+/* Ends a streamed reply with an error, so that the client notices the truncation. */
 void reply_abort (request_t *self);
-/* Whether the reply was begun, and its status. */
+/* Returns the status of the reply, or 0 if the reply has not begun. */
 unsigned reply_status (const request_t *self);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The buffer holds LEN bytes from offset AT, and wraps around at CAP. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,6 +50,7 @@ size_t ring_peek (const ring_t *self, uint8_t **bytes, size_t cap)
 void ring_drop (ring_t *self, size_t len)
 {
     self->len -= len;
-    /* What was used last is still in the core's cache. */
+    /* An empty buffer restarts at offset 0, which is probably still in the CPU
+     * cache. */
     self->at = self->len > 0 ? (self->at + len) % self->cap : 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A bounded run of bytes between two threads; whoever uses it holds the lock. */
+/* A ring buffer of bytes with a fixed capacity. It does no locking, so threads that
+ * share one must hold a common lock. */
 #ifndef GATEWAY_RING_H
 #define GATEWAY_RING_H
 
@@ -7,16 +8,16 @@
 #include <stdint.h>
 
 typedef struct ring {
-    uint8_t *bytes; /* NULL: nothing was put yet */
+    uint8_t *bytes; /* allocated by the first ring_put */
     size_t cap, at, len;
 } ring_t;
 
-/* How many of the LEN bytes at DATA found room. */
+/* Appends as many of the LEN bytes at DATA as fit, and returns their number. */
 size_t ring_put (ring_t *self, const void *data, size_t len);
-/* How many bytes were there, at most CAP. */
+/* Moves at most CAP bytes to BUF, and returns their number. */
 size_t ring_take (ring_t *self, void *buf, size_t cap);
-/* The same without a copy: *BYTES has those that lie together, until they are dropped.
- */
+/* Points *BYTES at up to CAP contiguous bytes without copying them, and returns their
+ * number. The bytes stay valid until ring_drop removes them. */
 size_t ring_peek (const ring_t *self, uint8_t **bytes, size_t cap);
 void ring_drop (ring_t *self, size_t len);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* dfs_file_pass hands the file's data directly to the reply, without another buffer. */
 #include "client/gateway/http/send.h"
 
 #include <inttypes.h>
@@ -14,7 +15,8 @@ typedef struct sending {
     uint64_t length;
 } sending_t;
 
-/* The reply begins with its first bytes: what fails before them can be told. */
+/* The reply begins only with the first data, so that an earlier error can still get its
+ * own status. */
 static int write_body (const void *data, size_t len, void *arg)
 {
     const sending_t *self = arg;
@@ -26,7 +28,7 @@ static int write_body (const void *data, size_t len, void *arg)
 static void abort_reply (request_t *request, int64_t n, const dfs_error_t *err)
 {
     char text[600], path[600];
-    if (n == DFS_ECANCELED) /* the client is gone */
+    if (n == DFS_ECANCELED) /* the client disconnected */
         return;
     log_warn (
         "read", "path=%s err=%s",

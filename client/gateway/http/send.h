@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Streams a file of the cluster as an HTTP reply, with support for ranges. The
+ * functions run on the request's thread. */
 #ifndef GATEWAY_SEND_H
 #define GATEWAY_SEND_H
 
 #include "client/gateway/cluster/backend.h"
 #include "client/gateway/http/request.h"
 
-/* Returns the request's Range header. It is NULL if there is none, or if If-Range
- * differs from the ETag or Last-Modified that the reply has by now. */
+/* Returns the request's Range header. Returns NULL if there is none, or if If-Range
+ * differs from the ETag or Last-Modified field that the reply already has. */
 const char *send_range (const request_t *request);
-/* Replies with FILE, which has SIZE bytes, or with the part of it that the request's
- * Range header asks for. The other fields are set already. A file that cannot be read
- * to its end breaks the reply; when not even its first bytes can be had the reply is
- * not begun, and the caller says why. For HEAD, FILE may be NULL. */
+/* Replies with FILE, which has SIZE bytes, or with the range that the request selects.
+ * The caller has set the other reply fields. FILE may be NULL for a HEAD request.
+ *
+ * If the first read fails, the function returns the error without beginning the reply,
+ * and the caller reports it. A later read error aborts the reply. */
 int send_file (request_t *request, dfs_file_t *file, uint64_t size, dfs_error_t *err);
-/* The same with LENGTH bytes at OFFSET, whatever the Range header says. */
+/* Like send_file, but sends LENGTH bytes at OFFSET and ignores the Range header. */
 int send_part (request_t *request, dfs_file_t *file, uint64_t size, uint64_t offset,
                uint64_t length, dfs_error_t *err);
 

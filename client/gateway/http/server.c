@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The callbacks of libmicrohttpd, which hand each request to a thread pool and exchange
+ * data with its handler (exchange.h). */
 #include "client/gateway/http/server.h"
 
 #include <assert.h>
@@ -22,8 +24,8 @@
 #define THREADS         2
 #define FIELDS_MAX      128
 #define STOP_TIMEOUT    (5 * SEC)
-/* Of each connection: headers, and the pieces in which bodies come. A connection that
- * was used and idles keeps all of it. */
+/* The memory of each connection, for the headers and for pieces of the body. An idle
+ * connection keeps all of it after its first request. */
 #define CONNECTION_MEMORY (64 * 1024)
 #define REPLY_PIECE       (128 * 1024)
 
@@ -33,10 +35,10 @@ struct server {
     server_options_t options;
     struct MHD_Daemon *daemon;
     uint16_t port;
-    thread_pool_t *threads; /* of the requests */
+    thread_pool_t *threads; /* run the handlers */
 };
 
-/* --- the thread of a request --- */
+/* --- the handler's thread --- */
 
 static void run_request (void *task, void *unused)
 {
@@ -51,7 +53,7 @@ static void run_request (void *task, void *unused)
     exchange_unref (request);
 }
 
-/* False when there are too many. */
+/* Returns false if all handler threads are busy. */
 static bool start_request (server_t *self, request_t *request)
 {
     request->server = &self->options;
@@ -79,7 +81,7 @@ static enum MHD_Result add_field (void *arg, enum MHD_ValueKind kind, const char
     return MHD_YES;
 }
 
-/* The reply's body as the library asks for it. */
+/* Supplies the next piece of the reply body to the library. */
 static ssize_t read_reply (void *arg, uint64_t position, char *buf, size_t cap)
 {
     request_t *request = arg;
@@ -90,7 +92,7 @@ static ssize_t read_reply (void *arg, uint64_t position, char *buf, size_t cap)
         n = MHD_CONTENT_READER_END_WITH_ERROR;
     else if (n == 0 && !request->finished)
         exchange_suspend (request);
-    else if (n == 0) /* of a known length no more is asked for than there should be */
+    else if (n == 0) /* the library never reads past a known length */
         n = request->length == REPLY_UNKNOWN ? MHD_CONTENT_READER_END_OF_STREAM
                                              : MHD_CONTENT_READER_END_WITH_ERROR;
     pthread_mutex_unlock (&request->lock);
@@ -111,7 +113,7 @@ static enum MHD_Result queue_reply (request_t *request)
     assert (response);
     for (size_t i = 0; i < request->n_fields; i++) {
         const char *value = request->fields[i].value;
-        /* The library takes no empty one; this is one to who reads it. */
+        /* The library rejects an empty value, but clients read a space as one. */
         MHD_add_response_header (response, request->fields[i].name,
                                  *value ? value : " ");
     }
@@ -134,7 +136,9 @@ static enum MHD_Result refuse (struct MHD_Connection *connection, unsigned statu
     return rc;
 }
 
-/* False: it was refused, *RC says how that went. */
+/* Reads the headers and starts the handler, unless the request needs a prefetch.
+ * Returns false if the request was refused; *RC is then the result of queuing the
+ * refusal. */
 static bool admit (server_t *self, request_t *request,
                    struct MHD_Connection *connection, const char *method,
                    enum MHD_Result *rc)
@@ -159,7 +163,8 @@ static bool admit (server_t *self, request_t *request,
     return false;
 }
 
-/* Starts a request that has waited for the beginning of its body. Under its lock. */
+/* Starts the handler once enough of the body has been prefetched. The caller holds the
+ * request's lock. */
 static void end_prefetch (server_t *self, request_t *request)
 {
     if (request->prefetch == 0 ||
@@ -174,13 +179,14 @@ static void end_prefetch (server_t *self, request_t *request)
     assert (request->buffer);
 }
 
-/* Nothing of the body is here: before it, or behind it. */
+/* Handles a callback without body data, which comes before the body or after its
+ * end. */
 static enum MHD_Result on_body_boundary (server_t *self, request_t *request)
 {
     if (request->phase == EXCHANGE_HEAD) {
-        /* Who waits for "100 Continue" gets it when the handler wants the body, and may
-         * get the reply instead; the connection ends with that. Others send it anyway.
-         */
+        /* A client that expects "100 Continue" gets it only when the handler asks for
+         * the body. If the handler replies first, the client gets that reply and the
+         * connection closes. Other clients send the body at once. */
         bool waits = head_field (&request->head, "expect");
         if (waits && request->status)
             return queue_reply (request);
@@ -218,7 +224,7 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
     if (*len == 0)
         rc = on_body_boundary (arg, request);
     else if (request->status)
-        *len = 0; /* nobody wants it */
+        *len = 0; /* the handler has replied, so discard the data */
     else {
         size_t n = ring_put (&request->in, data, *len);
         *len -= n;
@@ -267,7 +273,7 @@ static void on_log (void *arg, const char *fmt, va_list args)
     log_debug ("http", "text=%s", log_quote (quoted, sizeof quoted, line));
 }
 
-/* --- start and end --- */
+/* --- start and stop --- */
 
 server_t *server_new (const server_options_t *options, dfs_error_t *err)
 {

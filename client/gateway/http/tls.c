@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Keeps the certificate chain and the key as PEM text under a lock, and parses them for
+ * each handshake. */
 #include "client/gateway/http/tls.h"
 
 #include <pthread.h>

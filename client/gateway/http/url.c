@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the percent-encoding of RFC 3986. */
 #include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The cluster metrics come from the status cache, and are written under its lock. */
 #include "client/gateway/metrics/exporter.h"
 
 #include <string.h>
@@ -129,7 +130,7 @@ static void write_workers (const dfs_status_t *s, FILE *file)
     }
 }
 
-/* Of a cluster that does not answer nothing is known but that. */
+/* Without a fresh status, only the health and the brokers are reported. */
 static void write_cluster (const dfs_status_t *s, bool fresh, const char *why,
                            void *arg)
 {

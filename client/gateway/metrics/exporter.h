@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Writes the Prometheus metrics of the cluster and of this gateway. The module has no
+ * state, and never waits for a broker. */
 #ifndef CLIENT_GATEWAY_METRICS_EXPORTER_H
 #define CLIENT_GATEWAY_METRICS_EXPORTER_H
 
@@ -8,10 +10,10 @@
 #include "client/gateway/metrics/request_stats.h"
 #include "msgs/config/cluster.h"
 
-/* All that /metrics shows. */
+/* Writes the body of /metrics to FILE. */
 void exporter_write (const cluster_t *cluster, status_cache_t *status_cache,
                      request_stats_t *stats, FILE *file);
-/* Whether a copy can be put on WORKER now. */
+/* Returns true if WORKER can store new replicas now. */
 bool exporter_accepts_replicas (const dfs_worker_info_t *worker);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* One mutex guards a small table that has a row for each combination of labels. */
 #include "client/gateway/metrics/request_stats.h"
 
 #include <assert.h>
@@ -9,7 +10,7 @@
 #include "common/metrics/histogram.h"
 #include "common/metrics/metrics.h"
 
-#define ROWS 512 /* operations are constants, so there are never as many */
+#define ROWS 512 /* never reached, because the set of operations is fixed */
 
 typedef struct row {
     const char *interface, *operation;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Combines the keyring, the signature checks and the public grants. */
 #include "client/gateway/s3/auth.h"
 
 #include <stdio.h>
@@ -82,7 +83,7 @@ const failure_t *auth_form (s3_t *s3)
                : &FAILURE_SIGNATURE;
 }
 
-/* Takes the access key of the grant that the file PATH has for the bucket or object
+/* Adopts the access key of the grant that the file PATH has for the bucket or object
  * SUBJECT, if that grant has the permission NEEDED. *GRANT is owned, or NULL. */
 static const failure_t *use_grant (s3_t *s3, const char *path, const char *subject,
                                    enum acl_level needed, char **grant)
@@ -123,8 +124,8 @@ const failure_t *auth_anonymous (s3_t *s3)
     if (kind == PUBLIC_READ &&
         (failure = use_object_grant (s3)) != &FAILURE_ACCESS_DENIED)
         return failure;
-    /* A public listing also reveals that a key is missing. s3_get refuses the others.
-     */
+    /* A public listing also reveals that a key is missing. s3_get refuses objects that
+     * exist but are private. */
     char *path = s3_path_join (s3, s3->bucket, NULL);
     failure =
         use_grant (s3, path, path, kind == PUBLIC_WRITE ? ACL_WRITE : ACL_READ, &grant);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The path of an S3 request: parse its URL, authenticate it, find its route, check its
- * permission, and run the operation. */
+/* Takes an S3 request through its stages: parse the URL, authenticate, find the route,
+ * check the permission, and run the operation. */
 #include "client/gateway/s3/router.h"
 
 #include <assert.h>
@@ -17,7 +17,8 @@
 
 #define QUERY_MAX 64
 
-/* The bucket that the host names, as in photos.s3.example.org; NULL: it names none. */
+/* Returns the bucket that the host name contains, as in photos.s3.example.org, or
+ * NULL. */
 static char *bucket_of_host (const s3_t *s3)
 {
     const char *domain = s3->gateway->node->gateway.s3_domain;
@@ -29,7 +30,7 @@ static char *bucket_of_host (const s3_t *s3)
     return strndup (host, len - tail - 1);
 }
 
-/* "/bucket/key", or "/key" if s3->bucket is set already. */
+/* Parses the path as "/bucket/key", or as "/key" if s3->bucket is already set. */
 static const failure_t *read_names (s3_t *s3)
 {
     const char *path = s3->head->path;

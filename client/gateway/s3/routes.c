@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The route table, and the checks of a request's parameters and headers against it. */
 #include "client/gateway/s3/routes.h"
 
 #include <string.h>

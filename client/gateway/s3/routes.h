@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The table of S3 operations. A route lists the query parameters and headers that its
- * operation understands, and a request with any other is refused: S3 selects many
- * operations by one such word, so ignoring it would run a different operation. */
+/* The table of S3 operations, which is constant. A route lists the query parameters and
+ * headers that its operation understands, and a request with any other is refused: S3
+ * selects many operations by one such word, so ignoring it would run a different
+ * operation. */
 #ifndef S3_ROUTES_H
 #define S3_ROUTES_H
 

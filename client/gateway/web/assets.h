@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The files of the page, which the build puts into the program (assets.awk). */
+/* The static files of the web interface, which assets.awk compiles into the program.
+ * The table is constant. */
 #ifndef WEB_ASSETS_H
 #define WEB_ASSETS_H
 
@@ -10,6 +11,6 @@ typedef struct asset {
     size_t len;
 } asset_t;
 
-extern const asset_t assets[]; /* ended by name NULL */
+extern const asset_t assets[]; /* ends with an entry whose name is NULL */
 
 #endif

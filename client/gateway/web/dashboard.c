@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Converts the cached cluster status to JSON. Details that depend on permissions are
+ * requested with the user's own backend. */
 #include "client/gateway/web/dashboard.h"
 
 #include <assert.h>
@@ -18,7 +20,8 @@ static void describe (const dfs_status_t *status, bool fresh, const char *why,
     json_object_set_new (o, "reason", fresh ? json_null () : out_text (why));
 }
 
-/* The names of lost files are told to who may read them, whatever the gateway may. */
+/* Requests the names of lost files as the user, so that the reply reveals only files
+ * that the user may read. */
 static void add_lost_files (const gateway_t *gateway, json_t *status)
 {
     json_t *names = json_array ();
@@ -66,10 +69,11 @@ void dashboard_throughput (const gateway_t *gateway, request_t *request)
 typedef struct loss {
     const char *worker;
     bool known, fresh;
-    uint64_t copies, bytes, free_bytes; /* to be made anew; free on the others */
-    unsigned others;                    /* workers that take copies */
+    /* replicas and bytes to repair; free space on the other workers */
+    uint64_t copies, bytes, free_bytes;
+    unsigned others; /* other workers that accept replicas */
     uint32_t replicas, min_replicas;
-    uint64_t at_risk; /* chunks that have a copy too few already */
+    uint64_t at_risk; /* chunks that are already under-replicated */
 } loss_t;
 
 static void estimate_loss (const dfs_status_t *status, bool fresh, const char *why,
@@ -94,14 +98,14 @@ static void estimate_loss (const dfs_status_t *status, bool fresh, const char *w
     }
 }
 
-/* Names of the policies under which a file has one copy alone. */
+/* Returns the names of the policies that keep only one replica, or NULL on error. */
 static json_t *single_replica_policies (const gateway_t *gateway, dfs_error_t *err)
 {
     dfs_policy_t *policies = NULL;
     size_t n = 0;
     dfs_t *dfs = backend_dfs (gateway->backend, err);
     int rc = dfs ? dfs_policies (dfs, &policies, &n, err) : err->code;
-    if (rc < 0 && rc != DFS_EPERM) /* only administrators are told */
+    if (rc < 0 && rc != DFS_EPERM) /* only administrators may list the policies */
         return NULL;
     json_t *names = json_array ();
     for (size_t i = 0; i < n; i++)
@@ -156,7 +160,7 @@ void dashboard_drain (const gateway_t *gateway, request_t *request)
         reply_send (request, 204, NULL, "", 0);
 }
 
-/* --- for programs --- */
+/* --- monitoring endpoints --- */
 
 static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
                         void *arg)

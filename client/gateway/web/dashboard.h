@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the page shows of the cluster itself. */
+/* The web API for the state of the cluster, and the endpoints /health and /metrics. The
+ * handlers run on the request's thread and take the status from the status cache. */
 #ifndef CLIENT_GATEWAY_WEB_DASHBOARD_H
 #define CLIENT_GATEWAY_WEB_DASHBOARD_H
 
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"
 
-/* The JSON of `dfs-client status --json` as "status", null while no broker answers. */
+/* Replies with the output of `dfs-client status --json` under the key "status", which
+ * is null while no broker responds. */
 void dashboard_status (const gateway_t *gateway, request_t *request);
-/* Read and written bytes a second, of the last hour. */
+/* Replies with the read and write throughput of the last hour. */
 void dashboard_throughput (const gateway_t *gateway, request_t *request);
-/* What follows when the worker that the query names dies. */
+/* Estimates the consequences of losing the worker that the query names. */
 void dashboard_what_if (const gateway_t *gateway, request_t *request);
-/* Moves everything off the worker that the query names, or (empty=no) takes it back. */
+/* Drains the worker that the query names, or cancels the drain if the query has
+ * "empty=no". */
 void dashboard_drain (const gateway_t *gateway, request_t *request);
-/* For probes: 200 while the cluster answers, else 503. */
+/* Replies to a health probe with 200 while the cluster responds, and with 503
+ * otherwise. */
 void dashboard_health (const gateway_t *gateway, request_t *request);
 void dashboard_metrics (const gateway_t *gateway, request_t *request);
 

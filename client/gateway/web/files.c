@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The handlers that list, download, upload, rename and remove files. */
 #include "client/gateway/web/files.h"
 
 #include <assert.h>
@@ -12,7 +13,7 @@
 #include "client/tool/output.h"
 #include "msgs/path.h"
 
-#define OWN_DIR   ".dfs" /* at the top: what gateways keep there is nobody's file */
+#define OWN_DIR   ".dfs" /* the system directory, which holds no user files */
 #define QUERY_MAX 16
 #define PIECE     (256 * 1024)
 
@@ -69,7 +70,7 @@ void files_attach (request_t *request, const char *path, const char *suffix)
     char *encoded = url_encode (*name ? name : "files", false);
     reply_field (request, "Content-Disposition", "attachment; filename*=UTF-8''%s%s",
                  encoded, suffix);
-    /* What users stored is never run, whatever it is. */
+    /* A browser must never execute or render stored content. */
     reply_field (request, "Content-Type", "application/octet-stream");
     free (encoded);
 }
@@ -106,7 +107,8 @@ static int list_one (const char *name, const dfs_stat_t *st, void *arg)
     }
     char *path = path_in (listing->path, name);
     json_t *o = out_stat_json (path, st);
-    /* The name as it is, byte for byte: JSON could not hold every one. */
+    /* "ref" is the exact path, percent-encoded, because JSON cannot hold arbitrary
+     * bytes. */
     char *ref = url_encode (path, true);
     json_object_set_new (o, "ref", json_string (ref));
     json_array_append_new (listing->entries, o);
@@ -116,7 +118,8 @@ static int list_one (const char *name, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-/* What lies below the folders, where the brokers keep it. Both lists are by name. */
+/* Adds the total size below each folder for which the brokers track it. Both listings
+ * are sorted by name. */
 static void add_sizes (dfs_t *dfs, const listing_t *listing)
 {
     dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, listing->path}, NULL, NULL);

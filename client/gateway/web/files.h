@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the page does with files. Each answers REQUEST; PATH is the one it names,
- * checked and in its one spelling. */
+/* The web API for files and their history. Each handler runs on the request's thread,
+ * with the permissions of the logged-in user, and always replies. PATH is the validated
+ * and normalized path from the query. */
 #ifndef WEB_FILES_H
 #define WEB_FILES_H
 
@@ -10,45 +11,49 @@
 #include "client/gateway/http/request.h"
 
 void files_list (const gateway_t *gateway, request_t *request, const char *path);
-/* As it is, or with the version that the query names. */
+/* Sends the current content, or the version that the query names. */
 void files_download (const gateway_t *gateway, request_t *request, const char *path);
-/* The body becomes the file PATH, whole or not at all. */
+/* Stores the body as the file PATH, atomically. */
 void files_upload (const gateway_t *gateway, request_t *request, const char *path);
 void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path);
 void files_rename (const gateway_t *gateway, request_t *request, const char *path);
 void files_remove (const gateway_t *gateway, request_t *request, const char *path);
-/* files_tar.c: a directory and all below it. */
+/* files_tar.c: sends a directory tree as a tar archive. */
 void files_archive (const gateway_t *gateway, request_t *request, const char *path);
 
-/* files_history.c: what happened to a file, and what was removed from a directory. */
+/* files_history.c: these two list the events of a file, and the entries that were
+ * removed from a directory. */
 void files_history (const gateway_t *gateway, request_t *request, const char *path);
 void files_removed (const gateway_t *gateway, request_t *request, const char *path);
-/* For how long what is removed can come back. */
+/* Replies with the time for which the tree at PATH could be restored after its
+ * removal. */
 void files_retention (const gateway_t *gateway, request_t *request, const char *path);
-/* What was removed comes back, or the version of a file that the query names. */
+/* Restores a removed path, or the version of a file that the query names. */
 void files_restore (const gateway_t *gateway, request_t *request, const char *path);
 void files_download_version (const gateway_t *gateway, request_t *request,
                              const char *path, const char *number);
 
-#define FILES_MAX_LISTED 10000 /* entries of one directory */
-/* Whether NAME is what gateways keep for themselves. */
+#define FILES_MAX_LISTED 10000 /* the most entries listed for one directory */
+/* Returns true for the system directory in the root, which listings omit. */
 bool files_is_hidden (const char *directory, const char *name);
-/* The value of NAME in REQUEST's query as a path. Returns owned, or NULL: the request
- * was answered then. */
+/* Returns the query parameter NAME as a normalized path, which the caller frees. If the
+ * path is missing or invalid, replies with an error and returns NULL. */
 char *api_path (request_t *request, const char *name);
-/* Value of NAME in REQUEST's query; returns owned, "" when it is not there. */
+/* Returns the query parameter NAME, or "" if it is missing. The caller frees the
+ * result. */
 char *api_query (request_t *request, const char *name);
-/* Answers with VALUE (taken). */
+/* Replies with VALUE, and takes over the reference to it. */
 void api_reply_json (request_t *request, unsigned status, json_t *value);
-/* Answers with what went wrong, as JSON. */
+/* Replies with ERR as JSON. */
 void api_reply_error (request_t *request, const dfs_error_t *err);
-/* Answers after a change that returned RC. */
+/* Replies with ERR if RC is negative, and with status 204 otherwise. */
 void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
-/* Answers with FILE, and closes it; NULL: with what went wrong. */
+/* Replies with FILE and closes it. If FILE is NULL, replies with ERR. */
 void files_send (request_t *request, const char *path, dfs_file_t *file,
                  const dfs_error_t *err);
-/* Content-Disposition for a file that is saved under the last name of PATH + SUFFIX. */
+/* Adds the headers that make a browser save the reply under the last component of PATH
+ * followed by SUFFIX. */
 void files_attach (request_t *request, const char *path, const char *suffix);
 
 #endif

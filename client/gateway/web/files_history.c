@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What was: versions of a file, removed names, and how they come back. */
+/* The web API for history: it lists the versions of a file and the removed entries of a
+ * directory, and downloads or restores them. The handlers run on the request's
+ * thread. */
 #include <stdlib.h>
 
 #include "client/gateway/web/files.h"
@@ -7,15 +9,15 @@
 #include "client/tool/paths.h"
 #include "common/units.h"
 
-#define EVENTS_MAX 10000 /* that are looked through for a version */
-#define SCAN_MAX   10000 /* files of a tree, for how long their past stays */
-#define MOVES_MAX  64    /* directories, one in the other, that were moved since */
+#define EVENTS_MAX 10000 /* events searched for a version */
+#define SCAN_MAX   10000 /* files examined to find the retention of a tree */
+#define MOVES_MAX  64    /* ancestor directories whose renames are followed */
 
-/* --- what there is --- */
+/* --- listings --- */
 
 typedef struct history {
     json_t *events;
-    uint64_t version; /* that the file has now; 0: it is gone */
+    uint64_t version; /* the file's current version; 0 if it does not exist */
 } history_t;
 
 static int add_event (const dfs_event_t *event, void *arg)
@@ -84,12 +86,13 @@ void files_removed (const gateway_t *gateway, request_t *request, const char *pa
             json_pack ("{s:o, s:b}", "entries", all.entries, "more", all.more));
 }
 
-/* --- how long it stays --- */
+/* --- retention --- */
 
 typedef struct retention {
     const dfs_policy_t *policies;
     size_t n, seen;
-    uint64_t ns, least; /* of what was seen; of any policy */
+    /* the shortest retention of the files seen, and of all policies */
+    uint64_t ns, least;
 } retention_t;
 
 static uint64_t policy_retention (const retention_t *retention, uint32_t policy)
@@ -108,12 +111,12 @@ static int scan_entry (const char *name, const dfs_stat_t *st, void *arg)
     if (ns < retention->ns)
         retention->ns = ns;
     if (++retention->seen == SCAN_MAX)
-        retention->ns =
-            retention->least; /* there may be such a file among the others */
+        retention->ns = retention->least; /* assume the worst for the remaining files */
     return retention->ns <= retention->least;
 }
 
-/* Of the tree at PATH, whose files may have policies of their own. */
+/* Finds the shortest retention in the tree at PATH, whose files may have different
+ * policies. */
 static int min_retention (dfs_t *dfs, const char *path, retention_t *retention,
                           dfs_error_t *err)
 {
@@ -141,7 +144,7 @@ void files_retention (const gateway_t *gateway, request_t *request, const char *
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_policies (dfs, &policies, &retention.n, &err) : err.code;
     retention.policies = policies;
-    if (rc == DFS_EPERM) /* only administrators know: nothing is promised */
+    if (rc == DFS_EPERM) /* policies are for administrators only, so report 0 */
         rc = 0;
     if (rc == 0)
         rc = min_retention (dfs, path, &retention, &err);
@@ -158,10 +161,10 @@ void files_retention (const gateway_t *gateway, request_t *request, const char *
 
 typedef struct version {
     uint64_t number;
-    uint64_t at;         /* the last moment that had it; 0: now has it */
-    uint64_t end, newer; /* changes after which there was other content */
-    dfs_t *dfs;          /* reads that moment */
-    char *path;          /* that the file had then */
+    uint64_t at;         /* the last point in time with this version; 0: the present */
+    uint64_t end, newer; /* later changes that replaced the content */
+    dfs_t *dfs;          /* reads the namespace as of AT */
+    char *path;          /* the file's path as of AT */
 } version_t;
 
 static void version_clear (version_t *self)
@@ -170,7 +173,8 @@ static void version_clear (version_t *self)
     free (self->path);
 }
 
-/* Events come newest first; those of one change have the same version. */
+/* Finds the last point in time at which the file had the version. Events arrive newest
+ * first, and the events of one change have the same version. */
 static int find_interval (const dfs_event_t *event, void *arg)
 {
     version_t *self = arg;
@@ -189,7 +193,7 @@ static int find_interval (const dfs_event_t *event, void *arg)
 
 typedef struct name {
     uint64_t at;
-    char *path; /* NULL: it was not moved since */
+    char *path; /* NULL if the entry has not been renamed since AT */
 } name_t;
 
 static int find_name (const dfs_event_t *event, void *arg)
@@ -206,8 +210,9 @@ static int find_name (const dfs_event_t *event, void *arg)
 
 static char *parent_path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps);
 
-/* What has PATH now, as it was called at AT; STEPS: so many directories above it may
- * have been moved as well. Returns owned. */
+/* Returns the path that the entry now at PATH had at the point in time AT. The function
+ * follows renames of the entry and its ancestors for STEPS levels. The caller frees the
+ * result. */
 static char *path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
 {
     name_t name = {.at = at};
@@ -218,7 +223,7 @@ static char *path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
     return then;
 }
 
-/* The same of what was not moved itself. */
+/* Like path_at, but follows only the renames of the ancestors. */
 static char *parent_path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned steps)
 {
     if (!path[1])
@@ -231,7 +236,7 @@ static char *parent_path_at (dfs_t *dfs, const char *path, uint64_t at, unsigned
     return then;
 }
 
-/* Whether PATH was the file with that version. */
+/* Fails unless PATH named a file with the wanted version at that point in time. */
 static int check_name (const version_t *self, const char *path, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
@@ -243,7 +248,8 @@ static int check_name (const version_t *self, const char *path, dfs_error_t *err
     return rc;
 }
 
-/* Finds version NUMBER of the file at PATH; version_clear in any case. */
+/* Finds version NUMBER of the file at PATH. The caller calls version_clear, also after
+ * an error. */
 static int version_find (const gateway_t *gateway, const char *path, const char *number,
                          version_t *self, dfs_error_t *err)
 {
@@ -295,7 +301,7 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
     if (rc == 0 && *number)
         rc = version_find (gateway, path, number, &version, &err);
     options.at = version.at;
-    /* What is there now need not come back. */
+    /* The current version needs no restore. */
     if (rc == 0 && (!*number || version.at))
         rc =
             dfs_restore (dfs, version.path ? version.path : path, &options, NULL, &err);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A directory as a tar archive that is made while it is sent. The names are listed
- * first: they are of one moment, and each file is read at the version that it has when
- * its turn comes. */
+/* Streams a directory tree as a tar archive, on the request's thread. All names are
+ * listed first and reflect one point in time. Each file is then read at the version
+ * that it has when the archive reaches it. */
 #include <archive.h>
 #include <archive_entry.h>
 #include <assert.h>
@@ -15,7 +15,7 @@
 #include "common/log.h"
 #include "msgs/path.h"
 
-#define NAMES_MAX (64 * 1024 * 1024) /* bytes of names that one archive may hold */
+#define NAMES_MAX (64 * 1024 * 1024) /* memory for the listing of one archive */
 #define OMISSIONS "NOT-IN-THIS-ARCHIVE.txt"
 
 typedef struct member {
@@ -128,7 +128,7 @@ static int write_data (const void *data, size_t len, void *archive)
     return archive_write_data (archive, data, len) != (la_ssize_t)len;
 }
 
-/* The bytes of FILE as the archive's current member. */
+/* Writes the content of FILE as the archive's current member. */
 static int add_content (struct archive *archive, dfs_file_t *file, dfs_error_t *err)
 {
     uint64_t size = dfs_file_size (file);
@@ -153,7 +153,7 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
     int rc = 0;
     if (member->type == DFS_FILE &&
         !(file = backend_open_file (gateway->backend, path, err)))
-        rc = err->code == DFS_ENOENT ? 0 : err->code; /* removed meanwhile */
+        rc = err->code == DFS_ENOENT ? 0 : err->code; /* removed since the listing */
     else {
         struct archive_entry *entry = archive_entry_new ();
         archive_entry_set_pathname (entry, name);
@@ -209,7 +209,7 @@ static void send_archive (const gateway_t *gateway, request_t *request, const ch
     if (rc < 0) {
         char text[600];
         log_warn ("archive", "err=%s", log_quote (text, sizeof text, err.text));
-        archive_write_fail (archive); /* else its end would be written all the same */
+        archive_write_fail (archive); /* prevents the end marker from being written */
         reply_abort (request);
     }
     archive_write_free (archive);

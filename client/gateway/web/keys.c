@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The handlers convert between JSON and the access key functions of libdfs and
+ * client/tool. */
 #include "client/gateway/web/keys.h"
 
 #include <stdlib.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Issues and verifies the session cookie. Two fixed-size tables under one mutex record
+ * the used links and the ended sessions. */
 #include "client/gateway/web/login.h"
 
 #include <pthread.h>
@@ -23,7 +25,9 @@ typedef struct spent {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static spent_t used_links, ended_sessions;
-static uint64_t started; /* links made before are not taken: they may have been used */
+/* The start time of the process. Older links are refused, because they may have been
+ * used before the restart. */
+static uint64_t started;
 
 __attribute__ ((constructor)) static void record_start (void)
 {
@@ -52,15 +56,17 @@ static bool spend (spent_t *self, uint64_t id, uint64_t expires)
     return fresh && (!expires || vacant < SPENT_MAX);
 }
 
-/* Browsers share cookies between the ports of a host: each cluster has its own. */
+/* Browsers share cookies between the ports of a host, so each cluster uses its own
+ * cookie name. */
 static void cookie_name (const gateway_t *gateway, char out[24])
 {
     const uint8_t *id = gateway->cluster->id;
     snprintf (out, 24, "dfs_%02x%02x%02x%02x", id[0], id[1], id[2], id[3]);
 }
 
-/* A cookie is "SESSION.AS". The first half is ours, and holds for the second alone:
- * what a stranger makes up costs no broker a look. */
+/* A cookie has the form "SESSION.AS". SESSION is this gateway's token, and is valid
+ * only with that AS. The gateway can therefore reject a forged cookie without asking a
+ * broker. */
 static void session_purpose (const char *as, char out[COOKIE])
 {
     snprintf (out, COOKIE, TOKEN_SESSION " %s", as);

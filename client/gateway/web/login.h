@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may use the page: a browser that has traded a link of `dfs-client login` for a
- * cookie. That has what a broker gave for it, by which the gateway speaks for the user.
- * The gateway remembers only the used links and the ended sessions. Any thread. */
+/* Login sessions of the web interface. A browser exchanges a link from `dfs-client
+ * login` for a cookie. The cookie contains a token from a broker, with which the
+ * gateway acts for the user.
+ *
+ * The gateway remembers only the used links and the ended sessions. Any thread may call
+ * these functions. */
 #ifndef WEB_LOGIN_H
 #define WEB_LOGIN_H
 
@@ -12,17 +15,17 @@
 #define LOGIN_SECONDS   (5 * 60)
 #define SESSION_SECONDS (12 * 3600)
 
-/* Whether REQUEST comes from one that is logged in, for whom AS is (dfs_open_as). What
- * changes something must have the header X-Dfs as well, which no form or link of
- * another site can send. */
+/* Returns true if the request belongs to a login session, and sets AS to its identity
+ * for dfs_open_as. A request other than GET or HEAD also needs the header X-Dfs, which
+ * a form or link on another site cannot send. */
 bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER]);
-/* Whether it may read the figures. */
+/* Returns true if the request may read /metrics. */
 bool login_check_metrics (const gateway_t *gateway, const head_t *head);
-/* POST of a token: answers with the cookie. */
+/* Exchanges the login token in the body for a session cookie. */
 void login_begin (const gateway_t *gateway, request_t *request);
-/* Returns true if the brokers refuse the session of GATEWAY's store, for example
- * because it was ended at another gateway. It does not wait for a cluster that is down.
- */
+/* Returns true if the brokers refuse the session of GATEWAY's backend, for example
+ * because it was ended at another gateway. The function does not wait for a cluster
+ * that is down. */
 bool login_is_refused (const gateway_t *gateway);
 /* Ends the session on all gateways, and clears the cookie. */
 void login_end (const gateway_t *gateway, request_t *request);

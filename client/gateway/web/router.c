@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which part of the web door answers what. */
+/* The routes of the web interface. The router checks the authentication that a route
+ * requires before it calls the handler. */
 #include "client/gateway/web/router.h"
 
 #include <stdlib.h>
@@ -12,17 +13,18 @@
 #include "client/gateway/web/login.h"
 
 enum auth {
-    OPEN,    /* anybody */
-    METRICS, /* who may read figures */
-    LOGIN    /* who is logged in */
+    OPEN,    /* needs no authentication */
+    METRICS, /* needs permission to read the metrics */
+    LOGIN    /* needs a login session */
 };
 
 typedef struct route {
     const char *method, *path;
-    const char *operation; /* its name in the counters */
+    const char *operation; /* its label in the metrics */
     enum auth auth;
     void (*handler) (const gateway_t *gateway, request_t *request);
-    /* Of those that name a file by ?path=. */
+    /* The handler of a route that names a file with ?path=. A route has only one of the
+     * two handlers. */
     void (*with_path) (const gateway_t *gateway, request_t *request, const char *path);
 } route_t;
 
@@ -63,14 +65,14 @@ static const char *type_of (const char *name)
     return "text/javascript; charset=utf-8";
 }
 
-/* One of the page's own files; false when PATH is none. */
+/* Replies with a static file. Returns false if PATH does not name one. */
 static bool send_asset (request_t *request, const char *path)
 {
     const char *name = strcmp (path, "/") == 0 ? "index.html" : path + 1;
     for (const asset_t *asset = assets; asset->name; asset++)
         if (strcmp (asset->name, name) == 0) {
             request_set_operation (request, "page");
-            /* After an update of the program it is another one. */
+            /* The file changes when the gateway is upgraded. */
             reply_field (request, "Cache-Control", "no-cache");
             reply_send (request, 200, type_of (name), asset->text, asset->len);
             return true;
@@ -78,7 +80,7 @@ static bool send_asset (request_t *request, const char *path)
     return false;
 }
 
-/* AS stays empty where nobody needs to be logged in. */
+/* Sets AS to the session's identity, but only for a route that needs a login. */
 static bool is_authorized (const gateway_t *gateway, const head_t *head, enum auth auth,
                            char as[TOKEN_USER])
 {
@@ -106,7 +108,7 @@ static void run_route (const gateway_t *gateway, request_t *request,
         ask_for_login (request, route->auth);
         return;
     }
-    /* What the page does is done by who has logged in. */
+    /* The handler acts with the permissions of the logged-in user. */
     gateway_t scoped = *gateway;
     if (*as)
         scoped.backend = backend_pool_acquire (scoped.backend_pool, as);

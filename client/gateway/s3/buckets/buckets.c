@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Buckets: directories whose names S3 allows. */
+/* Lists, creates, checks and deletes buckets. A bucket is a directory directly below
+ * the S3 root whose name is a valid bucket name. The operations run on the request's
+ * thread. */
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +14,7 @@
 #include "client/gateway/s3/storage/object.h"
 
 #define BODY_MAX (64 * 1024)
-#define PAGE_MAX 10000 /* in one answer */
+#define PAGE_MAX 10000 /* buckets in one reply */
 #define REGION   "us-east-1"
 
 typedef struct buckets {
@@ -20,7 +22,7 @@ typedef struct buckets {
     xml_t *xml;
     const char *prefix, *after;
     size_t n, max;
-    char last[64]; /* that was told */
+    char last[64]; /* the last bucket in the reply */
     bool more;
 } buckets_t;
 
@@ -65,7 +67,7 @@ const failure_t *s3_list_buckets (s3_t *s3)
     xml_open (list.xml, "Buckets", NULL);
     int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, write_bucket,
                        &list, &err);
-    if (rc < 0 && rc != DFS_ENOENT) { /* the root comes with the first bucket */
+    if (rc < 0 && rc != DFS_ENOENT) { /* the first bucket creates the root */
         xml_destroy (&list.xml);
         return failure_from_error (&err, &FAILURE_INTERNAL);
     }
@@ -78,8 +80,9 @@ const failure_t *s3_list_buckets (s3_t *s3)
     return NULL;
 }
 
-/* Names that would be taken for something else in a host's name: an address, or two
- * labels. Directories may have them. */
+/* Returns true for a name that would be misread as part of a host name: an IP address,
+ * or a name with a hyphen next to a dot. CreateBucket refuses such names, but existing
+ * directories may have them. */
 static bool is_misleading (const char *name)
 {
     struct in_addr address;
@@ -123,9 +126,9 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
     dfs_error_t err = {0};
     int rc = dfs_mkdir (s3->dfs, path, 0755, false, &err);
 
-    if (rc == DFS_ENOENT) /* the root */
+    if (rc == DFS_ENOENT) /* the S3 root is missing */
         rc = dfs_mkdir (s3->dfs, path, 0755, true, &err);
-    if (rc == DFS_EEXIST) { /* in this region it may be made again */
+    if (rc == DFS_EEXIST) { /* in us-east-1, creating a bucket again succeeds */
         const failure_t *failure = object_check_bucket (s3, s3->dfs);
         if (failure)
             return failure == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : failure;

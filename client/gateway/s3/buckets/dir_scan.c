@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads names in name order, looks up the few that sort differently as keys, and sorts
+ * the result. */
 #include "client/gateway/s3/buckets/dir_scan.h"
 
 #include <assert.h>
@@ -11,27 +13,27 @@
 #include "client/gateway/s3/storage/object.h"
 #include "msgs/path.h"
 
-#define PENDING_MAX 256 /* a name has as many beginnings */
+#define PENDING_MAX 256 /* a name has at most this many prefixes */
 #define NAME_BYTES  255
 #define KEY_BUFFER                                                                     \
-    (2 * KEY_MAX + NAME_BYTES + 2) /* before it is known how long it is                \
-                                    */
-#define TRUNCATED 1                /* what the listing returns when it was cut */
+    (2 * KEY_MAX + NAME_BYTES + 2) /* for a key before its length check */
+#define TRUNCATED 1                /* add_name returns this when the page is full */
 
-/* Where the names of a listing go. */
+/* The state of the listing of one directory. */
 typedef struct sink {
     dir_scan_t *to;
-    const char *subdir; /* "" or the path from the directory, with a slash behind */
-    const char *part_prefix; /* beginning of a part that is too long for one name */
-    /* Directories that sort behind names which are still to come, such as `a` before
-     * `a-b`; positions in the list. */
+    /* "", or a path relative to the scanned directory, with a trailing slash */
+    const char *subdir;
+    const char *part_prefix; /* the beginning of a part that is too long for one name */
+    /* The indexes of directories whose keys sort after names that are still to come.
+     * For example, the name `a` is listed before `a-b`, but the key `a/` sorts after
+     * it. */
     size_t pending[PENDING_MAX];
     size_t n_pending;
-    bool only_escaped; /* only names that stand for others; else, behind the first page,
-                        * all but them */
+    bool only_escaped; /* accept only escaped names */
     bool skip_escaped;
-    char *cut_at;  /* what sorts from there on comes again */
-    char **longer; /* names of directories that hold rests of long parts */
+    char *cut_at;  /* parts from this one on are left for the next page */
+    char **longer; /* names of the directories in which long parts continue */
     size_t n_longer;
 } sink_t;
 
@@ -50,7 +52,7 @@ dir_scan_entry_t dir_scan_entry (const dfs_attr_t *attr, const char *text, size_
     return entry;
 }
 
-/* Whether keys that begin with KEY, or KEY itself, are asked for. */
+/* Returns true if the listing covers KEY or, for a directory, any key below it. */
 static bool is_wanted (const dir_scan_t *self, const char *key, bool directory)
 {
     if (strlen (key) > KEY_MAX)
@@ -82,8 +84,8 @@ static void add (dir_scan_t *self, const char *key, const char *name,
     self->entries[self->n++] = entry;
 }
 
-/* Whether all that is there sorts before the names from NAME on, but for what is open.
- */
+/* Returns true if the page can end before NAME, because enough entries sort before NAME
+ * and all later names. Pending directories do not count. */
 static bool is_enough (sink_t *sink, const char *name)
 {
     const dir_scan_t *to = sink->to;
@@ -94,17 +96,18 @@ static bool is_enough (sink_t *sink, const char *name)
             break;
         sink->n_pending--;
     }
-    /* Names that stand for others begin with '%', and could sort anywhere. */
+    /* Escaped names begin with '%' and can sort anywhere, so read past all of them. */
     return to->n >= to->limit + sink->n_pending && (unsigned char)*name > '%';
 }
 
-/* Whether NAME stands for another part of a key (key_path.h), or only looks so. */
+/* Returns true if NAME begins like an escaped name (key_path.h). */
 static bool is_escaped (const char *name)
 {
     return *name == '%' && name[1] && strchr ("~+=", name[1]);
 }
 
-/* Takes NAME, of which ENTRY tells the rest; IS_FILE: it can be a key. */
+/* Adds the directory entry NAME if the listing covers it. ENTRY has its attributes, and
+ * IS_FILE is true for a regular file. */
 static int add_name (sink_t *sink, const char *name, bool is_file,
                      dir_scan_entry_t entry)
 {
@@ -114,7 +117,7 @@ static int add_name (sink_t *sink, const char *name, bool is_file,
                            : sink->skip_escaped && is_escaped (name))
         return 0;
     if (!*sink->part_prefix && !sink->only_escaped && is_enough (sink, name)) {
-        /* The deepest of what is open sorts first. */
+        /* The last pending directory has the lowest key. */
         sink->cut_at = strdup (
             sink->n_pending ? to->entries[sink->pending[sink->n_pending - 1]].part
                             : name);
@@ -146,7 +149,7 @@ static int add_name (sink_t *sink, const char *name, bool is_file,
     return 0;
 }
 
-/* The names of PATH that OPTIONS let through, with what a list needs of them. */
+/* Opens a listing of PATH with OPTIONS, which returns the attributes that S3 needs. */
 static dfs_dir_t *open_names (dfs_t *dfs, const char *path, dfs_dir_options_t options,
                               dfs_error_t *err)
 {
@@ -155,7 +158,8 @@ static dfs_dir_t *open_names (dfs_t *dfs, const char *path, dfs_dir_options_t op
     return dfs_dir_open (dfs, (dfs_at_t){0, path}, &options, err);
 }
 
-/* Takes NAMES, and closes them. NULL: ERR says why they did not open. */
+/* Adds the entries of NAMES, and closes it. If NAMES is NULL, returns the error in
+ * ERR. */
 static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
 {
     const dfs_entry_t *entry;
@@ -176,8 +180,9 @@ static int read_names (dfs_dir_t *names, sink_t *sink, dfs_error_t *err)
     return rc < 0 ? rc : 0;
 }
 
-/* Directories that sort behind the LEN bytes of PART and have a name before it, such as
- * `a` and "a-b", or its own. */
+/* Adds the directories that a listing after the first LEN bytes of PART skips, although
+ * their keys can sort later. These are the directory of that name and those whose name
+ * is a prefix of it, such as `a` for "a-b". */
 static int read_skipped_dirs (dfs_t *dfs, const char *path, const char *part,
                               size_t len, sink_t *sink, dfs_error_t *err)
 {
@@ -209,8 +214,9 @@ static int read_skipped_dirs (dfs_t *dfs, const char *path, const char *part,
     return rc;
 }
 
-/* Names from the first that may be asked for. Those that stand for others may sort
- * anywhere: they are looked for in any case. */
+/* Reads the directory from the first name that the listing can cover. Escaped names can
+ * sort anywhere, so they are listed separately if the listing starts late or has a
+ * prefix. */
 static int read_page (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *err)
 {
     const dir_scan_t *to = sink->to;
@@ -225,12 +231,13 @@ static int read_page (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
     if (*prefix && strlen (prefix) <= NAME_BYTES)
         options.prefix = prefix;
     if (len > 0) {
-        /* Behind a directory: so are names that go on with less than a slash. */
+        /* If PART is a directory, also skip the names that extend its name with a byte
+         * below '/'. */
         snprintf (after, sizeof after, "%.*s%s", (int)len, part,
                   part[len] ? ".\xff\xff\xff\xff" : "");
         options.after = after;
     }
-    /* They come while the few others are looked for. */
+    /* The main listing is read ahead during the lookups below. */
     dfs_dir_t *names = open_names (dfs, path, options, err);
     int rc = names ? 0 : err->code;
     if (rc == 0 && (len > 0 || *prefix)) {
@@ -248,7 +255,7 @@ static int read_page (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
     return rc;
 }
 
-/* Lists DIR/WAY; the rests of long parts are in directories of their own. */
+/* Lists DIR/SUBDIR, and recurses into the directories in which long parts continue. */
 static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *subdir,
                  const char *part_prefix, char **cut_at, dfs_error_t *err)
 {
@@ -278,15 +285,15 @@ static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *subdir
     return rc;
 }
 
-/* Adds the key that has the name of the directory entry IN and no slash, if it exists.
- */
+/* Adds the key that has the name of the directory entry IN without the slash, if that
+ * key exists. */
 static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t in,
                           const char *name, dfs_error_t *err)
 {
     dfs_attr_t attr;
     char text[CONTENT_MAX], *path = key_path_concat (dir, "/", self->entries[in].name);
     ssize_t len = 0;
-    int rc, tries = 16; /* the file can be replaced between the look-ups */
+    int rc, tries = 16; /* the file can be replaced between the lookups */
 
     do {
         dfs_stat_t st = {0};
@@ -303,7 +310,7 @@ static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t 
     assert (key);
     key[strlen (key) - 1] = 0;
     size_t known = len < 0 ? 0 : (size_t)len < sizeof text ? (size_t)len : sizeof text;
-    /* It did not come before. */
+    /* Skip the key if an earlier page covered it. */
     if (!self->resume_after ||
         strcmp (key + strlen (self->base), self->resume_after) > 0)
         add (self, key, name, dir_scan_entry (&attr, len < 0 ? NULL : text, known));
@@ -311,7 +318,8 @@ static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t 
     return 0;
 }
 
-/* A directory may hold the key that has its name and no slash. */
+/* Adds the keys that are stored inside a directory of the same name, as
+ * OBJECT_PLAIN. */
 static int add_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, dfs_error_t *err)
 {
     size_t n = 0, all = self->n, folders = 0;
@@ -356,7 +364,7 @@ static int by_part (const void *a, const void *b)
                    ((const dir_scan_entry_t *)b)->part);
 }
 
-/* Without directories they come in order. */
+/* The entries are usually sorted already if none of them is a directory. */
 static void sort (dir_scan_t *self)
 {
     for (size_t i = 1; i < self->n; i++)

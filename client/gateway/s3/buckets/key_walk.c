@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The walk is depth-first, and reads each directory in pages through dir_scan. */
 #include "client/gateway/s3/buckets/key_walk.h"
 
 #include <assert.h>
@@ -9,7 +10,7 @@
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define ENTRIES_MIN 100 /* of a directory are looked at in one go, if there are */
+#define ENTRIES_MIN 100 /* the smallest page that is requested from a directory */
 
 typedef struct walk {
     const s3_t *s3;
@@ -17,7 +18,7 @@ typedef struct walk {
     const key_walk_query_t *query;
     size_t n;
     bool more;
-    char common[KEY_MAX + 1]; /* the last one that was told */
+    char common[KEY_MAX + 1]; /* the last common prefix that was reported */
     dfs_error_t *err;
 } walk_t;
 
@@ -26,7 +27,7 @@ static bool begins (const char *text, const char *with)
     return strncmp (text, with, strlen (with)) == 0;
 }
 
-/* Tells of KEY, or of the beginning that stands for it. 1: there is no more room. */
+/* Reports KEY or its common prefix. Returns 1 if the result limit has been reached. */
 static int emit (walk_t *w, const char *key, const dir_scan_entry_t *entry)
 {
     const key_walk_query_t *query = w->query;
@@ -57,12 +58,13 @@ static int emit (walk_t *w, const char *key, const dir_scan_entry_t *entry)
 
 static int walk (walk_t *w, const char *dir, const char *base, bool top);
 
-/* The directory ENTRY, whose keys begin with KEY. */
+/* Visits the subdirectory ENTRY, whose keys begin with KEY. */
 static int enter (walk_t *w, const char *dir, const char *key,
                   const dir_scan_entry_t *entry)
 {
     const key_walk_query_t *query = w->query;
-    /* One answer for all that is in it, unless that asks where in it to begin. */
+    /* One common prefix covers the whole directory, unless the listing resumes inside
+     * it. */
     if (strcmp (query->delimiter, "/") == 0 && begins (key, query->prefix) &&
         strlen (key) > strlen (query->prefix) &&
         (!begins (query->after, key) || strcmp (query->after, key) == 0))
@@ -70,10 +72,10 @@ static int enter (walk_t *w, const char *dir, const char *key,
     char *path = key_path_concat (dir, "/", entry->name);
     int rc = walk (w, path, key, false);
     free (path);
-    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc; /* it was removed just now */
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc; /* removed meanwhile */
 }
 
-/* One by one what GATHERED has. */
+/* Visits the entries of SCAN in order. */
 static int visit (walk_t *w, const char *dir, const dir_scan_t *scan)
 {
     int rc = 0;
@@ -90,8 +92,9 @@ static size_t max_size (size_t a, size_t b)
     return a > b ? a : b;
 }
 
-/* All keys that begin with BASE: they are in the directory DIR. That itself is the key
- * BASE unless it is the TOP, is implicit and not empty, or has a file for that. */
+/* Reports the keys in the directory DIR, which all begin with BASE. The directory
+ * itself is the key BASE, unless it is the bucket (TOP), is implicit and not empty, or
+ * contains a file for that key. */
 static int walk (walk_t *w, const char *dir, const char *base, bool top)
 {
     char *resume_after = NULL;
@@ -129,7 +132,7 @@ int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *m
     walk_t *w = calloc (1, sizeof *w);
     assert (w);
     *w = (walk_t){.s3 = s3, .dfs = dfs, .query = query, .err = err};
-    /* The deepest directory that the prefix names whole. */
+    /* Start in the deepest directory that the prefix names completely. */
     const char *slash = strrchr (query->prefix, '/');
     char *base =
         strndup (query->prefix, slash ? (size_t)(slash - query->prefix) + 1 : 0);
@@ -140,8 +143,7 @@ int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *m
     if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) {
         dfs_attr_t bucket;
         free (dir);
-        dir =
-            s3_path_join (s3, query->bucket, NULL); /* is there the bucket at least? */
+        dir = s3_path_join (s3, query->bucket, NULL); /* check that the bucket exists */
         rc = dfs_at_stat (dfs, (dfs_at_t){0, dir}, true, &bucket, err);
     }
     *more = w->more;

@@ -1,31 +1,33 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The keys of a bucket, in byte order of whole keys, out of directories that are in
- * byte order of names: `a-b` stands before `a/b`, and behind `a`. */
+/* Enumerates the keys of a bucket in byte order, on the request's thread. That order
+ * differs from a plain tree walk: the key `a-b` sorts after `a` but before `a/b`. */
 #ifndef CLIENT_GATEWAY_S3_BUCKETS_KEY_WALK_H
 #define CLIENT_GATEWAY_S3_BUCKETS_KEY_WALK_H
 
 #include "client/gateway/s3/request/context.h"
 
-/* Borrowed during the call. */
+/* One result of a walk. Its strings are valid only during the callback. */
 typedef struct key_walk_item {
-    const char *key; /* or a common prefix */
-    bool common;     /* it is one: the rest means nothing */
+    const char *key; /* a key or a common prefix */
+    bool common;     /* KEY is a common prefix, and the other members are unset */
     uint64_t size, ctime_ns;
-    const char *etag; /* in quotes */
+    const char *etag; /* with quotes */
 } key_walk_item_t;
 
 typedef struct key_walk_query {
     const char *bucket;
-    const char *prefix;    /* keys that begin so */
-    const char *delimiter; /* "": none; else keys that have it behind the prefix are
-                            * told by their beginning up to it, once */
-    const char *after;     /* only what comes behind this key or common prefix */
+    const char *prefix; /* only keys with this prefix */
+    /* Keys that contain this string after PREFIX are reported once, as a common prefix.
+     * "" disables the grouping. */
+    const char *delimiter;
+    const char *after; /* only results that sort after this key or common prefix */
     size_t max;
     void (*each) (const key_walk_item_t *object, void *arg);
     void *arg;
 } key_walk_query_t;
 
-/* *MORE: there are more than MAX. DFS_ENOENT: there is no such bucket. */
+/* Calls query->each for at most query->max results, and sets *MORE if there are more.
+ * Returns DFS_ENOENT if the bucket does not exist. */
 int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
               dfs_error_t *err);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is in a bucket: ListObjects of both versions, and of versions, of which each key
- * has one. */
+/* Implements ListObjects, ListObjectsV2 and ListObjectVersions, which run on the
+ * request's thread. Buckets are not versioned, so each key has the single version
+ * "null". */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,18 +13,18 @@
 #include "client/gateway/s3/storage/object.h"
 #include "common/hash/digest.h"
 
-#define PAGE_MAX 1000 /* in one answer */
+#define PAGE_MAX 1000 /* keys in one reply */
 
-/* Opaque for clients: the last key that was told. */
+/* A continuation token is the last key of the previous page, in hexadecimal. */
 #define TOKEN_MAX (2 * KEY_MAX)
 
 typedef struct list {
     s3_t *s3;
-    bool encode; /* keys as in URLs */
+    bool encode; /* URL-encode the keys */
     bool owner, versions;
     xml_t *xml;
     key_walk_query_t query;
-    char last[KEY_MAX + 1]; /* key or common prefix */
+    char last[KEY_MAX + 1]; /* the last key or common prefix */
     char **commons;
     size_t n, n_commons;
 } list_t;
@@ -57,7 +58,8 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
     put_key (self, object->key);
     XML_PUT (xml, "</Key><LastModified>");
     xml_put_time (xml, object->ctime_ns);
-    /* Between its quotes are digits and a hyphen alone (content_etag). */
+    /* An ETag has only hexadecimal digits and hyphens between its quotes
+     * (content_etag), so it needs no escaping. */
     XML_PUT (xml, "</LastModified><ETag>&quot;");
     xml_put (xml, object->etag + 1, strlen (object->etag) - 2);
     XML_PUT (xml, "&quot;</ETag><Size>");
@@ -71,7 +73,8 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
         XML_PUT (xml, "</Contents>");
 }
 
-/* Amazon tells of objects first, then of common prefixes. */
+/* Amazon lists the objects before the common prefixes, so the prefixes are collected
+ * for the end. */
 static void add_item (const key_walk_item_t *object, void *arg)
 {
     list_t *self = arg;
@@ -86,7 +89,7 @@ static void add_item (const key_walk_item_t *object, void *arg)
     write_object (self, object);
 }
 
-/* What all three take from the query. */
+/* Parses the parameters that the three operations share, and begins the reply. */
 static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
 {
     const char *encoding = s3_query (s3, "encoding-type");
@@ -115,7 +118,7 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
     xml_text (self->xml, "Name", s3->bucket);
     if (s3_query (s3, "list-type") || s3_query (s3, "versions"))
         write_key (self, "Prefix", self->query.prefix);
-    else /* the first version has it as it is */
+    else /* ListObjects does not URL-encode this element */
         xml_key (self->xml, "Prefix", self->query.prefix);
     if (*self->query.delimiter)
         write_key (self, "Delimiter", self->query.delimiter);
@@ -167,7 +170,7 @@ const failure_t *s3_list_objects (s3_t *s3)
     return end (&list, failure);
 }
 
-/* The key that a token stands for, into KEY; false when it is none. */
+/* Decodes a continuation token into KEY. Returns false if the token is invalid. */
 static bool read_token (const char *token, char key[KEY_MAX + 1])
 {
     size_t len = strlen (token);

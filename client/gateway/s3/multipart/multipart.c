@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements CreateMultipartUpload, UploadPart, UploadPartCopy and
+ * AbortMultipartUpload, and the removal of abandoned uploads. */
 #include "client/gateway/s3/multipart/multipart.h"
 
 #include <assert.h>
@@ -26,7 +28,7 @@
 #define WEEK        (7 * 24 * 3600 * SEC)
 #define SWEEP_EVERY (3600 * SEC)
 
-/* --- what an upload is for --- */
+/* --- the target of an upload --- */
 
 #define TARGET_FIELDS 8
 
@@ -139,7 +141,7 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
     return rc;
 }
 
-/* --- what nobody ended --- */
+/* --- abandoned uploads --- */
 
 typedef struct stale {
     char **paths;
@@ -157,7 +159,8 @@ static int collect_stale (const char *name, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-/* Once an hour, by whoever begins an upload. */
+/* Removes abandoned uploads. CreateMultipartUpload calls this function, which runs at
+ * most once an hour. */
 static void sweep (dfs_t *dfs)
 {
     static atomic_uint_fast64_t last;
@@ -179,7 +182,8 @@ static void sweep (dfs_t *dfs)
 
 /* --- operations --- */
 
-/* Which checksum the object is to get; that of CRCs may be one of all bytes. */
+/* Reads the algorithm and type of the object's checksum. Only a CRC can have the type
+ * FULL_OBJECT. */
 static const failure_t *read_checksum (const head_t *head, multipart_target_t *target)
 {
     const char *algorithm = head_field (head, "x-amz-checksum-algorithm");
@@ -196,7 +200,8 @@ static const failure_t *read_checksum (const head_t *head, multipart_target_t *t
                                          : NULL;
 }
 
-/* No key of access reaches what is above, but each may make that. */
+/* Creates the directory of an upload, and MULTIPART_DIR if necessary. An access key
+ * cannot read that parent, but may create it. */
 static int make_dir (dfs_t *dfs, const char *dir, dfs_error_t *err)
 {
     int rc = dfs_mkdir (dfs, dir, 0755, false, err);
@@ -256,7 +261,8 @@ const failure_t *s3_create_multipart (s3_t *s3)
     return NULL;
 }
 
-/* The file, and object, of the part that the query names; NULL with *FAILURE. */
+/* Returns the path of the part that the query names, in the form of an object path, or
+ * NULL with *FAILURE. */
 static char *find_part (s3_t *s3, multipart_target_t *target, const failure_t **failure)
 {
     char *path = NULL;
@@ -290,7 +296,8 @@ const failure_t *s3_put_part (s3_t *s3)
     return failure == &FAILURE_NO_BUCKET ? &FAILURE_NO_UPLOAD : failure;
 }
 
-/* "bytes=0-99": both ends must be there, and within the source. */
+/* Parses a range such as "bytes=0-99". Both ends are required, and must lie within the
+ * source. */
 static const failure_t *read_range (const char *text, uint64_t size, uint64_t *offset,
                                     uint64_t *length)
 {
@@ -305,7 +312,7 @@ static const failure_t *read_range (const char *text, uint64_t size, uint64_t *o
     return NULL;
 }
 
-/* LENGTH bytes of FROM at OFFSET become the file TO. */
+/* Creates the file TO from LENGTH bytes at OFFSET of FROM. */
 static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t length,
                        const char *to, dfs_error_t *err)
 {
@@ -327,8 +334,8 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
     return n < 0 ? (int)n : 0;
 }
 
-/* The file PATH gets RANGE of FROM. DFS_ESTALE: that has another version now than the
- * one that was looked at, and PATH might have had bytes of both. */
+/* Copies RANGE of FROM to the file PATH. If FROM has changed since it was loaded, PATH
+ * could mix two versions. The function then removes PATH and sets *RC to DFS_ESTALE. */
 static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
                                            const char *range, const char *path, int *rc,
                                            dfs_error_t *err)
@@ -348,8 +355,8 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     return NULL;
 }
 
-/* Makes the file PATH of what the request names. Others may replace that meanwhile: it
- * is looked at again then, and may not be what was asked for any more. */
+/* Creates the file PATH from the request's copy source. If the source is replaced
+ * meanwhile, the function looks it up and checks the conditions again. */
 static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
 {
     const char *range = head_field (s3->head, "x-amz-copy-source-range");

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Uploads in parts. Each has a directory below MULTIPART_DIR: a file for each part,
- * named by its number, and a symlink `to` whose target says for which object they are.
- * They belong to the owner of the key of access that began them, which alone reaches
- * them. What nobody has touched for a week is removed. */
+/* The state of multipart uploads. It is stored in the cluster, and the functions run on
+ * the request's thread.
+ *
+ * Each upload has a directory below MULTIPART_DIR. The directory holds one file for
+ * each part, named by its number, and a symlink `to` whose text describes the target
+ * object. These files belong to the owner of the access key that created the upload,
+ * and only that key can access them. An upload that has been idle for a week is
+ * removed. */
 #ifndef CLIENT_GATEWAY_S3_MULTIPART_MULTIPART_H
 #define CLIENT_GATEWAY_S3_MULTIPART_MULTIPART_H
 
@@ -13,24 +17,25 @@
 #define MULTIPART_DIR  PATH_PARTS
 #define MULTIPART_LINK "to"
 
-/* For which object an upload is. */
+/* The object that an upload will create. */
 typedef struct multipart_target {
     char *bucket, *key;
-    uint64_t mtime_ns;       /* UINT64_MAX: the time of its end */
-    enum checksum_kind kind; /* that the object gets */
-    bool composite;          /* of the parts' checksums */
+    uint64_t mtime_ns;       /* UINT64_MAX: the time of completion */
+    enum checksum_kind kind; /* the algorithm of the object's checksum */
+    bool composite;          /* the checksum is computed over those of the parts */
 } multipart_target_t;
-/* What the symlink's TARGET says; false when it is none of ours. */
+/* Parses the text of an upload's symlink. Returns false if the text is invalid. */
 bool multipart_parse_target (const char *link_text, multipart_target_t *target);
 void multipart_clear_target (multipart_target_t *target);
 
-/* The directory of the upload that the query names, if it is for the object that the
- * request names. Returns owned; NULL with *FAILURE. GOAL (may be NULL) gets no names.
- */
+/* Returns the directory of the upload that the query names, which the caller frees.
+ * Returns NULL with *FAILURE unless that upload exists and is for the request's object.
+ * TARGET may be NULL, and is filled without its bucket and key. */
 char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *target,
                       const failure_t **failure);
 
-/* Tells of the parts in DIR behind AFTER, in order; EACH returns 0 to go on. */
+/* multipart_each_part calls EACH for the parts in DIR with a number above AFTER, in
+ * order. EACH returns 0 to continue. */
 typedef int (multipart_part_f) (unsigned number, const dfs_attr_t *attr,
                                 const content_t *content, void *arg);
 int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,

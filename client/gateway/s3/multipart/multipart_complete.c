@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* CompleteMultipartUpload: the parts become the object, without moving their bytes. */
+/* Implements CompleteMultipartUpload, which runs on the request's thread. One commit
+ * creates the object from the chunks of the parts, normally without moving data. A
+ * client may repeat the request after a lost reply. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,11 +16,10 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BODY_MAX (4 * 1024 * 1024)
-#define PART_MIN (5 * 1024 * 1024) /* but for the last one */
-#define KEEPALIVE_INTERVAL                                                             \
-    (10 * SEC)                /* clients that hear nothing for a minute give up */
-#define QUOTA_WAIT (60 * SEC) /* for that of parts which were removed */
+#define BODY_MAX           (4 * 1024 * 1024)
+#define PART_MIN           (5 * 1024 * 1024) /* the last part may be smaller */
+#define KEEPALIVE_INTERVAL (10 * SEC) /* clients time out after a silent minute */
+#define QUOTA_WAIT         (60 * SEC) /* for removed parts to release their quota */
 
 typedef struct part {
     unsigned number;
@@ -30,23 +31,23 @@ typedef struct part {
 typedef struct stored_part {
     bool exists;
     char etag[ETAG_SIZE];
-    enum checksum_kind kind; /* of the checksum in PART */
+    enum checksum_kind kind; /* the algorithm of the checksum in PART */
     content_part_t part;
 } stored_part_t;
 
 typedef struct completion {
     s3_t *s3;
-    part_t *parts; /* that are asked for, in order */
+    part_t *parts; /* the parts that the request lists, in order */
     size_t n;
-    stored_part_t *found; /* by number */
+    stored_part_t *found; /* the uploaded parts, indexed by number */
     char *dir;
-    const char *path; /* of the object */
+    const char *path; /* of the new object */
     multipart_target_t target;
-    content_t content;  /* of the object */
-    uint64_t last_sent; /* when the client heard something last */
+    content_t content;  /* of the new object */
+    uint64_t last_sent; /* time of the last keepalive */
 } completion_t;
 
-/* --- what is asked for --- */
+/* --- parsing the request --- */
 
 static int read_part (const char *path, const char *text, void *arg)
 {
@@ -56,7 +57,8 @@ static int read_part (const char *path, const char *text, void *arg)
         return -1;
     if (strcmp (path, "CompleteMultipartUpload/Part") == 0) {
         bool bad = part->number == 0 || !*part->etag;
-        if (self->n > 0 && part->number == part[-1].number) /* the last one counts */
+        /* the last duplicate wins */
+        if (self->n > 0 && part->number == part[-1].number)
             part[-1] = *part;
         else
             self->n++;
@@ -89,7 +91,7 @@ static const failure_t *read_request (completion_t *self)
     char *text = body_read_all (self->s3, BODY_MAX, &len, &failure);
     if (!text)
         return failure;
-    /* Behind the last there is room for one that begins. */
+    /* The extra entry holds the element that is being parsed. */
     self->parts = calloc (PARTS_MAX + 1, sizeof *self->parts);
     assert (self->parts);
     int rc = xml_read (text, len, read_part, self);
@@ -102,7 +104,7 @@ static const failure_t *read_request (completion_t *self)
     return NULL;
 }
 
-/* --- what is there --- */
+/* --- checking the parts --- */
 
 static int collect_part (unsigned number, const dfs_attr_t *attr,
                          const content_t *content, void *arg)
@@ -140,7 +142,7 @@ static uint64_t size_of (const content_t *content)
     return sum;
 }
 
-/* Whether the whole is what the client says that it is. */
+/* Checks the checksum and the size that the client declared for the whole object. */
 static const failure_t *check_object (const completion_t *self)
 {
     const head_t *head = self->s3->head;
@@ -153,7 +155,7 @@ static const failure_t *check_object (const completion_t *self)
         if (other && other != name && head_field (head, other))
             return &FAILURE_CHECKSUM_UNKNOWN;
     }
-    /* Some leave the number of parts away. */
+    /* Some clients omit the "-N" suffix with the number of parts. */
     if (checksum && strcmp (checksum, content->checksum) != 0 &&
         (strlen (checksum) < 8 ||
          strncmp (checksum, content->checksum, strcspn (content->checksum, "-")) != 0))
@@ -202,10 +204,11 @@ static const failure_t *check_parts (completion_t *self, dfs_t *dfs)
     return failure ? failure : check_object (self);
 }
 
-/* --- making it --- */
+/* --- creating the object --- */
 
-/* The answer has begun with a line that says nothing: what follows stands in its body.
- */
+/* Sends whitespace during a long operation, so that the client does not time out. The
+ * first call that does so commits the reply to status 200, and a later error appears
+ * only in the body. */
 static void send_keepalive (void *arg)
 {
     completion_t *self = arg;
@@ -221,8 +224,8 @@ static void send_keepalive (void *arg)
     self->last_sent = clock_mono ();
 }
 
-/* Removes the parts, whose bytes the upload holds, and waits until their quota is free.
- */
+/* Removes the parts, whose data the pending upload already holds, and waits until their
+ * quota is released. */
 static int drop_parts (void *arg, dfs_error_t *err)
 {
     completion_t *self = arg;
@@ -238,8 +241,9 @@ static int drop_parts (void *arg, dfs_error_t *err)
     return rc;
 }
 
-/* Until the object is there its parts count for who owns both. Where only that is in
- * the way, they go first: an end that is cut off then has to begin anew. */
+/* The parts count toward their owner's quota until the object exists. If only that
+ * quota prevents the commit, the second attempt removes the parts first. If that
+ * attempt is interrupted, the client must upload the parts again. */
 static int commit_object (completion_t *self, assembly_t *assembly, dfs_error_t *err)
 {
     dfs_error_t quota_err = {0};
@@ -321,8 +325,8 @@ static void reply_result (s3_t *s3, const content_t *content)
     free (location);
 }
 
-/* A client that did not hear the answer asks again: the object says which upload made
- * it. */
+/* Handles a retry after a lost reply. The upload no longer exists, but the object
+ * records the ID of the upload that created it. */
 static const failure_t *reply_to_retry (s3_t *s3, dfs_t *dfs)
 {
     object_t object = {0};
@@ -350,7 +354,8 @@ static const failure_t *complete (completion_t *self)
         return failure;
     failure = create_object (self, dfs);
     if (!failure) {
-        dfs_unlink (dfs, self->dir, true, NULL); /* else it goes within a week */
+        /* on error, the sweep removes it later */
+        dfs_unlink (dfs, self->dir, true, NULL);
         reply_result (self->s3, &self->content);
     }
     return failure;

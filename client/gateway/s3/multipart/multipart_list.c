@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Uploads in parts that have not ended, and the parts of one. */
+/* Implements ListParts and ListMultipartUploads, which run on the request's thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define PAGE_MAX 1000 /* in one answer */
+#define PAGE_MAX 1000 /* entries in one reply */
 
 /* --- the parts of an upload --- */
 
@@ -140,7 +140,8 @@ static void write_uploads (const uploads_t *self, xml_t *xml, size_t max)
     size_t n = 0;
     for (size_t i = 0; i < self->n; i++) {
         const unfinished_t *upload = &self->all[i];
-        /* Without an id all uploads of that key are behind. */
+        /* Without an upload ID, skip all uploads of the marker key: "g" sorts after
+         * every ID. */
         if (key && compare (key, id && *id ? id : "g", upload) >= 0)
             continue;
         if (n == max) {

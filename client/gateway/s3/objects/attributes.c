@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* GetObjectAttributes. */
+/* Implements GetObjectAttributes, which reports the ETag, checksum, parts and size of
+ * an object. The operation runs on the request's thread. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/headers.h"
 
-#define PAGE_MAX 1000 /* in one answer */
+#define PAGE_MAX 1000 /* parts in one reply */
 
 static void write_checksum (xml_t *xml, const content_t *content)
 {
@@ -43,7 +44,8 @@ static void write_parts (xml_t *xml, const content_t *content, size_t after, siz
     xml_close (xml, "ObjectParts");
 }
 
-/* A number in the header NAME, at most MAX; -1: it is none. */
+/* Returns the number in the header NAME, limited to MAX. Returns FALLBACK if the header
+ * is missing, and -1 if it is not a number. */
 static long read_number (const head_t *head, const char *name, long fallback, long max)
 {
     const char *text = head_field (head, name);
@@ -64,7 +66,7 @@ static void reply_attributes (s3_t *s3, const object_t *object, size_t after,
     reply_field (s3->request, "Last-Modified", "%s", when);
     xml_t *xml = xml_new ();
     xml_open (xml, "GetObjectAttributesResponse", XML_S3_NAMESPACE);
-    if (strcasestr (wanted, "ETag")) { /* here it has no quotes */
+    if (strcasestr (wanted, "ETag")) { /* this operation omits the quotes */
         snprintf (etag, sizeof etag, "%.*s", (int)strlen (content->etag) - 2,
                   content->etag + 1);
         xml_text (xml, "ETag", etag);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* CopyObject, and the source of a copied part. */
+/* Implements CopyObject, and the lookup of a copy source. A copy is retried if its
+ * source or target changes concurrently. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,7 @@
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
 
-/* "/bucket/key", percent-encoded. */
+/* Parses x-amz-copy-source, which is "/bucket/key" in percent-encoding. */
 static bool read_source (const s3_t *s3, char **bucket, char **key)
 {
     const char *text = head_field (s3->head, "x-amz-copy-source");
@@ -88,7 +89,7 @@ uint64_t copy_required_version (const s3_t *s3, const object_t *from)
 typedef struct object_copy {
     s3_t *s3;
     object_t from, to;
-    metadata_t given; /* by the request */
+    metadata_t given; /* from the request */
     bool new_headers, new_tags;
     enum checksum_kind kind; /* the checksum that the request asks for */
 } object_copy_t;
@@ -149,7 +150,8 @@ static int make_checksum (object_copy_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* The conditions and the ETag belong to the version that copy_find_source has seen. */
+/* Fails if the source has changed, because the conditions and the ETag belong to the
+ * version that copy_find_source loaded. */
 static int check_source (void *arg, dfs_error_t *err)
 {
     const object_copy_t *self = arg;
@@ -181,7 +183,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
     if (!self->new_headers || options.mtime_ns == UINT64_MAX)
         options.mtime_ns = from->st.mtime_ns;
     options.mode = has_bytes ? from->st.mode & 0777 : 0;
-    if (from->st.inode == self->to.st.inode) /* it must not undo a newer upload */
+    if (from->st.inode == self->to.st.inode) /* must not undo a newer upload */
         options.if_version = from->st.version;
     int rc = make_checksum (self, err);
     assembly_t assembly = {.path = self->to.data_path,

@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The handling of a copy source, which CopyObject and UploadPartCopy share. The
+ * functions run on the request's thread. */
 #ifndef CLIENT_GATEWAY_S3_OBJECTS_COPY_H
 #define CLIENT_GATEWAY_S3_OBJECTS_COPY_H
 
 #include "client/gateway/s3/storage/object.h"
 
-#define COPY_TRIES 5 /* for a source that is replaced again and again */
+#define COPY_TRIES 5 /* attempts while the source keeps being replaced */
 
-/* Finds the object that x-amz-copy-source names, if its conditions hold, and looks at
- * it. */
+/* Finds and loads the object that x-amz-copy-source names, and checks the request's
+ * conditions on it. */
 const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from);
-/* The version of FROM, when only that may be copied: the conditions of the request held
- * for it. 0: any. */
+/* Returns the version of FROM if the request has conditions on the source, because only
+ * that version may then be copied. Otherwise returns 0. */
 uint64_t copy_required_version (const s3_t *s3, const object_t *from);
-/* Answers that PLACE, which was looked at, is the copy; ELEMENT is the name of the
- * answer. */
+/* Replies with the ETag, time and checksum of OBJECT, which must be loaded. ELEMENT is
+ * the root element of the reply. */
 void copy_reply (s3_t *s3, const char *element, const object_t *object);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Objects removed, one or many at once. */
+/* Implements DeleteObject and DeleteObjects, which run on the request's thread.
+ * Deleting a key that does not exist succeeds, provided that the bucket exists. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,13 +17,14 @@
 
 typedef struct item {
     char *key;
-    char *etag; /* NULL: whatever is there */
-    /* out */
+    char *etag; /* NULL for an unconditional delete */
+    /* results */
     const failure_t *failure;
-    bool missing; /* it was not there, which is no failure */
+    bool missing; /* the key did not exist */
 } delete_item_t;
 
-/* The version that DOOMED must have, as it names its ETag, or 0. */
+/* Checks the ETag condition of ITEM. Returns the version that the delete must require,
+ * or 0 if the object is not a file. */
 static uint64_t find_version (const s3_t *s3, dfs_t *dfs, delete_item_t *item)
 {
     object_t object = {0};
@@ -49,7 +51,7 @@ static void set_result (delete_item_t *item, const dfs_error_t *err)
         item->failure = failure_from_error (err, &FAILURE_NO_KEY);
 }
 
-/* All are on their way to the brokers at the same time. */
+/* Sends all deletes to the brokers in one pipelined batch. */
 static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t n)
 {
     dfs_change_t *changes = calloc (n, sizeof *changes);
@@ -68,15 +70,15 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t
             (dfs_change_t){.kind = DFS_CHANGE_REMOVE_OBJECT,
                            .path = s3_object_path (s3, s3->bucket, items[i].key),
                            .if_version = version,
-                           /* stays if the cluster knows no objects */
+                           /* remains if the cluster does not support objects */
                            .err = {.code = DFS_EVERSION}};
         owners[n_changes++] = &items[i];
     }
     if (n_changes > 0)
         dfs_change_many (dfs, changes, n_changes, NULL);
     for (size_t i = 0; i < n_changes; i++) {
-        /* Below format level 3 the brokers take an empty implicit directory for no key.
-         */
+        /* Below format level 3, the brokers do not treat an empty implicit directory as
+         * a key. */
         if (changes[i].err.code == DFS_ENOENT &&
             owners[i]->key[strlen (owners[i]->key) - 1] == '/' &&
             dfs_rmdir (dfs, changes[i].path, NULL) == 0)
@@ -94,21 +96,21 @@ const failure_t *s3_delete (s3_t *s3)
     delete_item_t item = {.key = s3->key, .etag = (char *)(uintptr_t)match};
     dfs_t *dfs = s3->dfs;
     remove_all (s3, dfs, &item, 1);
-    if (item.missing) /* that is no failure, unless there is no bucket */
+    if (item.missing) /* succeeds unless the bucket is missing too */
         item.failure = object_check_bucket (s3, dfs);
     if (!item.failure)
         reply_send (s3->request, 204, NULL, "", 0);
     return item.failure;
 }
 
-/* --- many --- */
+/* --- DeleteObjects --- */
 
 typedef struct batch {
     delete_item_t items[DELETE_MAX];
     size_t n;
     delete_item_t next; /* the element that is being read */
     bool quiet, conditional;
-    bool other_version; /* than the one that each key has */
+    bool other_version; /* the request names a version ID other than "null" */
 } delete_batch_t;
 
 static int read_element (const char *path, const char *text, void *arg)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Objects one by one: read and stored. */
+/* Implements GetObject, HeadObject and PutObject, which run on the request's thread.
+ * The headers and the data of a reply belong to the same version of the object. */
 #include <string.h>
 
 #include "client/gateway/http/range.h"
@@ -10,7 +11,8 @@
 
 /* --- reading --- */
 
-/* Which bytes the request wants: *PART of the object, or 0 and what a range says. */
+/* Finds the bytes that the request selects by a part number or a Range header. *PART is
+ * 0 without a part number. */
 static const failure_t *read_span (s3_t *s3, const object_t *object, unsigned *part,
                                    uint64_t *offset, uint64_t *length)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Converts a form to the equivalent PutObject, and sends the reply that the form asks
+ * for. */
 #include "client/gateway/s3/objects/post.h"
 
 #include <stdio.h>

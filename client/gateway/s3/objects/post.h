@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* PostObject: an upload by an HTML form, whose key and signature are in the body. */
+/* Implements PostObject, an upload by an HTML form whose key and signature are in the
+ * body. The functions run on the request's thread. */
 #ifndef CLIENT_GATEWAY_S3_OBJECTS_POST_H
 #define CLIENT_GATEWAY_S3_OBJECTS_POST_H
 

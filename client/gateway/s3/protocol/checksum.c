@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Uses OpenSSL and ISA-L where they have the algorithm, and implements CRC-64/NVME and
+ * the combination of CRCs itself. */
 #include "client/gateway/s3/protocol/checksum.h"
 
 #include <assert.h>
@@ -13,7 +15,7 @@
 #include "common/hash/digest.h"
 #include "common/hash/hash_batch.h"
 
-#define BATCH_MIN 4096 /* bytes: others may have some at the same time */
+#define BATCH_MIN 4096 /* smaller updates are not worth batching */
 
 static const char *const headers[CHECKSUM_KINDS] = {
     [CHECKSUM_CRC32] = "x-amz-checksum-crc32",
@@ -30,12 +32,13 @@ static const char *const elements[CHECKSUM_KINDS] = {
 };
 
 struct checksum {
-    bool entered; /* others wait for its bytes */
+    bool entered; /* registered with the batcher, so other threads wait for its data */
     enum checksum_kind kind;
     EVP_MD_CTX *sha1;
     md5_t *md5;
     digest_t *sha256;
-    size_t partial; /* bytes of a block that is not whole; both have the same */
+    /* bytes in the incomplete block; MD5 and SHA-256 have the same block size */
+    size_t partial;
     uint64_t crc;
 };
 
@@ -68,7 +71,8 @@ enum checksum_kind checksum_from_header (const char *name)
 
 #define CRC64NVME 0x9a6c9329ac4bc9b5ULL
 
-/* Eight bytes at a time; ISA-L has it from 2.31 on. */
+/* Tables for processing eight bytes at a time. ISA-L has this CRC only from version
+ * 2.31. */
 static uint64_t crc64_tables[8][256];
 
 static void make_tables (void)
@@ -105,7 +109,7 @@ static uint64_t crc64 (uint64_t crc, const uint8_t *data, size_t len)
 
 /* --- hashes --- */
 
-static hash_batch_t *batcher; /* for the contents of all requests */
+static hash_batch_t *batcher; /* shared by all requests */
 
 static void make_batcher (void)
 {
@@ -130,13 +134,13 @@ static void hash_alone (checksum_t *self, const uint8_t *data, size_t len)
     self->partial = (self->partial + len) % MD5_BLOCK;
 }
 
-/* Whole blocks, none being begun. */
+/* LEN must be a multiple of the block size, and no incomplete block may be pending. */
 static void hash_batched (checksum_t *self, const uint8_t *data, size_t len)
 {
     static const hash_batch_kind_t md5_kind = {MD5_LANES, md5_batch};
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once (&once, make_batcher);
-    /* A content has one MD5, whatever else it has. */
+    /* Only the MD5 registers, because each stored payload has exactly one. */
     if (self->md5 && !self->entered) {
         hash_batch_enter (batcher);
         self->entered = true;
@@ -213,7 +217,7 @@ void checksum_update (checksum_t *self, const void *data, size_t len)
         self->crc = crc64 (self->crc, data, len);
 }
 
-/* The highest byte first. Returns how many. */
+/* Writes CRC in big-endian order, and returns the number of bytes. */
 static unsigned write_crc (enum checksum_kind kind, uint64_t crc, uint8_t *out)
 {
     unsigned len = kind == CHECKSUM_CRC64NVME ? 8 : 4;
@@ -264,9 +268,10 @@ size_t checksum_from_base64 (const char *text, uint8_t out[CHECKSUM_MAX])
     return (size_t)n - pad;
 }
 
-/* --- CRCs of contents that follow each other --- */
+/* --- combining CRCs --- */
 
-/* Their polynomials; the highest bit is that of x^0. */
+/* Returns the polynomial in reflected form: the highest bit is the coefficient of
+ * x^0. */
 static uint64_t polynomial (enum checksum_kind kind)
 {
     return kind == CHECKSUM_CRC32    ? 0xedb88320
@@ -280,7 +285,7 @@ bool checksum_can_combine (enum checksum_kind kind)
            kind == CHECKSUM_CRC64NVME;
 }
 
-/* A times B, modulo POLY, whose x^0 is ONE. */
+/* Returns A times B modulo POLY. ONE is the bit that stands for x^0. */
 static uint64_t multiply (uint64_t a, uint64_t b, uint64_t poly, uint64_t one)
 {
     uint64_t product = 0;
@@ -299,7 +304,7 @@ uint64_t checksum_combine (enum checksum_kind kind, uint64_t crc, const uint8_t 
     uint64_t poly = polynomial (kind), one = 1ULL << (8 * bytes - 1), next_crc = 0;
     for (unsigned i = 0; i < bytes; i++)
         next_crc = next_crc << 8 | next[i];
-    /* As if LEN zeros followed: times x^(8 LEN). */
+    /* Multiply by x^(8 LEN), which has the effect of appending LEN zero bytes. */
     for (uint64_t power = one >> 8; len > 0; len >>= 1) {
         if (len & 1)
             crc = multiply (crc, power, poly, one);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Parses and formats the content attribute, and combines the ETags and checksums of
+ * parts. */
 #include "client/gateway/s3/protocol/content.h"
 
 #include <assert.h>
@@ -14,7 +16,7 @@
 #define MD5_LEN    16
 #define MD5_EMPTY  "d41d8cd98f00b204e9800998ecf8427e"
 #define HEX        "0123456789abcdef"
-#define PREFIX     "x-amz-checksum-" /* of the checksums' headers */
+#define PREFIX     "x-amz-checksum-" /* of the checksum header names */
 
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
                    char out[ETAG_SIZE])
@@ -38,9 +40,10 @@ void content_etag (const char *text, size_t len, uint64_t size, uint64_t version
         snprintf (out, ETAG_SIZE, "\"%032" PRIx64 "-1\"", version);
 }
 
-/* --- as text --- */
+/* --- the stored form --- */
 
-/* "5242880*3,17": three parts of one size, and a last one. */
+/* Parses run-length encoded sizes. For example, "5242880*3,17" means three equal parts
+ * and a last one of 17 bytes. */
 static void read_sizes (const char *text, content_t *self)
 {
     while (text && *text) {
@@ -59,7 +62,7 @@ static void read_sizes (const char *text, content_t *self)
     }
 }
 
-/* "AAAA,BBBB": one for each part. */
+/* Parses the comma-separated checksums of the parts. */
 static void read_sums (const char *text, content_t *self)
 {
     for (size_t i = 0; text && *text && i < self->n_parts; i++) {
@@ -104,7 +107,7 @@ void content_parse (const char *text, uint64_t size, uint64_t version, content_t
     size_t n_good = 0;
     while (n_good < self->n_parts && self->parts[n_good].size <= left)
         left -= self->parts[n_good++].size;
-    if (n_good < self->n_parts || left > 0) /* not by us */
+    if (n_good < self->n_parts || left > 0) /* the parts do not add up to the file */
         self->n_parts = 0;
 }
 
@@ -166,7 +169,7 @@ bool content_find_part (const content_t *self, unsigned number, uint64_t size,
 {
     *offset = 0;
     *length = size;
-    if (self->n_parts == 0) /* of an upload with too many sizes they are not known */
+    if (self->n_parts == 0) /* the sizes of a multipart object may have been omitted */
         return number == 1 && !*self->upload;
     if (number < 1 || number > self->n_parts)
         return false;
@@ -176,11 +179,11 @@ bool content_find_part (const content_t *self, unsigned number, uint64_t size,
     return true;
 }
 
-/* --- of parts --- */
+/* --- combining parts --- */
 
 struct content_join {
     content_t *to;
-    checksum_t *md5, *sums; /* of theirs */
+    checksum_t *md5, *sums; /* computed over the parts' MD5s and checksums */
     uint64_t crc;
     bool unknown; /* a part has no checksum */
 };

@@ -1,56 +1,58 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What S3 clients know the bytes of an object by: its ETag, checksum and parts. The
- * attribute CONTENT_XATTR of the file keeps it, as a query string. Brokers forget it
- * when another door changes the bytes. Plain functions. */
+/* Describes the content of an object to S3 clients: its ETag, checksum and parts. The
+ * extended attribute CONTENT_XATTR stores the description as a query string. The
+ * brokers remove that attribute when another interface changes the file's data. The
+ * module has no shared state. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_CONTENT_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_CONTENT_H
 
 #include "client/gateway/s3/protocol/checksum.h"
 
 #define CONTENT_XATTR  "content.s3"
-#define CONTENT_MAX    4096 /* bytes of its value: lists read it for each key */
-#define ETAG_SIZE      48   /* of an ETag with its quotes */
-#define UPLOAD_ID_SIZE 33   /* of an upload: 32 hexadecimal digits */
+#define CONTENT_MAX    4096 /* limits the value, which listings read for each key */
+#define ETAG_SIZE      48   /* size of an ETag with its quotes */
+#define UPLOAD_ID_SIZE 33   /* 32 hexadecimal digits and a NUL */
 #define PARTS_MAX      10000
 
 typedef struct content_part {
     uint64_t size;
-    char checksum[CHECKSUM_TEXT]; /* "": not known */
+    char checksum[CHECKSUM_TEXT]; /* "" if unknown */
 } content_part_t;
 
 typedef struct content {
-    bool known;              /* S3 stored the bytes */
-    char etag[ETAG_SIZE];    /* in quotes */
-    enum checksum_kind kind; /* of what follows; CHECKSUM_NONE: there is none */
+    bool known;              /* the data was stored through S3 */
+    char etag[ETAG_SIZE];    /* with quotes */
+    enum checksum_kind kind; /* the algorithm of CHECKSUM, or CHECKSUM_NONE */
     char checksum[CHECKSUM_TEXT + 8];
-    bool composite;              /* that is of the checksums of the parts */
-    char upload[UPLOAD_ID_SIZE]; /* that made it; "": it came in one piece */
+    bool composite; /* CHECKSUM is computed over the checksums of the parts */
+    char upload[UPLOAD_ID_SIZE]; /* the ID of the multipart upload, or "" */
     content_part_t *parts;       /* owned */
     size_t n_parts;
 } content_t;
 
-/* The ETag of a file with SIZE bytes: the one that TEXT has, LEN bytes of its
- * attribute (NULL: it has none), else a mark of its VERSION. Clients take that for the
- * ETag of an object that came in parts, and do not compare it with an MD5. */
+/* Writes the ETag of a file of SIZE bytes to OUT. TEXT is the file's attribute and has
+ * LEN bytes, or is NULL. Without a stored ETag, a file that is not empty gets one that
+ * is derived from VERSION. That ETag has the form used for multipart objects, so
+ * clients do not compare it with an MD5. */
 void content_etag (const char *text, size_t len, uint64_t size, uint64_t version,
                    char out[ETAG_SIZE]);
-/* Takes TEXT, what the attribute says. */
+/* Parses the attribute TEXT of a file with SIZE and VERSION. */
 void content_parse (const char *text, uint64_t size, uint64_t version, content_t *self);
-/* The attribute's value. What does not fit, of many parts, is left out. Returns owned.
- */
+/* Returns the value for the attribute, which the caller frees. The checksums of the
+ * parts, and then their sizes, are omitted if they would exceed CONTENT_MAX. */
 char *content_format (const content_t *self);
 void content_clear (content_t *self);
 
-/* Where part NUMBER is in an object of SIZE bytes; false: it has none. One that came in
- * one piece is its first part. */
+/* Finds the range of part NUMBER in an object of SIZE bytes. Returns false if the part
+ * is unknown. An object that was not uploaded in parts is its own part 1. */
 bool content_find_part (const content_t *self, unsigned number, uint64_t size,
                         uint64_t *offset, uint64_t *length);
 
-/* Adds parts in their order, and makes SELF what S3 says of the whole: MD5 of the MD5s,
- * and a checksum of the kind that SELF has. */
+/* Computes the description of a multipart object in SELF from its parts. The ETag is
+ * the MD5 of the parts' MD5s, and the checksum has the kind that SELF already names. */
 typedef struct content_join content_join_t;
 content_join_t *content_join_new (content_t *self);
-/* A part with its ETag in quotes. */
+/* Adds the next part. ETAG includes its quotes. */
 void content_join_add (content_join_t *join, const char *etag,
                        const content_part_t *part);
 void content_join_finish (content_join_t **join_p);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Defines the failures, and maps libdfs errors to them by way of their HTTP status. */
 #include "client/gateway/s3/protocol/failure.h"
 
 #include <stdlib.h>
@@ -29,13 +30,13 @@ void failure_reply (request_t *request, const failure_t *failure)
     xml_reply (request, failure->status, &xml);
 }
 
-/* What others of its status would say wrongly. */
+/* The errors for which the default failure of their HTTP status would be misleading. */
 static const struct {
     int code;
     const failure_t *failure;
 } special[] = {
     {DFS_EVERSION, &FAILURE_OLD_FORMAT},
-    {DFS_EQUOTA, &FAILURE_QUOTA}, /* clients would try a full cluster again */
+    {DFS_EQUOTA, &FAILURE_QUOTA}, /* clients would retry a 507 */
     {DFS_EROFS, &FAILURE_ELSEWHERE},
     {DFS_EELSEWHERE, &FAILURE_ELSEWHERE},
     {DFS_EAGAIN, &FAILURE_SLOW_DOWN},
@@ -79,7 +80,8 @@ const failure_t *failure_from_error (const dfs_error_t *err, const failure_t *no
     for (size_t i = 0; i < sizeof special / sizeof special[0]; i++)
         if (special[i].code == err->code)
             failure = special[i].failure;
-    if (failure->status >= 500) /* clients are not told of hosts and paths */
+    /* log the details, because the reply hides hosts and paths */
+    if (failure->status >= 500)
         log_warn ("s3_failed", "answer=%s code=%s err=%s", failure->code,
                   dfs_error_name (err->code), log_quote (text, sizeof text, err->text));
     return failure;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Refusals with the names, texts and statuses that Amazon S3 gives: clients act on
- * them. */
+/* The error replies of the S3 API. Their codes and HTTP statuses follow Amazon S3,
+ * because clients act on them. Each failure is a constant, so callers compare failures
+ * by address. By convention, a NULL failure means success. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_FAILURE_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_FAILURE_H
 
@@ -197,10 +198,9 @@ typedef struct failure {
 S3_FAILURES (S3_DECLARE)
 #undef S3_DECLARE
 
-/* Answers with FAILURE, as XML. */
+/* Replies with FAILURE as an XML error document. */
 void failure_reply (request_t *request, const failure_t *failure);
-/* What libdfs said, as Amazon would say it; NOT_FOUND is what stands for a missing
- * name. */
+/* Maps an error of libdfs to an S3 failure. Returns NOT_FOUND for a missing path. */
 const failure_t *failure_from_error (const dfs_error_t *err,
                                      const failure_t *not_found);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The parser searches for the delimiter in a fixed buffer, which it refills from the
+ * source. */
 #include "client/gateway/s3/protocol/form.h"
 
 #include <assert.h>
@@ -43,8 +45,8 @@ static bool read_parameter (const char *value, const char *name, char *out, size
     return false;
 }
 
-/* Reads until WANTED bytes are unread, or the body ends. Returns false if it broke off.
- */
+/* Reads until the buffer has WANTED unread bytes, or the body ends. Returns false if
+ * the connection closed early. */
 static bool fill (form_t *self, size_t wanted)
 {
     memmove (self->buffer, self->buffer + self->start, self->end - self->start);

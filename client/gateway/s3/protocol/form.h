@@ -8,15 +8,15 @@
 
 enum {
     FORM_FIELDS = 64,
-    FORM_FIELDS_BYTES = 32 * 1024, /* the file must begin within so many bytes */
+    FORM_FIELDS_BYTES = 32 * 1024, /* the file must begin within this many bytes */
 };
 
 typedef struct form form_t;
 /* Supplies the body, as request_read does. */
 typedef ssize_t (form_source_f) (void *arg, uint8_t **data, size_t max);
 
-/* Reads FORM_FIELDS_BYTES of the body. TYPE is the request's Content-Type. Returns
- * owned, or NULL with *FAILURE. */
+/* Reads the first FORM_FIELDS_BYTES of the body and parses the fields. TYPE is the
+ * request's Content-Type. Returns NULL with *FAILURE on error. */
 form_t *form_new (const char *type, form_source_f *source, void *arg,
                   const failure_t **failure);
 void form_destroy (form_t **self_p);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A text is unescaped only if escaping the result yields the same text, which keeps the
+ * mapping one-to-one. */
 #include "client/gateway/s3/protocol/key_escape.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the escape prefixes that key_path.h describes. */
 #include "client/gateway/s3/protocol/key_path.h"
 
 #include <assert.h>
@@ -9,7 +10,7 @@
 #define NAME_MAX_LEN 255
 #define LONG_PART    (NAME_MAX_LEN - 2)
 
-/* Whether a part needs %~ in front to be a name that is its own. */
+/* Returns true if PART needs the prefix %~. */
 static bool is_special (const char *part, size_t len)
 {
     return len == 0 || (len == 1 && *part == '.') ||
@@ -20,7 +21,8 @@ static bool is_special (const char *part, size_t len)
 char *key_path_encode (const char *key, bool *directory)
 {
     size_t len = strlen (key);
-    /* Each part grows by two bytes, and by a slash for each 253 bytes of a long one. */
+    /* A part grows by at most two bytes, plus a prefix and a slash for each 253 bytes
+     * of a long part. */
     char *path = malloc (3 * len + 8), *to = path;
     assert (path);
     *to = 0;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Keys of objects as paths, and back, for every key that there can be:
+/* Maps every possible object key to a path and back. The module has no state. Each part
+ * of a key between slashes becomes a name as follows:
  *
- *   part of the key between slashes        name
- *   up to 255 bytes, nothing special       the same
- *   empty, ".", "..", begins with %~ %+ %=   %~ and the part
- *   too long for that                      %+ and 253 bytes, in that directory the rest
+ * - An ordinary part of up to 255 bytes is its own name.
+ * - A part that is empty, "." or "..", or that begins with %~, %+ or %=, gets the
+ *   prefix %~.
+ * - A part that is too long becomes a directory named %+ and its first 253 bytes, and
+ *   continues in that directory.
  *
- * Where the object of a key is by that: msgs/path.h. Plain functions. */
+ * msgs/path.h describes where the object with such a path is stored. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_KEY_PATH_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_KEY_PATH_H
 
@@ -15,14 +17,15 @@
 
 #define KEY_MAX 1024
 
-/* The path of KEY ("": the bucket itself) from its bucket, without a slash in front;
- * that of `a/` is `a`, and *DIRECTORY is set. Returns owned. */
+/* Returns the path of KEY relative to its bucket, without a leading slash. The empty
+ * key is the bucket itself. For the key `a/`, the path is `a` and *DIRECTORY is set.
+ * The caller frees the result. */
 char *key_path_encode (const char *key, bool *directory);
-/* The part that the name NAME stands for, which is the end of it. Returns borrowed,
- * NULL when it only looks like one of ours. *GOES_ON: it is the beginning of a part
- * that is too long. */
+/* Returns the part of a key that NAME stands for, as a pointer into NAME. Returns NULL
+ * if NAME has an escape prefix but encodes no part. Sets *CONTINUES if NAME holds the
+ * beginning of a long part. */
 const char *key_path_decode_name (const char *name, bool *continues);
-/* The three in a row. Returns owned. */
+/* Concatenates three strings. The caller frees the result. */
 char *key_path_concat (const char *a, const char *b, const char *c);
 
 #endif

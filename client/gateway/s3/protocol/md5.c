@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state of a hash must be in reach: OpenSSL 3 calls the functions that show it
- * deprecated. */
+/* OpenSSL does everything but the SIMD block function. That function needs access to
+ * the hash state, which only an API that OpenSSL 3 deprecates provides. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "client/gateway/s3/protocol/md5.h"
 
@@ -40,7 +40,7 @@ void md5_finish (md5_t *self, uint8_t out[MD5_BYTES])
     MD5_Final (out, &self->ctx);
 }
 
-/* --- several at once: each in a lane of a vector --- */
+/* --- several streams at once, one in each SIMD lane --- */
 
 /* Constants of MD5 (RFC 1321, 3.4). */
 static const uint32_t constants[64] = {
@@ -55,8 +55,8 @@ static const uint32_t constants[64] = {
     0x6fa87e4f, 0xfe2ce6e0, 0xa3014314, 0x4e0811a1, 0xf7537e82, 0xbd3af235, 0x2ad7d2bb,
     0xeb86d391};
 
-/* By round: the word of its first step, how far the next step's is, and the rotations.
- */
+/* For each round: the index of the first message word, the stride of that index, and
+ * the rotation counts. */
 static const struct {
     unsigned word, next, shifts[4];
 } rounds[4] = {{0, 1, {7, 12, 17, 22}},
@@ -64,13 +64,13 @@ static const struct {
                {5, 3, {4, 11, 16, 23}},
                {0, 7, {6, 10, 15, 21}}};
 
-/* The same word of all contents. */
+/* One 32-bit word of each stream. */
 typedef uint32_t md5_words_t __attribute__ ((vector_size (4 * MD5_LANES)));
 
-/* It gets the instructions of its caller. */
+/* An inlined function is compiled with the instruction set of its caller. */
 #define INLINE static inline __attribute__ ((always_inline))
 
-/* F, G, H or I. */
+/* The round functions F, G, H and I of RFC 1321. */
 INLINE md5_words_t mix (unsigned round, md5_words_t x, md5_words_t y, md5_words_t z)
 {
     switch (round) {
@@ -85,7 +85,7 @@ INLINE md5_words_t mix (unsigned round, md5_words_t x, md5_words_t y, md5_words_
     }
 }
 
-/* LEN bytes of each of DATA into STATE. */
+/* Adds LEN bytes of each stream in DATA to STATE. */
 INLINE void add_blocks (md5_words_t state[4], const uint8_t *const data[], size_t len)
 {
     for (size_t at = 0; at < len; at += MD5_BLOCK) {
@@ -109,7 +109,7 @@ INLINE void add_blocks (md5_words_t state[4], const uint8_t *const data[], size_
 }
 
 #if defined __x86_64__
-/* It rotates, and mixes three words, by one instruction. */
+/* AVX-512 has single instructions for rotation and for three-input logic. */
 __attribute__ ((target ("avx512vl"))) static void
 add_by_avx512 (md5_words_t state[4], const uint8_t *const data[], size_t len)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Decodes the B and Q encodings, and always encodes with B. Character sets are not
+ * converted. */
 #include "client/gateway/s3/protocol/mime.h"
 
 #include <assert.h>
@@ -8,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LATIN "ISO-8859-1" /* what is no UTF-8 counts as this */
+#define LATIN "ISO-8859-1" /* the label for text that is not UTF-8 */
 
 static bool is_utf8 (const char *text)
 {
@@ -27,7 +29,7 @@ static bool is_utf8 (const char *text)
     return true;
 }
 
-/* Base64. Returns false when TEXT is none. */
+/* Decodes base64. Returns false if TEXT is invalid. */
 static bool decode_b (const char *text, size_t len, char *out)
 {
     size_t padding = len > 1 && text[len - 1] == '=' ? 1 + (text[len - 2] == '=') : 0;
@@ -39,13 +41,13 @@ static bool decode_b (const char *text, size_t len, char *out)
     return n >= (int)padding;
 }
 
-/* Bytes as "=C3", spaces as '_'. */
+/* Decodes the Q encoding, which writes a byte as "=C3" and a space as '_'. */
 static bool decode_q (const char *text, size_t len, char *out)
 {
     for (size_t i = 0; i < len; i++) {
         char hex[3] = "";
         if (text[i] == '=') {
-            memcpy (hex, text + i + 1, 2); /* "?=" is behind the text */
+            memcpy (hex, text + i + 1, 2); /* safe, because "?=" follows the text */
             if (strspn (hex, "0123456789abcdefABCDEF") != 2 || i + 2 >= len)
                 return false;
             i += 2;
@@ -56,8 +58,8 @@ static bool decode_q (const char *text, size_t len, char *out)
     return true;
 }
 
-/* What the encoded word at TEXT says; owned, NULL when there is none. *END is behind
- * it. */
+/* Decodes the encoded word at TEXT, and points *END past it. Returns NULL if TEXT does
+ * not begin with a valid word. The caller frees the result. */
 static char *decode_word (const char *text, const char **end)
 {
     static const char *const charsets[] = {"=?UTF-8?", "=?US-ASCII?", "=?" LATIN "?"};
@@ -86,12 +88,13 @@ static char *decode_word (const char *text, const char **end)
 char *mime_decode (const char *text)
 {
     char *decoded = malloc (strlen (text) + 1), *out = decoded;
-    char *word_end = NULL; /* the last word: nothing but spaces came since */
+    /* end of the last word, if only whitespace has followed it */
+    char *word_end = NULL;
     assert (decoded);
     while (*text) {
         const char *end;
         char *word = decode_word (text, &end);
-        if (word) { /* spaces between two words are none */
+        if (word) { /* whitespace between two encoded words is dropped */
             out = word_end = stpcpy (word_end ? word_end : out, word);
             text = end;
         } else {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Header fields with other characters than those of ASCII, as RFC 2047 writes them:
- * "=?UTF-8?B?w7w=?=". Plain functions. */
+/* Converts non-ASCII header values to and from the encoded words of RFC 2047, such as
+ * "=?UTF-8?B?w7w=?=". The module has no state. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_MIME_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_MIME_H
 
-/* TEXT with what it has of encoded words as bytes. Returns owned. */
+/* Returns TEXT with its encoded words decoded. The caller frees the result. */
 char *mime_decode (const char *text);
-/* TEXT as it is when all of it can be in a header, else as an encoded word. Returns
- * owned. */
+/* Returns a copy of TEXT if it is printable ASCII, and an encoded word otherwise. The
+ * caller frees the result. */
 char *mime_encode (const char *text);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Validates tags against the limits of S3, and converts them to the stored form. */
 #include "client/gateway/s3/protocol/tags.h"
 
 #include <assert.h>
@@ -12,8 +13,6 @@
 
 #define BODY_MAX (256 * 1024)
 enum { KEY_CHARACTERS = 128, VALUE_CHARACTERS = 256 };
-
-/* --- parsing --- */
 
 static bool fits (const char *text, size_t most)
 {
@@ -68,7 +67,7 @@ char *tags_from_header (const char *value, const failure_t **failure)
 
 typedef struct tag_reader {
     const char *tag;
-    field_t *tags; /* has one more, for the element that is being read */
+    field_t *tags; /* has an extra entry for the element that is being read */
     size_t n, max;
     bool too_many;
 } tag_reader_t;

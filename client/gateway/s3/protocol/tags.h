@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The tags of objects and buckets. An extended attribute stores them as a query string
- * that is sorted by key. All returned texts have that form and are owned. */
+/* Parses the tags of objects and buckets. An extended attribute stores them as a query
+ * string that is sorted by key. All returned texts have that form, and the caller frees
+ * them. The module has no state. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_TAGS_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_TAGS_H
 

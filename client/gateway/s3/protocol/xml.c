@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The writer appends to a growing buffer. The parser keeps the current path and text in
+ * fixed buffers, and rejects a document that overflows them. */
 #include "client/gateway/s3/protocol/xml.h"
 
 #include <assert.h>
@@ -21,8 +23,8 @@ struct xml {
     size_t len, cap;
     const char *open[DEPTH_MAX];
     size_t depth;
-    time_t day;                      /* since 1970, of which */
-    char date[sizeof "1970-01-01T"]; /* is the text; "": none yet */
+    time_t day;                      /* the day in DATE, counted from 1970 */
+    char date[sizeof "1970-01-01T"]; /* the last formatted date, or "" */
 };
 
 /* --- writing --- */
@@ -113,7 +115,8 @@ int xml_char_length (const char *text)
     return good ? len : 0;
 }
 
-/* What stands for the character at P; NULL: itself, LEN bytes. */
+/* Returns the replacement for the character at P, which has LEN bytes (0 if it is
+ * invalid), or NULL if it needs none. */
 static const char *escape_of (const char *p, int len)
 {
     return *p == '&'    ? "&amp;"
@@ -132,9 +135,9 @@ static bool is_plain (char c)
 
 void xml_put_text (xml_t *self, const char *text)
 {
-    const char *p = text, *kept = text; /* what is behind KEPT goes as it is */
+    const char *p = text, *kept = text; /* the bytes from KEPT to P need no escaping */
     while (*p) {
-        if (is_plain (*p)) { /* nearly all are */
+        if (is_plain (*p)) { /* the common case */
             p++;
             continue;
         }
@@ -190,15 +193,16 @@ void xml_owner (xml_t *self, const char *name)
     xml_close (self, name);
 }
 
-/* The last digits of NUMBER, COUNT of them, to TO. */
+/* Writes the last COUNT decimal digits of NUMBER to TO. */
 static void put_digits (char *to, int count, unsigned number)
 {
     for (int i = count - 1; i >= 0; i--, number /= 10)
         to[i] = (char)('0' + number % 10);
 }
 
-/* By hand, as a list has a thousand: strftime asks for the locale, and gmtime for the
- * time zone, each time. */
+/* A listing has a thousand times, so the time of day is formatted directly and the date
+ * is cached. strftime and gmtime would consult the locale and the time zone on each
+ * call. */
 void xml_put_time (xml_t *self, uint64_t ns)
 {
     struct timespec time = filetime_unpack (ns);
@@ -253,7 +257,7 @@ typedef struct reader {
     void *arg;
     char path[PATH_SIZE], text[TEXT_SIZE];
     size_t path_len, text_len;
-    bool leaf; /* no element has ended since this one began */
+    bool leaf; /* the current element has no children so far */
     bool bad;
 } reader_t;
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Feeds the payload to up to three checksums as it is read: MD5, the signed SHA-256,
+ * and an x-amz-checksum-* algorithm. */
 #include "client/gateway/s3/request/body.h"
 
 #include <assert.h>
@@ -12,15 +14,15 @@
 
 struct body {
     request_t *request;
-    form_t *form;              /* borrowed; NULL: the content is the whole body */
-    chunked_t *chunked;        /* NULL: plain */
-    uint64_t length, received; /* UINT64_MAX: not said */
+    form_t *form;              /* borrowed; NULL if the request is not a form */
+    chunked_t *chunked;        /* NULL unless the encoding is aws-chunked */
+    uint64_t length, received; /* LENGTH is UINT64_MAX if not declared */
     bool ended, must_be_empty;
     checksum_t *md5, *sha256, *extra;
-    const char *expected_sha256; /* hex, in x-amz-content-sha256 */
-    const char *expected_md5;    /* base64 */
-    enum checksum_kind kind;     /* of OWN: what the client sends, or announces */
-    bool compute_only;           /* the client says nothing of that */
+    const char *expected_sha256; /* hexadecimal, from x-amz-content-sha256 */
+    const char *expected_md5;    /* base64, from Content-MD5 */
+    enum checksum_kind kind;     /* the algorithm of EXTRA */
+    bool compute_only;           /* the client sends no value for EXTRA */
     char expected[CHECKSUM_TEXT];
     char etag[ETAG_SIZE];
 };
@@ -30,7 +32,8 @@ static bool is_streamed (const char *content)
     return content && strncmp (content, "STREAMING-", 10) == 0;
 }
 
-/* The checksum in a header, or the one that comes behind the content. */
+/* Finds the checksum that a header contains, or that the request announces as a
+ * trailer. */
 static const failure_t *find_checksum (body_t *self, const head_t *head)
 {
     const char *trailer = head_field (head, "x-amz-trailer");
@@ -76,7 +79,8 @@ static const failure_t *read_head (body_t *self, s3_t *s3)
     self->expected_md5 = head_field (head, "content-md5");
     if (self->expected_md5 && strlen (self->expected_md5) != 24)
         return &FAILURE_INVALID_DIGEST;
-    /* A checksum with the end of an upload in parts is the object's. */
+    /* In CompleteMultipartUpload, a checksum header describes the object and not the
+     * body. */
     bool completes = s3_query (s3, "uploadId") && !s3_query (s3, "partNumber");
     return completes ? NULL : find_checksum (self, head);
 }
@@ -128,7 +132,7 @@ void body_destroy (body_t **self_p)
     free (self);
 }
 
-/* All has come: is it what was meant? */
+/* Checks the length and all checksums after the end of the payload. */
 static const failure_t *verify (body_t *self)
 {
     uint8_t raw[CHECKSUM_MAX];

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The content that a request brings, in whichever of S3's wrappings, and whether it is
- * what the client meant to send. Belongs to the request's thread. */
+/* Reads the payload of an S3 request, whether it is sent plain, in aws-chunked encoding
+ * or in a form, and verifies its length and checksums. A body belongs to the request's
+ * thread. The payload is verified only once body_read has returned 0, so a caller must
+ * not commit it earlier. */
 #ifndef CLIENT_GATEWAY_S3_REQUEST_BODY_H
 #define CLIENT_GATEWAY_S3_REQUEST_BODY_H
 
@@ -9,23 +11,24 @@
 
 typedef struct body body_t;
 
-/* NULL with *FAILURE when the headers make no sense. */
+/* Returns NULL and sets *FAILURE if the headers that describe the body are invalid. */
 body_t *body_new (s3_t *s3, const failure_t **failure);
-/* Of the content, as the client says; UINT64_MAX: it does not. */
+/* Returns the payload length that the client declared, or UINT64_MAX. */
 uint64_t body_length (const body_t *self);
-/* Before it is read: it is to be stored. body_content then tells of it, with a checksum
- * of KIND when the client sends none. */
+/* Computes the ETag for body_content, and a checksum of KIND if the client sends none.
+ * Call this function before the first read. */
 void body_enable_checksums (body_t *self, enum checksum_kind kind);
 void body_destroy (body_t **self_p);
-/* Content, at most MOST bytes, which are at *DATA until the next call: its length, 0 at
- * the end, -1 with *FAILURE. Only after the end is it known to be right: whoever stores
- * it commits then. */
+/* Points *DATA at up to LIMIT bytes of payload, which stay valid until the next call.
+ * Returns their number, 0 after the complete payload has been verified, or -1 with
+ * *FAILURE. */
 ssize_t body_read (body_t *self, uint8_t **data, size_t limit,
                    const failure_t **failure);
-/* After the end. */
+/* Reports the ETag and the checksum after body_read has returned 0. */
 void body_content (const body_t *self, content_t *content);
 
-/* Reads a short body whole; returns owned, with a NUL behind it. */
+/* Returns a whole payload of at most MAX bytes with a terminating NUL, or NULL with
+ * *FAILURE. The caller frees the result. */
 char *body_read_all (s3_t *s3, size_t max, size_t *len, const failure_t **failure);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The decoder is a state machine, so the input may be split at any byte. */
 #include "client/gateway/s3/request/chunked.h"
 
 #include <assert.h>
@@ -13,10 +14,10 @@
 #define HEADERS_MAX  4096
 
 enum state {
-    IN_SIZE,    /* the line before a piece */
-    IN_DATA,    /* its bytes */
-    AFTER_DATA, /* the end of the line that they are */
-    IN_TRAILER, /* headers, a line each */
+    IN_SIZE,    /* in the line that begins a chunk */
+    IN_DATA,    /* in the data of a chunk */
+    AFTER_DATA, /* in the line break after the data */
+    IN_TRAILER, /* in the trailers, one on each line */
     AT_END,     /* an empty line may follow */
     DONE
 };
@@ -27,10 +28,10 @@ struct chunked {
     enum state state;
     char line[LINE_MAX_LEN];
     size_t line_len;
-    uint64_t left; /* of the piece */
+    uint64_t left; /* bytes left in the chunk */
     char signature[SIGNATURE_HEX];
-    digest_t *digest;          /* of the piece, when it is signed */
-    char headers[HEADERS_MAX]; /* as they are signed: "name:value\n" */
+    digest_t *digest;          /* the hash of the chunk, if chunks are signed */
+    char headers[HEADERS_MAX]; /* the trailers as they are signed: "name:value\n" */
     size_t headers_len;
     enum checksum_kind kind;
     char checksum[CHECKSUM_TEXT];
@@ -58,7 +59,7 @@ void chunked_destroy (chunked_t **self_p)
     *self_p = NULL;
 }
 
-/* A piece has come whole. */
+/* Checks the signature of a complete chunk. */
 static const failure_t *end_chunk (chunked_t *self)
 {
     uint8_t hash[DIGEST_LEN];
@@ -71,7 +72,7 @@ static const failure_t *end_chunk (chunked_t *self)
                : &FAILURE_SIGNATURE;
 }
 
-/* "10000;chunk-signature=…" */
+/* Parses a line such as "10000;chunk-signature=…". */
 static const failure_t *parse_size (chunked_t *self)
 {
     char *end;
@@ -93,7 +94,8 @@ static const failure_t *parse_size (chunked_t *self)
     return end_chunk (self);
 }
 
-/* "x-amz-checksum-crc32:base64", the signature of all before it, or the empty end. */
+/* Parses a checksum such as "x-amz-checksum-crc32:BASE64", the signature of the
+ * preceding trailers, or the empty line that ends them. */
 static const failure_t *parse_trailer (chunked_t *self)
 {
     char *value = strchr (self->line, ':');
@@ -129,7 +131,7 @@ static const failure_t *parse_trailer (chunked_t *self)
     return NULL;
 }
 
-/* A line has come whole. */
+/* Handles a complete line. */
 static const failure_t *parse_line (chunked_t *self)
 {
     while (self->line_len && self->line[self->line_len - 1] == '\r')

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* aws-chunked: a body in pieces, each with its length and perhaps its signature, then
- * headers with a checksum. A state machine that takes the bytes as they come. */
+/* Decodes the aws-chunked encoding: a sequence of chunks, each with a length and an
+ * optional signature, followed by optional trailers with a checksum. These chunks are
+ * unrelated to the chunks of dfs. A decoder belongs to one thread, and its input is
+ * untrusted. */
 #ifndef CLIENT_GATEWAY_S3_REQUEST_CHUNKED_H
 #define CLIENT_GATEWAY_S3_REQUEST_CHUNKED_H
 
@@ -9,17 +11,18 @@
 
 typedef struct chunked chunked_t;
 
-/* CHAIN not NULL: every piece is signed, each with the one before. TRAILER: headers
- * follow. Borrows CHAIN. */
+/* If CHAIN is not NULL, each chunk must have a signature that continues the chain. The
+ * decoder borrows CHAIN. TRAILER is true if trailers follow the last chunk. */
 chunked_t *chunked_new (signature_chain_t *chain, bool trailer);
 void chunked_destroy (chunked_t **self_p);
-/* Takes LEN bytes at BUF, where the content in them then stands; returns its length, or
- * -1 with *FAILURE. */
+/* Decodes the next LEN bytes at BUF in place. Returns the number of payload bytes now
+ * at the start of BUF, or -1 with *FAILURE. */
 ssize_t chunked_decode (chunked_t *self, uint8_t *buf, size_t len,
                         const failure_t **failure);
-/* Whether the last piece, and what follows it, has come whole. */
+/* Returns true if the last chunk and all trailers have arrived. */
 bool chunked_is_complete (const chunked_t *self);
-/* The checksum behind it, in base64: its kind, CHECKSUM_NONE when there was none. */
+/* Returns the kind of the checksum in the trailer, or CHECKSUM_NONE, and points *TEXT
+ * at its base64 value. */
 enum checksum_kind chunked_checksum (const chunked_t *self, const char **text);
 
 #endif

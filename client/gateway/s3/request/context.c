@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Accessors for the query and the headers of an S3 request. */
 #include "client/gateway/s3/request/context.h"
 
 #include <assert.h>
@@ -50,5 +51,6 @@ void s3_drop_headers (s3_t *self)
     static char none[] = "";
 
     for (size_t i = 0; i < request_head (self->request)->n_fields; i++)
-        self->head->fields[i].name = none; /* these are borrowed */
+        /* the old name is borrowed, so do not free it */
+        self->head->fields[i].name = none;
 }

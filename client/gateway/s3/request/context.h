@@ -13,17 +13,17 @@
 typedef struct route route_t;
 
 typedef struct s3 {
-    gateway_t *gateway; /* a copy, whose store is that of the access key */
-    dfs_t *dfs;         /* that store's handle, while the operation runs */
+    gateway_t *gateway; /* a copy, whose backend is that of the access key */
+    dfs_t *dfs;         /* that backend's handle, while the operation runs */
     request_t *request;
     /* The request's headers, and the query parameters or form fields that stand for
      * headers. */
     head_t *head;
     field_t *query;
     size_t n_query;
-    char *bucket; /* NULL: the service itself */
-    char *key;    /* NULL: the bucket itself. It has the bytes of the file's name. */
-    form_t *form; /* NULL: the request is no form */
+    char *bucket; /* NULL if the request addresses the service */
+    char *key;    /* unescaped; NULL if the request addresses the bucket */
+    form_t *form; /* NULL unless the request is a POST form */
     const route_t *route;
 
     char key_id[SIGNATURE_ID_SIZE];
@@ -34,19 +34,20 @@ typedef struct s3 {
     char *grant;        /* anonymous: the grant of the object, or NULL */
 } s3_t;
 
-/* Value of NAME in the query; "" when it has none, NULL when it is not there. */
+/* Returns the query parameter NAME, "" if it has no value, or NULL if it is missing. */
 const char *s3_query (const s3_t *self, const char *name);
-/* A number in the query; STANDARD when it is not there, -1 when it is none up to MAX.
- */
+/* Returns the query parameter NAME as a number, FALLBACK if it is missing, or -1 if it
+ * is not a number from 0 to MAX. */
 long s3_query_number (const s3_t *self, const char *name, long fallback, long max);
 /* Returns true for GET and HEAD. */
 bool s3_is_read (const s3_t *self);
-/* Adds a header to self->head, unless one of that name is there. */
+/* Adds a header to self->head, unless a header of that name exists. */
 void s3_add_header (s3_t *self, const char *name, const char *value);
-/* Hides all headers that are in self->head now. */
+/* Hides all headers that the client sent. */
 void s3_drop_headers (s3_t *self);
 
-/* The operations. Each returns NULL when it has answered, or what to answer. */
+/* An S3 operation returns NULL after it has replied, or else the failure for the router
+ * to send. */
 typedef const failure_t *(s3_operation_f)(s3_t *self);
 
 s3_operation_f s3_list_buckets, s3_create_bucket, s3_head_bucket, s3_delete_bucket;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Decodes the policy, and requires that its conditions hold and cover the form's
+ * fields. */
 #include "client/gateway/s3/signature/form_policy.h"
 
 #include <assert.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The signed policy of a form, which says what the form may upload. */
+/* Enforces the signed policy of a POST form, which limits the fields and the file size
+ * of the upload. The module has no state, and does not check the signature itself. */
 #ifndef CLIENT_GATEWAY_S3_SIGNATURE_FORM_POLICY_H
 #define CLIENT_GATEWAY_S3_SIGNATURE_FORM_POLICY_H
 

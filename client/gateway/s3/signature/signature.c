@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Parses the parameters of both signature versions, and verifies version 4. Signatures
+ * are compared in constant time. */
 #include "client/gateway/s3/signature/signature.h"
 
 #include <assert.h>
@@ -16,8 +18,8 @@
 #define WEEK       (7 * 24 * 3600)
 #define FIELDS_MAX 256
 
-/* Copies what stands between FROM and the first of END into OUT; NULL when it is empty
- * or too long, else what is behind it. */
+/* Copies FROM to OUT up to the first character that is in END, and returns a pointer to
+ * that character. Returns NULL if the token is empty or too long. */
 static const char *copy_token (const char *from, const char *end, char *out, size_t cap)
 {
     size_t len = strcspn (from, end);
@@ -28,8 +30,8 @@ static const char *copy_token (const char *from, const char *end, char *out, siz
     return from + len;
 }
 
-/* "ID/20261219/region/s3/aws4_request", behind which one of END stands. An id may hold
- * slashes itself. */
+/* Parses "ID/20261219/region/s3/aws4_request", which ends at a character in END. The ID
+ * may itself contain slashes. */
 static const char *read_credential (const char *text, const char *end,
                                     signature_claim_t *claim)
 {
@@ -82,7 +84,7 @@ static const failure_t *read_url (const field_t *fields, size_t n,
     return NULL;
 }
 
-/* Whether the header NAME is among those that are signed. */
+/* Returns true if the header NAME is signed. */
 static bool is_signed (const signature_claim_t *claim, const char *name)
 {
     size_t len = strlen (name);
@@ -94,8 +96,9 @@ static bool is_signed (const signature_claim_t *claim, const char *name)
     return false;
 }
 
-/* Who has a signed URL must not give it another meaning. (The hash of the body is
- * signed in any case.) */
+/* Requires that the host and all x-amz- headers are signed, so that the holder of a
+ * presigned URL cannot change its meaning. The signature covers x-amz-content-sha256 in
+ * any case. */
 static bool all_signed (const head_t *head, const signature_claim_t *claim)
 {
     for (size_t i = 0; i < head->n_fields; i++) {
@@ -107,7 +110,8 @@ static bool all_signed (const head_t *head, const signature_claim_t *claim)
     return is_signed (claim, "host");
 }
 
-/* Seconds since 1970 of "20261219T180000Z"; 0 when it is not of that form. */
+/* Converts a date such as "20261219T180000Z" to seconds since 1970. Returns 0 if TEXT
+ * is invalid. */
 static uint64_t read_date (const char *text)
 {
     struct tm tm = {0};
@@ -260,7 +264,8 @@ static void write_query (FILE *file, const head_t *head)
     fields_free (fields, (size_t)n);
 }
 
-/* LEN bytes of TEXT in UTF-8: some clients sign that, and send Latin-1. */
+/* Writes LEN bytes of TEXT as UTF-8. Some clients send Latin-1, but sign the UTF-8
+ * form. */
 static void write_utf8 (FILE *file, const char *text, size_t len)
 {
     for (size_t i = 0; i < len;) {
@@ -274,7 +279,8 @@ static void write_utf8 (FILE *file, const char *text, size_t len)
     }
 }
 
-/* VALUE without spaces around it, and with one where there are several. */
+/* Writes VALUE without surrounding whitespace, and with each run of whitespace reduced
+ * to one space. */
 static void write_trimmed (FILE *file, const char *value)
 {
     value += strspn (value, " \t");
@@ -309,7 +315,7 @@ static void hash_request (const head_t *head, const signature_claim_t *claim,
                           const char *path, char out[SIGNATURE_HEX])
 {
     const char *content = head_field (head, "x-amz-content-sha256");
-    /* curl before 8.0 says nothing, and signs that of no body. */
+    /* curl before 8.0 omits the header and signs the hash of an empty body. */
     if (!content)
         content = claim->in_url ? "UNSIGNED-PAYLOAD" : SIGNATURE_EMPTY_HASH;
     char *text = NULL;
@@ -363,7 +369,8 @@ static bool equal (const char *a, const char *b)
            CRYPTO_memcmp (a, b, SIGNATURE_HEX - 1) == 0;
 }
 
-/* The path in the one spelling that most clients sign; others sign what they send. */
+/* Returns the path in the canonical encoding, which most clients sign. Other clients
+ * sign the path as they send it. */
 static char *canonical_path (const head_t *head)
 {
     char *path = url_decode (head->path, strlen (head->path), false);

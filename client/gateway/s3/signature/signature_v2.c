@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Signature version 2, which boto3 uses by default for presigned URLs and forms. */
+/* Verifies signature version 2, which boto3 uses by default for presigned URLs and
+ * forms. signature.h declares the functions. */
 #include <assert.h>
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Parses canned ACLs, and creates and verifies their grants. */
 #include "client/gateway/s3/storage/acl.h"
 
 #include <assert.h>
@@ -22,7 +23,6 @@
     GRANTEE "xsi:type=\"Group\"><URI>" ALL_USERS "</URI></Grantee>"                    \
             "<Permission>" permission "</Permission></Grant>"
 
-/* Returns the level of the request's canned ACL, or -1 if it is none of ours. */
 static int canned_level (const s3_t *s3)
 {
     const char *acl = head_field (s3->head, "x-amz-acl");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The canned ACLs public-read and public-read-write, on gateways with `s3-public =
  * yes`. All other access follows the permissions of dfs, so no other ACL is accepted.
+ * The functions run on the request's thread.
  *
  * A public ACL is stored as a grant: "LEVEL KEY-ID MAC". Anonymous requests run as that
  * access key. The MAC is made with the key's secret and covers the path, so a user who

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The first attempt shares chunks through dfs_compose. If the brokers refuse that, a
+ * second attempt copies the data. */
 #include "client/gateway/s3/storage/assemble.h"
 
 #include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 
-enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two calls of progress */ };
+enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two progress calls */ };
 
 int assemble_read (dfs_t *dfs, dfs_at_t source,
                    int (*consume) (const void *data, size_t len, void *arg,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Makes an object from the content of other files, for CopyObject and
- * CompleteMultipartUpload. One commit stores its content and attributes, under the same
- * rules as for PutObject. */
+/* Builds an object from the content of other files, for CopyObject and
+ * CompleteMultipartUpload. One commit stores the content and the attributes, under the
+ * same rules as for PutObject. The functions run on the request's thread. */
 #ifndef CLIENT_GATEWAY_S3_STORAGE_ASSEMBLE_H
 #define CLIENT_GATEWAY_S3_STORAGE_ASSEMBLE_H
 
@@ -16,17 +16,19 @@ typedef struct assembly {
     const content_t *content; /* NULL: the object gets no stored ETag */
     const dfs_at_t *sources;
     size_t n;
-    /* Both may be NULL. The second can prevent the commit. */
+    /* Both callbacks may be NULL. An error from before_commit prevents the commit. */
     void (*progress) (void *arg);
     int (*before_commit) (void *arg, dfs_error_t *err);
     void *arg;
-    /* The bytes are uploaded again. assemble sets this if the object's policy needs
-     * more replicas than the sources have; otherwise the object shares their chunks. */
+    /* If true, the data is read and uploaded again; otherwise the object shares the
+     * chunks of the sources. assemble sets this flag if the object's policy needs more
+     * replicas than the sources have. */
     bool rewrite;
 } assembly_t;
 
 int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);
-/* Passes the content of the file SOURCE to TAKE, which returns 0 or a negative code. */
+/* Passes the content of the file SOURCE to CONSUME, which returns 0 or a negative
+ * code. */
 int assemble_read (dfs_t *dfs, dfs_at_t source,
                    int (*consume) (const void *data, size_t len, void *arg,
                                    dfs_error_t *err),

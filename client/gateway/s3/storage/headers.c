@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Builds the reply headers for an object, and evaluates the If-* conditions. */
 #include "client/gateway/s3/storage/headers.h"
 
 #include <errno.h>
@@ -19,8 +20,8 @@ void headers_format_time (uint64_t ns, char out[40])
         strcpy (out, "Thu, 01 Jan 1970 00:00:00 GMT");
 }
 
-/* Seconds since 1970, perhaps with a fraction, as rclone and s3fs keep a file's time.
- */
+/* Parses seconds since 1970 with an optional fraction, the form in which rclone and
+ * s3fs store an mtime. Returns UINT64_MAX if TEXT is invalid. */
 static uint64_t read_mtime (const char *text)
 {
     char *end;
@@ -41,7 +42,9 @@ void headers_read_mtime (const head_t *head, backend_put_options_t *options)
     options->mtime_ns = mtime ? read_mtime (mtime) : UINT64_MAX;
 }
 
-/* The time of the file. An object has it as the client said it, or not at all. */
+/* Adds x-amz-meta-mtime. The client's own text is returned unless the file's mtime has
+ * changed since. An object that was uploaded through S3 without this header does not
+ * get one. */
 static void add_mtime (s3_t *s3, const object_t *object)
 {
     uint64_t mtime_ns = object->st.mtime_ns;
@@ -107,7 +110,8 @@ static const char *condition (const head_t *head, const char *prefix, const char
     return head_field (head, full_name);
 }
 
-/* Whether ST changed after the time in TEXT; a time that is none counts as never. */
+/* Returns true if ST changed after the HTTP date TEXT, or FALLBACK if TEXT is
+ * invalid. */
 static bool changed_since (const dfs_stat_t *st, const char *text, bool fallback)
 {
     struct tm tm = {0};

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Streams the body into an upload of libdfs, and commits it after the body has been
+ * verified. */
 #include "client/gateway/s3/storage/ingest.h"
 
 #include <stdlib.h>
@@ -8,10 +10,12 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 
-#define PIECE      (256 * 1024)
-#define SMALL_BODY (1024 * 1024) /* bytes of a body */
+#define PIECE (256 * 1024)
+/* a body up to this size is stored without a prior lookup */
+#define SMALL_BODY (1024 * 1024)
 
-/* Hands the content of BODY on; what it was is known at its end. */
+/* Writes BODY to the upload, and commits it with its metadata. The ETag and the
+ * checksum are known only at the end. */
 static const failure_t *stream_body (body_t *body, dfs_upload_t **upload,
                                      const ingest_options_t *options,
                                      content_t *content)
@@ -47,7 +51,8 @@ void ingest_add_headers (s3_t *s3, const content_t *content)
     }
 }
 
-/* What no quota has room for is refused before it is sent. */
+/* Starts the upload. A body that would exceed a quota is refused before the client
+ * sends it. */
 static dfs_upload_t *start (const s3_t *s3, const char *path, const body_t *body,
                             const backend_put_options_t *options, dfs_error_t *err)
 {
@@ -92,7 +97,7 @@ int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
     return rc;
 }
 
-/* The key `a/` without bytes is the directory. */
+/* Stores an empty object whose key ends in a slash, such as `a/`, as a directory. */
 static const failure_t *put_folder (s3_t *s3, dfs_t *dfs, const char *path,
                                     const metadata_t *metadata, content_t *content)
 {
@@ -114,8 +119,9 @@ static bool is_empty (const s3_t *s3)
            (decoded ? strcmp (decoded, "0") == 0 : head_length (s3->head) == 0);
 }
 
-/* Whether something has to be known of what is there, or of the bucket, before the body
- * comes. A short one is soon here; then storing it tells. */
+/* Returns true if the target or the bucket must be looked up before the body is read.
+ * For a small unconditional upload, it is cheaper to let the commit report any
+ * error. */
 static bool needs_lookup (const s3_t *s3, const object_t *object)
 {
     return object->folder || head_length (request_head (s3->request)) > SMALL_BODY ||

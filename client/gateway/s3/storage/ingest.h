@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Stores the body of a request. The file appears atomically, and only if its length and
- * checksums are those that the client has announced. None of these functions replies.
- */
+/* Stores the body of a request as an object or a part. The file appears atomically, and
+ * only if its length and checksums are those that the client has announced. The
+ * functions run on the request's thread, and none of them sends the reply. */
 #ifndef CLIENT_GATEWAY_S3_STORAGE_INGEST_H
 #define CLIENT_GATEWAY_S3_STORAGE_INGEST_H
 
@@ -20,7 +20,8 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
 /* Stores the body as the request's object, with its metadata and under its conditions.
  */
 const failure_t *ingest_object (s3_t *s3, content_t *content);
-/* Makes the directory for OBJECT, whose key ends in a slash, and gives it ATTACHED. */
+/* Creates the directory for the object PATH, whose key ends in a slash, and gives it
+ * METADATA. */
 int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
                    dfs_error_t *err);
 /* Adds the ETag and the checksum of a stored body to the reply. */

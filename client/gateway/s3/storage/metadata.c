@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Converts between HTTP headers and the extended attributes that store them. */
 #include "client/gateway/s3/storage/metadata.h"
 
 #include <assert.h>
@@ -12,15 +13,16 @@
 
 #define COUNT(a)    (sizeof (a) / sizeof (a)[0])
 #define USER_PREFIX "x-amz-meta-"
-#define MTIME       USER_PREFIX "mtime" /* the file has it, too */
+#define MTIME       USER_PREFIX "mtime" /* also stored as the file's mtime */
 #define FIELDS_MAX  40
-#define BYTES_MAX   (8 * 1024)           /* of names and values, as Amazon has it */
-#define READ_MAX    (METADATA_KINDS + 1) /* attributes at once */
+#define BYTES_MAX   (8 * 1024)           /* Amazon's limit for names plus values */
+#define READ_MAX    (METADATA_KINDS + 1) /* attributes read in one request */
 
 static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
                                              CONTENT_XATTR};
 
-/* By name in a request, in a reply, and in a query that asks for something else. */
+/* The standard headers that are stored. Each row has the name in a request, the name in
+ * a reply, and the query parameter that overrides the stored value. */
 static const char *const stored_headers[][3] = {
     {"content-type", "Content-Type", "response-content-type"},
     {"content-disposition", "Content-Disposition", "response-content-disposition"},
@@ -56,8 +58,8 @@ static bool is_user_metadata (const char *name)
     return strncmp (name, USER_PREFIX, strlen (USER_PREFIX)) == 0;
 }
 
-/* The encodings of LIST but for `aws-chunked`, which is about the request. Returns
- * owned. */
+/* Returns the encodings in LIST without `aws-chunked`, which describes only the
+ * request. The caller frees the result. */
 static char *stored_encodings (const char *list)
 {
     char *out = calloc (1, strlen (list) + 1);
@@ -74,7 +76,8 @@ static char *stored_encodings (const char *list)
     return out;
 }
 
-/* Whether the field is kept. The type that the name says goes without. */
+/* Returns true if FIELD must be stored. A content type is omitted if the key's
+ * extension implies it. */
 static bool is_stored (const field_t *field, const char *key)
 {
     if (strcmp (field->name, "content-type") == 0)
@@ -247,7 +250,8 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
         if (!is_user_metadata (fields[i].name) || strcmp (fields[i].name, MTIME) == 0)
             continue;
         char *value = mime_encode (fields[i].value);
-        /* Others can write the attribute, too: a name has only what names may have. */
+        /* Other interfaces can write the attribute too, so the name may be invalid in a
+         * header. */
         if (strspn (fields[i].name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
             strlen (fields[i].name))
             reply_field (s3->request, fields[i].name, "%s", value);

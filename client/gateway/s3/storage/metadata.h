@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The metadata that clients attach to an object or a bucket. Each kind is one extended
- * attribute of the file. */
+/* The S3 metadata of an object or a bucket: its stored headers, tags and ACL. Each kind
+ * is one extended attribute of the file or directory. The functions run on the
+ * request's thread. */
 #ifndef CLIENT_GATEWAY_S3_STORAGE_METADATA_H
 #define CLIENT_GATEWAY_S3_STORAGE_METADATA_H
 
@@ -8,10 +9,10 @@
 #include "client/gateway/s3/request/context.h"
 
 enum metadata_kind {
-    METADATA_HEADERS, /* the content type, cache headers and x-amz-meta-, as a query
-                         string */
-    METADATA_TAGS,    /* tags.h */
-    METADATA_GRANT,   /* acl.h */
+    /* the content type, cache headers and x-amz-meta-*, as a query string */
+    METADATA_HEADERS,
+    METADATA_TAGS,  /* see tags.h */
+    METADATA_GRANT, /* see acl.h */
     METADATA_KINDS
 };
 
@@ -20,14 +21,15 @@ typedef struct metadata {
 } metadata_t;
 
 void metadata_clear (metadata_t *self);
-/* Reads the metadata of the new object from the request. SELF needs clearing either
- * way. */
+/* Reads the metadata of a new object from the request. The caller clears SELF, also
+ * after an error. */
 const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self);
-/* Reads the metadata of AT, the attribute CONTENT_XATTR (owned) and ATTR in one
- * request. */
+/* Reads the metadata of AT, its attributes ATTR and, unless CONTENT is NULL, the
+ * extended attribute CONTENT_XATTR in one request. The caller frees *CONTENT. */
 int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
                    dfs_attr_t *attr, dfs_error_t *err);
-/* The same for any N attributes. TEXTS are owned, and "" for a missing one. */
+/* Like metadata_read, but for the N extended attributes in NAMES. The caller frees
+ * TEXTS, which are "" for missing attributes. */
 int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
                          char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err);
 /* Sets the attribute NAME of AT, or removes it if TEXT is "". */

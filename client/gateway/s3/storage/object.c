@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A lookup can take several requests, so it compares versions and retries if the object
+ * changes in between. */
 #include "client/gateway/s3/storage/object.h"
 
 #include <assert.h>
@@ -12,7 +14,7 @@
 #include "client/lib/dfs_people.h"
 #include "msgs/path.h"
 
-#define LOAD_TRIES 5 /* at a file that is replaced again and again */
+#define LOAD_TRIES 5 /* attempts while the file keeps being replaced */
 
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {
@@ -37,9 +39,9 @@ bool s3_is_bucket_name (const char *name)
     return true;
 }
 
-/* --- what the key of access reaches --- */
+/* --- the scope of the access key --- */
 
-/* Whether PATH is DIR, or below it. */
+/* Returns true if PATH is DIR or lies below it. */
 static bool is_below (const char *path, const char *dir)
 {
     size_t len = strlen (dir);
@@ -81,7 +83,7 @@ bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
     return visible;
 }
 
-/* --- finding --- */
+/* --- lookup --- */
 
 char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
 {
@@ -124,7 +126,7 @@ int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
     char *inside = key_path_concat (path, "/", OBJECT_PLAIN);
     int rc;
 
-    /* DFS_ENOTDIR means that PATH became a file again between the two look-ups. */
+    /* DFS_ENOTDIR means that PATH became a file again between the two lookups. */
     while ((rc = stat_path (dfs, path, st, err)) == 0 && st->type == DFS_DIRECTORY) {
         dfs_stat_clear (st);
         *st = (dfs_stat_t){0};
@@ -135,7 +137,8 @@ int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
     return rc;
 }
 
-/* Finds the file with the bytes of the object, else the directory that is one. */
+/* Finds the file with the object's data. For a folder key without such a file, finds
+ * the directory. */
 static int resolve (dfs_t *dfs, object_t *object, dfs_error_t *err)
 {
     int rc = object_find_file (dfs, object->data_path, &object->st, err);
@@ -215,8 +218,9 @@ static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
                        .ctime_ns = (uint64_t)attr->ctime_ns};
 }
 
-/* Reads what is attached to the file AT, which PLACE is, and opens it when FILE is not
- * NULL. *SAME: all is of one version, that which was found before, if it was. */
+/* Reads the extended attributes of the file AT into OBJECT, and opens the file unless
+ * FILE is NULL. Sets *SAME if all results belong to one version, and that version
+ * matches any earlier lookup in OBJECT. */
 static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **file,
                      bool *same, dfs_error_t *err)
 {
@@ -254,7 +258,7 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
             read_all (dfs, (dfs_at_t){object->st.inode, ""}, object, file, &same, &err);
         if (same)
             return NULL;
-        if (rc == 0 || rc == DFS_ESTALE) /* another file has its name */
+        if (rc == 0 || rc == DFS_ESTALE) /* the file was replaced */
             rc = resolve (dfs, object, &err);
         if (rc < 0)
             return failure_from_error (&err, &FAILURE_NO_KEY);
@@ -276,7 +280,7 @@ const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
 {
     dfs_error_t err = {0};
     bool same;
-    /* Most are files, and one answer tells of them. */
+    /* Most objects are plain files, for which one request is enough. */
     object_init (self, self->bucket, self->key, object);
     int rc =
         read_all (dfs, (dfs_at_t){0, object->data_path}, object, file, &same, &err);
@@ -346,5 +350,6 @@ const failure_t *object_get_setting (const s3_t *self, const char *path,
     if (dfs && dfs_setting_get (dfs, path, name, value, &err) == 0)
         return NULL;
     const failure_t *failure = failure_from_error (&err, NULL);
-    return failure && failure->status >= 500 ? failure : NULL; /* a bad path has none */
+    /* an invalid path has no setting */
+    return failure && failure->status >= 500 ? failure : NULL;
 }

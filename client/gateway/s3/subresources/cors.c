@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Applies the CORS rules to requests, and implements GetBucketCors, PutBucketCors and
+ * DeleteBucketCors. */
 #include "client/gateway/s3/subresources/cors.h"
 
 #include <assert.h>
@@ -134,7 +136,7 @@ void cors_allow (s3_t *s3)
     const char *origin = head_field (s3->head, "origin");
 
     reply_field (s3->request, "Vary",
-                 "Origin"); /* also for a cached reply without one */
+                 "Origin"); /* caches need this even for a request without an origin */
     if (origin)
         apply_rules (s3, origin);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The S3 settings that dfs does not have, such as versioning and lifecycle rules. A
  * read gets the reply of a bucket on which the setting was never made, and a delete
- * succeeds. No route sets them. */
+ * succeeds. No route sets them. The operations run on the request's thread. */
 #include <assert.h>
 #include <string.h>
 
@@ -10,8 +10,8 @@
 #include "client/gateway/s3/storage/object.h"
 
 typedef struct setting {
-    const char *name;           /* in the query */
-    const failure_t *absent;    /* the reply, or NULL for the following */
+    const char *name;           /* the query parameter */
+    const failure_t *absent;    /* the reply, or NULL to reply with ELEMENT */
     const char *element, *text; /* the reply's root element, and the XML in it */
 } setting_t;
 
