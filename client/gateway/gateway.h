@@ -3,8 +3,8 @@
  * before the first request and does not change afterwards. Each member does its own
  * locking. A request handler works on a copy whose backend is that of the request's
  * user. */
-#ifndef GATEWAY_GATEWAY_H
-#define GATEWAY_GATEWAY_H
+#ifndef CLIENT_GATEWAY_GATEWAY_H
+#define CLIENT_GATEWAY_GATEWAY_H
 
 #include "client/gateway/cluster/backend_pool.h"
 #include "client/gateway/cluster/keyring.h"

@@ -1,9 +1,10 @@
 # Everything of dfs-gateway but its main (), for tests.
 noinst_LIBRARIES += client/gateway/libgateway.a
 client_gateway_libgateway_a_SOURCES = \
-	client/gateway/gateway.h \
 	client/gateway/cluster/backend.c client/gateway/cluster/backend.h \
 	client/gateway/cluster/backend_pool.c client/gateway/cluster/backend_pool.h \
+	client/gateway/cluster/keyring.c client/gateway/cluster/keyring.h \
+	client/gateway/cluster/status_cache.c client/gateway/cluster/status_cache.h \
 	client/gateway/http/errors.c client/gateway/http/errors.h \
 	client/gateway/http/exchange.h \
 	client/gateway/http/range.c client/gateway/http/range.h \
@@ -13,57 +14,64 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/server.c client/gateway/http/server.h \
 	client/gateway/http/tls.c client/gateway/http/tls.h \
 	client/gateway/http/url.c client/gateway/http/url.h \
-	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/metrics/exporter.c client/gateway/metrics/exporter.h \
-	client/gateway/cluster/status_cache.c client/gateway/cluster/status_cache.h \
-	client/gateway/s3/storage/acl.c client/gateway/s3/storage/acl.h \
-	client/gateway/s3/storage/assemble.c client/gateway/s3/storage/assemble.h \
-	client/gateway/s3/storage/metadata.c client/gateway/s3/storage/metadata.h \
-	client/gateway/s3/objects/attributes.c \
-	client/gateway/s3/auth.c client/gateway/s3/auth.h \
-	client/gateway/s3/request/body.c client/gateway/s3/request/body.h \
-	client/gateway/s3/buckets/buckets.c \
+	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
+	client/gateway/gateway.h \
 	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
-	client/gateway/s3/request/chunked.c client/gateway/s3/request/chunked.h \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
-	client/gateway/s3/request/context.c client/gateway/s3/request/context.h \
-	client/gateway/s3/objects/copy.c client/gateway/s3/objects/copy.h \
-	client/gateway/s3/subresources/cors.c client/gateway/s3/subresources/cors.h \
-	client/gateway/s3/objects/delete.c \
-	client/gateway/s3/router.c client/gateway/s3/router.h \
 	client/gateway/s3/protocol/failure.c client/gateway/s3/protocol/failure.h \
 	client/gateway/s3/protocol/form.c client/gateway/s3/protocol/form.h \
-	client/gateway/s3/signature/form_policy.c client/gateway/s3/signature/form_policy.h \
-	client/gateway/s3/buckets/dir_scan.c client/gateway/s3/buckets/dir_scan.h \
 	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
-	client/gateway/cluster/keyring.c client/gateway/cluster/keyring.h \
 	client/gateway/s3/protocol/key_path.c client/gateway/s3/protocol/key_path.h \
-	client/gateway/s3/buckets/list_objects.c \
 	client/gateway/s3/protocol/md5.c client/gateway/s3/protocol/md5.h \
-	client/gateway/s3/storage/headers.c client/gateway/s3/storage/headers.h \
 	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
+	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
+	client/gateway/s3/protocol/xml.c client/gateway/s3/protocol/xml.h \
+	client/gateway/s3/signature/form_policy.c client/gateway/s3/signature/form_policy.h \
+	client/gateway/s3/signature/signature.c client/gateway/s3/signature/signature.h \
+	client/gateway/s3/signature/signature_v2.c \
+	client/gateway/s3/request/body.c client/gateway/s3/request/body.h \
+	client/gateway/s3/request/chunked.c client/gateway/s3/request/chunked.h \
+	client/gateway/s3/request/context.c client/gateway/s3/request/context.h \
+	client/gateway/s3/request/path.c client/gateway/s3/request/path.h \
+	client/gateway/s3/storage/acl.c client/gateway/s3/storage/acl.h \
+	client/gateway/s3/storage/assemble.c client/gateway/s3/storage/assemble.h \
+	client/gateway/s3/storage/headers.c client/gateway/s3/storage/headers.h \
+	client/gateway/s3/storage/ingest.c client/gateway/s3/storage/ingest.h \
+	client/gateway/s3/storage/metadata.c client/gateway/s3/storage/metadata.h \
+	client/gateway/s3/storage/object.c client/gateway/s3/storage/object.h \
+	client/gateway/s3/auth.c client/gateway/s3/auth.h \
+	client/gateway/s3/subresources/acl_ops.c \
+	client/gateway/s3/subresources/cors.c client/gateway/s3/subresources/cors.h \
+	client/gateway/s3/subresources/operations.h \
+	client/gateway/s3/subresources/tagging.c \
+	client/gateway/s3/subresources/unsupported.c \
+	client/gateway/s3/buckets/buckets.c \
+	client/gateway/s3/buckets/dir_scan.c client/gateway/s3/buckets/dir_scan.h \
+	client/gateway/s3/buckets/key_walk.c client/gateway/s3/buckets/key_walk.h \
+	client/gateway/s3/buckets/list_objects.c \
+	client/gateway/s3/buckets/operations.h \
+	client/gateway/s3/objects/attributes.c \
+	client/gateway/s3/objects/copy.c client/gateway/s3/objects/copy.h \
+	client/gateway/s3/objects/delete.c \
 	client/gateway/s3/objects/get_put.c \
+	client/gateway/s3/objects/operations.h \
+	client/gateway/s3/objects/post.c client/gateway/s3/objects/post.h \
 	client/gateway/s3/multipart/multipart.c client/gateway/s3/multipart/multipart.h \
 	client/gateway/s3/multipart/multipart_complete.c \
 	client/gateway/s3/multipart/multipart_list.c \
-	client/gateway/s3/storage/object.c client/gateway/s3/storage/object.h \
-	client/gateway/s3/objects/post.c client/gateway/s3/objects/post.h \
+	client/gateway/s3/multipart/operations.h \
 	client/gateway/s3/routes.c client/gateway/s3/routes.h \
-	client/gateway/s3/subresources/unsupported.c \
-	client/gateway/s3/signature/signature.c client/gateway/s3/signature/signature.h \
-	client/gateway/s3/signature/signature_v2.c \
-	client/gateway/s3/storage/ingest.c client/gateway/s3/storage/ingest.h \
-	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
-	client/gateway/s3/buckets/key_walk.c client/gateway/s3/buckets/key_walk.h \
-	client/gateway/s3/protocol/xml.c client/gateway/s3/protocol/xml.h \
-	client/gateway/web/keys.c client/gateway/web/keys.h \
+	client/gateway/s3/router.c client/gateway/s3/router.h \
+	client/gateway/web/api.c client/gateway/web/api.h \
 	client/gateway/web/assets.h \
-	client/gateway/web/router.c client/gateway/web/router.h \
-	client/gateway/web/files.c client/gateway/web/files.h \
-	client/gateway/web/login.c client/gateway/web/login.h \
-	client/gateway/web/files_history.c \
 	client/gateway/web/dashboard.c client/gateway/web/dashboard.h \
-	client/gateway/web/files_tar.c
+	client/gateway/web/files.c client/gateway/web/files.h \
+	client/gateway/web/files_history.c \
+	client/gateway/web/files_tar.c \
+	client/gateway/web/keys.c client/gateway/web/keys.h \
+	client/gateway/web/login.c client/gateway/web/login.h \
+	client/gateway/web/router.c client/gateway/web/router.h
 nodist_client_gateway_libgateway_a_SOURCES = client/gateway/web/assets.c
 client_gateway_libgateway_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS) $(GNUTLS_CFLAGS) $(ARCHIVE_CFLAGS) \
 	$(EXPAT_CFLAGS)

@@ -4,8 +4,8 @@
  *
  * The library's thread never blocks on the handler. It suspends the connection instead,
  * and the handler resumes the connection when progress is possible. */
-#ifndef GATEWAY_EXCHANGE_H
-#define GATEWAY_EXCHANGE_H
+#ifndef CLIENT_GATEWAY_HTTP_EXCHANGE_H
+#define CLIENT_GATEWAY_HTTP_EXCHANGE_H
 
 #include <microhttpd.h>
 #include <pthread.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Parses the HTTP Range header. The module has no state. */
-#ifndef GATEWAY_RANGE_H
-#define GATEWAY_RANGE_H
+#ifndef CLIENT_GATEWAY_HTTP_RANGE_H
+#define CLIENT_GATEWAY_HTTP_RANGE_H
 
 #include <stdbool.h>
 #include <stdint.h>

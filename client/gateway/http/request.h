@@ -4,8 +4,8 @@
  * Each handler has its own thread, and only that thread calls these functions. The
  * handler may block in libdfs or on a slow client, because the threads of the HTTP
  * library never wait for it (exchange.h). A request gets exactly one reply. */
-#ifndef GATEWAY_REQUEST_H
-#define GATEWAY_REQUEST_H
+#ifndef CLIENT_GATEWAY_HTTP_REQUEST_H
+#define CLIENT_GATEWAY_HTTP_REQUEST_H
 
 #include <stdbool.h>
 #include <stdint.h>

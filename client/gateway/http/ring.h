@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A ring buffer of bytes with a fixed capacity. It does no locking, so threads that
  * share one must hold a common lock. */
-#ifndef GATEWAY_RING_H
-#define GATEWAY_RING_H
+#ifndef CLIENT_GATEWAY_HTTP_RING_H
+#define CLIENT_GATEWAY_HTTP_RING_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Streams a file of the cluster as an HTTP reply, with support for ranges. The
  * functions run on the request's thread. */
-#ifndef GATEWAY_SEND_H
-#define GATEWAY_SEND_H
+#ifndef CLIENT_GATEWAY_HTTP_SEND_H
+#define CLIENT_GATEWAY_HTTP_SEND_H
 
-#include "client/gateway/cluster/backend.h"
 #include "client/gateway/http/request.h"
+#include "client/lib/dfs.h"
 
 /* Returns the request's Range header. Returns NULL if there is none, or if If-Range
  * differs from the ETag or Last-Modified field that the reply already has. */

@@ -4,8 +4,8 @@
  * Two threads own all connections. Each request gets a handler thread while it is
  * served, so idle connections and slow clients do not delay other requests. At most
  * SERVER_REQUESTS handlers run at once, and further requests get status 503. */
-#ifndef GATEWAY_SERVER_H
-#define GATEWAY_SERVER_H
+#ifndef CLIENT_GATEWAY_HTTP_SERVER_H
+#define CLIENT_GATEWAY_HTTP_SERVER_H
 
 #include <stdint.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The TLS certificate of this process. The HTTP library asks for it in each handshake,
  * so a renewed certificate needs no restart. Any thread may call these functions. */
-#ifndef GATEWAY_TLS_H
-#define GATEWAY_TLS_H
+#ifndef CLIENT_GATEWAY_HTTP_TLS_H
+#define CLIENT_GATEWAY_HTTP_TLS_H
 
 #include <gnutls/abstract.h>
 

@@ -2,8 +2,8 @@
 /* Percent-encoding and query strings. The functions do not normalize paths, so "//" and
  * ".." are preserved, and '+' means a space only if the caller asks for that. The
  * module has no state. */
-#ifndef GATEWAY_URL_H
-#define GATEWAY_URL_H
+#ifndef CLIENT_GATEWAY_HTTP_URL_H
+#define CLIENT_GATEWAY_HTTP_URL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/protocol/key_path.h"
-#include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
 #include "common/clock.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Authenticates an S3 request, and switches the request to the backend of its access
  * key. The functions run on the request's thread, and return NULL on success. */
-#ifndef S3_AUTH_H
-#define S3_AUTH_H
+#ifndef CLIENT_GATEWAY_S3_AUTH_H
+#define CLIENT_GATEWAY_S3_AUTH_H
 
 #include "client/gateway/s3/request/context.h"
 

@@ -8,11 +8,12 @@
 #include <string.h>
 
 #include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/objects/post.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/routes.h"
-#include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/subresources/cors.h"
 
 #define QUERY_MAX 64

@@ -4,7 +4,11 @@
 
 #include <string.h>
 
+#include "client/gateway/s3/buckets/operations.h"
+#include "client/gateway/s3/multipart/operations.h"
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/storage/acl.h"
+#include "client/gateway/s3/subresources/operations.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The static files of the web interface, which assets.awk compiles into the program.
  * The table is constant. */
-#ifndef WEB_ASSETS_H
-#define WEB_ASSETS_H
+#ifndef CLIENT_GATEWAY_WEB_ASSETS_H
+#define CLIENT_GATEWAY_WEB_ASSETS_H
 
 #include <stddef.h>
 

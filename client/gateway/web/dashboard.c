@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/metrics/exporter.h"
-#include "client/gateway/web/files.h"
+#include "client/gateway/web/api.h"
 #include "client/tool/output.h"
 #include "common/units.h"
 

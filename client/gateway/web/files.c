@@ -8,61 +8,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/gateway/http/errors.h"
 #include "client/gateway/http/send.h"
+#include "client/gateway/web/api.h"
 #include "client/tool/output.h"
-#include "msgs/path.h"
 
-#define OWN_DIR   ".dfs" /* the system directory, which holds no user files */
-#define QUERY_MAX 16
-#define PIECE     (256 * 1024)
-
-void api_reply_json (request_t *request, unsigned status, json_t *value)
-{
-    char *text = json_dumps (value, JSON_COMPACT);
-    assert (text);
-    reply_send (request, status, "application/json", text, strlen (text));
-    free (text);
-    json_decref (value);
-}
-
-void api_reply_error (request_t *request, const dfs_error_t *err)
-{
-    const char *text = *err->text ? err->text : dfs_error_text (err->code);
-    json_t *o = json_object ();
-    json_object_set_new (o, "error", json_string (dfs_error_name (err->code)));
-    json_object_set_new (o, "text", out_text (text));
-    api_reply_json (request, errors_http_status (err->code), o);
-}
-
-char *api_query (request_t *request, const char *name)
-{
-    field_t *fields;
-    int n = url_parse_query (request_head (request)->query, QUERY_MAX, true, &fields);
-    const char *value = n > 0 ? field_find (fields, (size_t)n, name) : NULL;
-    char *copy = strdup (value ? value : "");
-    assert (copy);
-    if (n >= 0)
-        fields_free (fields, (size_t)n);
-    return copy;
-}
-
-char *api_path (request_t *request, const char *name)
-{
-    dfs_error_t err = {0};
-    char *path = malloc (PATH_MAX_LEN + 1), *value = api_query (request, name);
-    assert (path);
-    if (!*value)
-        fail (&err, DFS_EINVAL, "the query parameter '%s' is missing", name);
-    else
-        path_normalise (value, strlen (value), path, &err);
-    free (value);
-    if (err.code == 0)
-        return path;
-    free (path);
-    api_reply_error (request, &err);
-    return NULL;
-}
+#define OWN_DIR ".dfs" /* the system directory, which holds no user files */
+#define PIECE   (256 * 1024)
 
 void files_attach (request_t *request, const char *path, const char *suffix)
 {
@@ -240,14 +191,6 @@ void files_upload (const gateway_t *gateway, request_t *request, const char *pat
     dfs_upload_discard (&upload);
     if (rc < 0)
         api_reply_error (request, &err);
-    else
-        reply_send (request, 204, NULL, "", 0);
-}
-
-void api_reply_result (request_t *request, int rc, const dfs_error_t *err)
-{
-    if (rc < 0)
-        api_reply_error (request, err);
     else
         reply_send (request, 204, NULL, "", 0);
 }

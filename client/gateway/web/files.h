@@ -2,10 +2,8 @@
 /* The web API for files and their history. Each handler runs on the request's thread,
  * with the permissions of the logged-in user, and always replies. PATH is the validated
  * and normalized path from the query. */
-#ifndef WEB_FILES_H
-#define WEB_FILES_H
-
-#include <jansson.h>
+#ifndef CLIENT_GATEWAY_WEB_FILES_H
+#define CLIENT_GATEWAY_WEB_FILES_H
 
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"
@@ -37,18 +35,6 @@ void files_download_version (const gateway_t *gateway, request_t *request,
 #define FILES_MAX_LISTED 10000 /* the most entries listed for one directory */
 /* Returns true for the system directory in the root, which listings omit. */
 bool files_is_hidden (const char *directory, const char *name);
-/* Returns the query parameter NAME as a normalized path, which the caller frees. If the
- * path is missing or invalid, replies with an error and returns NULL. */
-char *api_path (request_t *request, const char *name);
-/* Returns the query parameter NAME, or "" if it is missing. The caller frees the
- * result. */
-char *api_query (request_t *request, const char *name);
-/* Replies with VALUE, and takes over the reference to it. */
-void api_reply_json (request_t *request, unsigned status, json_t *value);
-/* Replies with ERR as JSON. */
-void api_reply_error (request_t *request, const dfs_error_t *err);
-/* Replies with ERR if RC is negative, and with status 204 otherwise. */
-void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
 /* Replies with FILE and closes it. If FILE is NULL, replies with ERR. */
 void files_send (request_t *request, const char *path, dfs_file_t *file,
                  const dfs_error_t *err);

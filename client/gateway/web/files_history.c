@@ -4,6 +4,7 @@
  * thread. */
 #include <stdlib.h>
 
+#include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
 #include "common/filetime.h"
 #include "common/log.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/web/files.h"
+#include "client/gateway/web/api.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 

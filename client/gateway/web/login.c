@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/web/files.h"
+#include "client/gateway/web/api.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -29,7 +29,7 @@ static spent_t used_links, ended_sessions;
  * used before the restart. */
 static uint64_t started;
 
-__attribute__ ((constructor)) static void record_start (void)
+static void __attribute__ ((constructor)) record_start (void)
 {
     started = clock_wall () / SEC;
 }

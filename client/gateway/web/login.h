@@ -5,8 +5,8 @@
  *
  * The gateway remembers only the used links and the ended sessions. Any thread may call
  * these functions. */
-#ifndef WEB_LOGIN_H
-#define WEB_LOGIN_H
+#ifndef CLIENT_GATEWAY_WEB_LOGIN_H
+#define CLIENT_GATEWAY_WEB_LOGIN_H
 
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"

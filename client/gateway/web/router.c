@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/web/api.h"
 #include "client/gateway/web/assets.h"
 #include "client/gateway/web/dashboard.h"
 #include "client/gateway/web/files.h"

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "client/gateway/s3/buckets/key_walk.h"
+#include "client/gateway/s3/buckets/operations.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
 

@@ -15,9 +15,9 @@
 
 #define PENDING_MAX 256 /* a name has at most this many prefixes */
 #define NAME_BYTES  255
-#define KEY_BUFFER                                                                     \
-    (2 * KEY_MAX + NAME_BYTES + 2) /* for a key before its length check */
-#define TRUNCATED 1                /* add_name returns this when the page is full */
+/* The buffer for a key before its length is checked. */
+#define KEY_BUFFER (2 * KEY_MAX + NAME_BYTES + 2)
+#define TRUNCATED  1 /* add_name returns this when the page is full */
 
 /* The state of the listing of one directory. */
 typedef struct sink {
@@ -31,9 +31,9 @@ typedef struct sink {
     size_t pending[PENDING_MAX];
     size_t n_pending;
     bool only_escaped; /* accept only escaped names */
-    bool skip_escaped;
-    char *cut_at;  /* parts from this one on are left for the next page */
-    char **longer; /* names of the directories in which long parts continue */
+    bool skip_escaped; /* escaped names were listed separately */
+    char *cut_at;      /* parts from this one on are left for the next page */
+    char **longer;     /* names of the directories in which long parts continue */
     size_t n_longer;
 } sink_t;
 

@@ -8,7 +8,7 @@
 
 #include "client/gateway/s3/buckets/dir_scan.h"
 #include "client/gateway/s3/protocol/key_path.h"
-#include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/request/path.h"
 
 #define ENTRIES_MIN 100 /* the smallest page that is requested from a directory */
 

@@ -7,10 +7,11 @@
 #include <string.h>
 
 #include "client/gateway/s3/buckets/key_walk.h"
+#include "client/gateway/s3/buckets/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
-#include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/request/path.h"
 #include "common/hash/digest.h"
 
 #define PAGE_MAX 1000 /* keys in one reply */

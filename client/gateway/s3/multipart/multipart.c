@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/objects/copy.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
@@ -143,7 +144,7 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
 
 /* --- abandoned uploads --- */
 
-typedef struct stale {
+typedef struct stale_list {
     char **paths;
     size_t n;
 } stale_list_t;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/gateway/s3/multipart/multipart.h"
+#include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/assemble.h"

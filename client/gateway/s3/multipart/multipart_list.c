@@ -5,8 +5,9 @@
 #include <string.h>
 
 #include "client/gateway/s3/multipart/multipart.h"
+#include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
-#include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/request/path.h"
 
 #define PAGE_MAX 1000 /* entries in one reply */
 

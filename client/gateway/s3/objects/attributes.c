@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/headers.h"
 

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "client/gateway/s3/objects/copy.h"
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/assemble.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"

@@ -5,17 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 
 #define DELETE_MAX  1000
 #define DELETE_BODY (8 * 1024 * 1024)
 
-typedef struct item {
+typedef struct delete_item {
     char *key;
     char *etag; /* NULL for an unconditional delete */
     /* results */
@@ -105,7 +107,7 @@ const failure_t *s3_delete (s3_t *s3)
 
 /* --- DeleteObjects --- */
 
-typedef struct batch {
+typedef struct delete_batch {
     delete_item_t items[DELETE_MAX];
     size_t n;
     delete_item_t next; /* the element that is being read */

@@ -5,6 +5,7 @@
 
 #include "client/gateway/http/range.h"
 #include "client/gateway/http/send.h"
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/tags.h"

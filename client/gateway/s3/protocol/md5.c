@@ -110,7 +110,7 @@ INLINE void add_blocks (md5_words_t state[4], const uint8_t *const data[], size_
 
 #if defined __x86_64__
 /* AVX-512 has single instructions for rotation and for three-input logic. */
-__attribute__ ((target ("avx512vl"))) static void
+static void __attribute__ ((target ("avx512vl")))
 add_by_avx512 (md5_words_t state[4], const uint8_t *const data[], size_t len)
 {
     add_blocks (state, data, len);

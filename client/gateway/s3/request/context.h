@@ -50,14 +50,22 @@ void s3_drop_headers (s3_t *self);
  * to send. */
 typedef const failure_t *(s3_operation_f)(s3_t *self);
 
-s3_operation_f s3_list_buckets, s3_create_bucket, s3_head_bucket, s3_delete_bucket;
-s3_operation_f s3_list_objects, s3_list_objects_v2, s3_list_versions;
-s3_operation_f s3_get, s3_put, s3_post, s3_copy, s3_delete, s3_delete_many,
-    s3_get_attributes;
-s3_operation_f s3_create_multipart, s3_put_part, s3_copy_part, s3_complete_multipart,
-    s3_abort_multipart, s3_list_parts, s3_list_uploads;
-s3_operation_f s3_get_tags, s3_put_tags, s3_delete_tags;
-s3_operation_f s3_get_cors, s3_put_cors, s3_delete_cors;
-s3_operation_f s3_get_acl, s3_put_acl, s3_get_setting, s3_delete_setting;
+enum route_subject { ROUTE_SERVICE, ROUTE_BUCKET, ROUTE_OBJECT };
+
+/* The public grant (acl.h) under which a request needs no signature. */
+enum route_public { PUBLIC_NEVER, PUBLIC_LIST, PUBLIC_READ, PUBLIC_WRITE };
+
+/* An entry of the table in routes.c. */
+struct route {
+    const char *operation; /* its name in the S3 reference */
+    const char *method;
+    enum route_subject subject;
+    s3_operation_f *run;
+    const char *query;  /* the parameter that selects it, or NULL */
+    const char *header; /* the header that selects it, or NULL */
+    /* Both are lists of words, or NULL. A word that ends in '-' is a prefix. */
+    const char *parameters, *headers;
+    enum route_public public;
+};
 
 #endif

@@ -16,9 +16,19 @@
 
 enum acl_level { ACL_PRIVATE, ACL_READ, ACL_WRITE };
 
+/* Returns the level of the request's canned ACL, or -1 if that ACL is not supported. */
+int acl_canned_level (const s3_t *s3);
+/* Refuses a negative LEVEL, and a public one unless the gateway allows public ACLs. */
+const failure_t *acl_check_level (const s3_t *s3, int level);
 /* Refuses an x-amz-acl header that this gateway or operation would not obey. */
 const failure_t *acl_check (const s3_t *s3);
-/* Returns the grant that x-amz-acl asks for, or "" for a private ACL. It is owned. */
+
+/* Returns the path of the request's object or bucket. The caller frees it. */
+char *acl_subject (const s3_t *s3);
+/* Returns a grant of LEVEL for that path, or "" for a private ACL. The caller frees it.
+ */
+char *acl_grant (const s3_t *s3, int level);
+/* Like acl_grant, for the level that x-amz-acl asks for. */
 char *acl_from_request (const s3_t *s3);
 /* Returns the level of GRANT for SUBJECT, the path of a bucket or an object. Above
  * ACL_PRIVATE, ID and KEY are its access key. The caller frees key->dir in any case. */

@@ -4,99 +4,19 @@
 #include "client/gateway/s3/storage/object.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/gateway/s3/protocol/key_path.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/lib/dfs_people.h"
 #include "msgs/path.h"
 
 #define LOAD_TRIES 5 /* attempts while the file keeps being replaced */
 
-char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
-{
-    const char *root = self->gateway->node->gateway.s3_root;
-    char *path = NULL;
-    if (asprintf (&path, "%s%s%s%s%s", root, root[1] ? "/" : "", bucket,
-                  name && *name ? "/" : "", name ? name : "") < 0)
-        abort ();
-    return path;
-}
-
-bool s3_is_bucket_name (const char *name)
-{
-    size_t len = strlen (name);
-    if (len < 3 || len > 63 || !isalnum ((unsigned char)name[len - 1]) ||
-        strstr (name, ".."))
-        return false;
-    for (const char *p = name; *p; p++)
-        if (!islower ((unsigned char)*p) && !isdigit ((unsigned char)*p) &&
-            (p == name || (*p != '.' && *p != '-')))
-            return false;
-    return true;
-}
-
-/* --- the scope of the access key --- */
-
-/* Returns true if PATH is DIR or lies below it. */
-static bool is_below (const char *path, const char *dir)
-{
-    size_t len = strlen (dir);
-    return len == 1 ||
-           (strncmp (path, dir, len) == 0 && (path[len] == '/' || path[len] == 0));
-}
-
-bool s3_path_in_scope (const s3_t *self, const char *path)
-{
-    return is_below (path, self->access.dir);
-}
-
-bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
-{
-    bool folder;
-    char *name = key ? key_path_encode (key, &folder) : NULL;
-    char *path = s3_path_join (self, bucket, name);
-    bool in_scope = s3_path_in_scope (self, path);
-    free (name);
-    free (path);
-    return in_scope;
-}
-
-bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix)
-{
-    const char *slash = strrchr (prefix, '/');
-    char *dir = strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
-    assert (dir);
-    bool in_scope = s3_key_in_scope (self, bucket, dir);
-    free (dir);
-    return in_scope;
-}
-
-bool s3_bucket_is_visible (const s3_t *self, const char *bucket)
-{
-    char *top = s3_path_join (self, bucket, NULL);
-    bool visible = is_below (self->access.dir, top) || s3_path_in_scope (self, top);
-    free (top);
-    return visible;
-}
-
 /* --- lookup --- */
-
-char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
-{
-    bool folder;
-    char *dir = s3_path_join (self, bucket, NULL),
-         *name = key_path_encode (key, &folder);
-    char *path = NULL;
-    if (asprintf (&path, "%s//%s%s", dir, name, folder ? "/" : "") < 0)
-        abort ();
-    free (dir);
-    free (name);
-    return path;
-}
 
 static int stat_path (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err)
 {

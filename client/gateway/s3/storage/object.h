@@ -9,24 +9,6 @@
 
 #include "client/gateway/s3/storage/metadata.h"
 
-/* Returns "ROOT/BUCKET/NAME", which the caller frees. NAME may be NULL. */
-char *s3_path_join (const s3_t *self, const char *bucket, const char *name);
-bool s3_is_bucket_name (const char *name);
-/* These two return true if the access key's directory contains PATH, or KEY in BUCKET.
- * A NULL key stands for the whole bucket. */
-bool s3_path_in_scope (const s3_t *self, const char *path);
-bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key);
-/* Returns true if the access key's directory contains all keys that begin with
- * PREFIX. */
-bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix);
-/* Returns true if the access key may know that BUCKET exists, because its directory
- * contains the bucket or lies inside it. */
-bool s3_bucket_is_visible (const s3_t *self, const char *bucket);
-
-/* Returns the object path of KEY in BUCKET, for the calls that change an object
- * (dfs_object(3)). The path of `a/` ends in a slash. The caller frees the result. */
-char *s3_object_path (const s3_t *self, const char *bucket, const char *key);
-
 /* An object that has been looked up. object_clear frees its members. */
 typedef struct object {
     char *path;          /* from s3_object_path */
@@ -36,6 +18,9 @@ typedef struct object {
     content_t content;   /* set by object_load */
     metadata_t metadata; /* set by object_load */
 } object_t;
+
+/* Looks up KEY in BUCKET. Returns DFS_ENOENT if there is no such object. The caller
+ * clears OBJECT, also after an error. */
 int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
                  object_t *object, dfs_error_t *err);
 /* Sets the paths of OBJECT without looking it up. */

@@ -10,7 +10,9 @@
 
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/subresources/operations.h"
 
 #define BODY_MAX (64 * 1024)
 enum { RULES_MAX = 100, FIELDS_MAX = 512 };

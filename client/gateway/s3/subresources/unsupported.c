@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "client/gateway/s3/protocol/xml.h"
-#include "client/gateway/s3/routes.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/subresources/operations.h"
 
 typedef struct setting {
     const char *name;           /* the query parameter */

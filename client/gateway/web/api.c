@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* An error reply has the keys "error", with the name of the code, and "text". */
+#include "client/gateway/web/api.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/http/errors.h"
+#include "client/tool/output.h"
+#include "msgs/path.h"
+
+#define QUERY_MAX 16
+
+void api_reply_json (request_t *request, unsigned status, json_t *value)
+{
+    char *text = json_dumps (value, JSON_COMPACT);
+    assert (text);
+    reply_send (request, status, "application/json", text, strlen (text));
+    free (text);
+    json_decref (value);
+}
+
+void api_reply_error (request_t *request, const dfs_error_t *err)
+{
+    const char *text = *err->text ? err->text : dfs_error_text (err->code);
+    json_t *o = json_object ();
+    json_object_set_new (o, "error", json_string (dfs_error_name (err->code)));
+    json_object_set_new (o, "text", out_text (text));
+    api_reply_json (request, errors_http_status (err->code), o);
+}
+
+char *api_query (request_t *request, const char *name)
+{
+    field_t *fields;
+    int n = url_parse_query (request_head (request)->query, QUERY_MAX, true, &fields);
+    const char *value = n > 0 ? field_find (fields, (size_t)n, name) : NULL;
+    char *copy = strdup (value ? value : "");
+    assert (copy);
+    if (n >= 0)
+        fields_free (fields, (size_t)n);
+    return copy;
+}
+
+char *api_path (request_t *request, const char *name)
+{
+    dfs_error_t err = {0};
+    char *path = malloc (PATH_MAX_LEN + 1), *value = api_query (request, name);
+    assert (path);
+    if (!*value)
+        fail (&err, DFS_EINVAL, "the query parameter '%s' is missing", name);
+    else
+        path_normalise (value, strlen (value), path, &err);
+    free (value);
+    if (err.code == 0)
+        return path;
+    free (path);
+    api_reply_error (request, &err);
+    return NULL;
+}
+
+void api_reply_result (request_t *request, int rc, const dfs_error_t *err)
+{
+    if (rc < 0)
+        api_reply_error (request, err);
+    else
+        reply_send (request, 204, NULL, "", 0);
+}
