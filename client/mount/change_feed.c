@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each run of the task is one subscription, which lasts until an error occurs. */
 #include "client/mount/change_feed.h"
 
 #include "client/mount/handlers/lock_waiters.h"

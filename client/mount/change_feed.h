@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Follows the cluster's reports of other clients' changes, and passes them on to the
- * name cache and to the requests that wait for locks. */
+/* Subscribes to the cluster's events about changes by other clients, and passes them to
+ * the name cache and to the requests that wait for locks. The subscription occupies the
+ * thread of a periodic task. */
 #ifndef CLIENT_MOUNT_CHANGE_FEED_H
 #define CLIENT_MOUNT_CHANGE_FEED_H
 
 #include "client/mount/mount.h"
 
-/* Ends with the thread that it returns. */
+/* Starts the subscription. Destroying the returned task ends it. */
 periodic_task_t *change_feed_start (mount_t *mount);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Wraps the reads and writes of libfuse on the FUSE device. */
 #include "client/mount/features.h"
 
 #include <linux/fuse.h>
@@ -8,8 +9,8 @@
 
 #define WANTED (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 
-/* The kernel's first message says what it can do, and it sends no other before that is
- * answered. */
+/* The kernel's first message lists its features, and the kernel sends no other message
+ * before it has the reply. */
 static atomic_uint offered;
 static atomic_bool replied;
 
@@ -42,7 +43,8 @@ static ssize_t write_reply (int fd, struct iovec *parts, int n, void *arg)
 
 int features_negotiate (struct fuse_session *session)
 {
-    static const struct fuse_custom_io io = {.read = read_request, .writev = write_reply};
+    static const struct fuse_custom_io io = {.read = read_request,
+                                             .writev = write_reply};
 
     return fuse_session_custom_io (session, &io, fuse_session_fd (session));
 }

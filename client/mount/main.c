@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs-mount: connects, mounts, tells its parent that the directory is there, and serves
- * until it is unmounted or told to end. */
+/* The entry point of dfs-mount. The main thread connects to the cluster, creates the
+ * shared state, mounts the file system and reports readiness. It then runs the FUSE
+ * loop until the file system is unmounted or a signal arrives. */
 #include <errno.h>
 #include <malloc.h>
 #include <poll.h>
@@ -43,10 +44,10 @@ static void write_log (int level, const char *line, void *arg)
         syslog (level == 0 ? LOG_ERR : LOG_WARNING, "%s", line);
 }
 
-/* --- the background --- */
+/* --- daemonizing --- */
 
-/* Forks. The parent waits for the word that all is well, and ends with the child's
- * status otherwise. Returns where to say so; -1: in the foreground. */
+/* Forks, and returns in the child a descriptor for notify_ready. The parent exits with
+ * 0 when the child reports readiness, and otherwise with the child's status. */
 static int daemonize (void)
 {
     int ends[2];
@@ -73,9 +74,8 @@ static int daemonize (void)
     return ends[1];
 }
 
-/* Tells who waits that the directory is there: systemd, and the parent at FD (-1:
- * none).
- */
+/* Reports that the file system is mounted: to systemd, and to the parent process
+ * through FD unless FD is -1. */
 static void notify_ready (int fd)
 {
     daemon_notify ("READY=1");
@@ -97,7 +97,7 @@ static void do_init (void *arg, struct fuse_conn_info *conn)
     conn->max_write = 1024 * 1024;
     conn->max_readahead = 1024 * 1024;
     conn->max_background = THREADS;
-    /* Other machines write, too: the kernel must not trust the size that it knows. */
+    /* Other machines write too, so the kernel must not trust its cached file size. */
     conn->want &= ~(unsigned)FUSE_CAP_WRITEBACK_CACHE;
     conn->want |= conn->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS |
                                    FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
@@ -112,13 +112,14 @@ static void finish_tasks (mount_t *mount)
     struct pollfd device = {.fd = fuse_session_fd (mount->session), .events = POLLIN};
     struct fuse_buf request = {0};
 
-    while (lock_waiters_stop (mount->waiters) > 0 || async_tasks_pending (mount->tasks) > 0) {
+    while (lock_waiters_stop (mount->waiters) > 0 ||
+           async_tasks_pending (mount->tasks) > 0) {
         if (poll (&device, 1, 10) <= 0)
             continue;
         if (fuse_session_receive_buf (mount->session, &request) > 0)
             fuse_session_process_buf (mount->session, &request);
         else
-            device.fd = -1; /* it is unmounted */
+            device.fd = -1; /* the file system is unmounted */
     }
     free (request.mem);
 }
@@ -187,23 +188,27 @@ int main (int argc, char **argv)
     dfs_error_t err = {0};
     dfs_attr_t attr;
     options_parse (&options, argc, argv);
-    /* What was written is in pieces of a chunk's size: they are given back one by one.
-     * Many arenas would each keep what one of 64 threads needed once. To get memory
-     * from the kernel for each MiB that comes in takes longer than to copy it. */
+    /* Write buffers are as large as a chunk, and the mmap threshold returns each of
+     * them to the kernel when it is freed. The threshold is above 1 MiB, because
+     * mapping memory for each incoming MiB takes longer than copying the data. Arenas
+     * are limited, because each would keep the peak allocation of one of 64 threads. */
     mallopt (M_MMAP_THRESHOLD, 2 * 1024 * 1024);
     mallopt (M_TRIM_THRESHOLD, 16 * 1024 * 1024);
     mallopt (M_ARENA_MAX, 2);
-    /* The library's threads would not outlive a fork. */
+    /* Fork first, because the threads of libdfs would not survive a fork. */
     int ready = options.foreground ? -1 : daemonize ();
     dfs_options_t dfs_options = {.config = options.config,
-                         .user = options.user,
-                         .log = write_log,
-                         .log_arg = &options.foreground,
-                         .timeout_ms = options.wait_ms};
-    mount_t mount = {.dfs = dfs_open (&dfs_options, &err), .cache_ns = options.cache_ns};
+                                 .user = options.user,
+                                 .log = write_log,
+                                 .log_arg = &options.foreground,
+                                 .timeout_ms = options.wait_ms};
+    mount_t mount = {.dfs = dfs_open (&dfs_options, &err),
+                     .cache_ns = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);
-    dfs_confine (mount.dfs); /* its users are not known elsewhere */
+    /* Other clusters do not know the users of the mount, so do not follow remote
+     * links. */
+    dfs_confine (mount.dfs);
     const char *source = options.source;
     int rc = dfs_at_stat (mount.dfs, (dfs_at_t){.path = source}, true, &attr, &err);
     if (rc == 0 && !S_ISDIR (attr.mode)) {
@@ -211,7 +216,8 @@ int main (int argc, char **argv)
         snprintf (err.text, sizeof err.text, "%s", dfs_error_text (err.code));
         rc = err.code;
     }
-    /* From here on all is asked for by inode: a cluster that lacks that says so now. */
+    /* All later requests address files by inode. Fail now if the cluster does not
+     * support that. */
     if (rc == 0)
         rc = dfs_at_stat (mount.dfs, (dfs_at_t){.inode = attr.inode, .path = ""}, false,
                           &attr, &err);
@@ -227,7 +233,8 @@ int main (int argc, char **argv)
     mount.tasks = async_tasks_new (mount.dfs);
     mount.dir_attr_cache = dir_attr_cache_new ();
     mount.history = history_reader_new (&dfs_options);
-    mount.merge = extent_merge_new (mount.dfs, mount.nodes, mount.open_files, options.merge_ns);
+    mount.merge =
+        extent_merge_new (mount.dfs, mount.nodes, mount.open_files, options.merge_ns);
     mount.writeback = writeback_start (mount.dfs, mount.open_files);
     if (options.close_behind)
         mount.close_behind = close_behind_new (mount.dfs, mount.open_files);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Mount options that dfs-mount does not know are passed on to libfuse. */
 #include "client/mount/options.h"
 
 #include <getopt.h>
@@ -38,7 +39,7 @@ static const char help[] =
     "  close=behind  return from close(2) before the data is committed, to unpack\n"
     "                archives faster; errors go to the log and the next fsync(2)\n";
 
-#define PREFIX "dfs:" /* a source may have it, as those of other networks do */
+#define PREFIX "dfs:" /* optional in the source, as in other network file systems */
 
 static void usage (void) __attribute__ ((noreturn));
 static void usage (void)
@@ -80,7 +81,8 @@ static void parse_wait (options_t *self, const char *text)
     self->wait_ms = ns / MS < UINT32_MAX ? (uint32_t)(ns / MS) : UINT32_MAX;
 }
 
-/* What fstab has for mount(8), and what is so anyway. */
+/* Returns true for fstab options that only concern mount(8), or that state a
+ * default. */
 static bool is_ignored (const char *option)
 {
     static const char *const names[] = {
@@ -93,7 +95,7 @@ static bool is_ignored (const char *option)
     return strncmp (option, "x-", 2) == 0 || strncmp (option, "comment=", 8) == 0;
 }
 
-/* OPTION is NAME=VALUE: then *VALUE is that. */
+/* Returns true if OPTION has the form NAME=VALUE, and points *VALUE at the value. */
 static bool match_option (char *option, const char *name, char **value)
 {
     size_t len = strlen (name);
@@ -111,7 +113,8 @@ static void add_fuse_option (options_t *self, const char *option)
     snprintf (self->fuse + len, sizeof self->fuse - len, ",%s", option);
 }
 
-/* The name, PREFIX and SOURCE, is what df and findmnt show. */
+/* Adds the FUSE options of every mount. df and findmnt show PREFIX and SOURCE as the
+ * name of the file system. */
 static void add_defaults (options_t *self, const char *prefix, const char *source)
 {
     char name[4096];
@@ -152,10 +155,11 @@ static void parse_mount_option (options_t *self, char *option)
         add_fuse_option (self, option);
 }
 
-/* What mount(8) adds as it calls its helpers. Returns whether KEY is of that. */
+/* Handles the flags that mount(8) passes to its helpers. Returns true if KEY is such a
+ * flag. */
 static bool parse_helper_flag (options_t *self, int key)
 {
-    if (key == 'f') /* only pretend */
+    if (key == 'f') /* a dry run */
         exit (0);
     if (key == 'r')
         parse_mount_option (self, (char[]){"ro"});
@@ -192,33 +196,35 @@ static void parse_flag (options_t *self, int key)
 
 void options_parse (options_t *self, int argc, char **argv)
 {
-    static const struct option long_options[] = {{"config", required_argument, NULL, 'c'},
-                                          {"user", required_argument, NULL, 'u'},
-                                          {"foreground", no_argument, NULL, 'f'},
-                                          {"help", no_argument, NULL, 'h'},
-                                          {"version", no_argument, NULL, 'V'},
-                                          {NULL, 0, NULL, 0}};
+    static const struct option long_options[] = {
+        {"config", required_argument, NULL, 'c'},
+        {"user", required_argument, NULL, 'u'},
+        {"foreground", no_argument, NULL, 'f'},
+        {"help", no_argument, NULL, 'h'},
+        {"version", no_argument, NULL, 'V'},
+        {NULL, 0, NULL, 0}};
     const char *name = strrchr (argv[0], '/');
     bool helper = strcmp (name ? name + 1 : argv[0], "mount.dfs") == 0;
     int key;
 
     argv[0] = (char[]){"dfs-mount"};
     *self = (options_t){.wait_ms = 120 * 1000, .cache_ns = SEC, .merge_ns = 600 * SEC};
-    while ((key = getopt_long (argc, argv, helper ? "o:fvnswrN:t:" : "c:u:o:fhV", long_options,
-                               NULL)) != -1)
+    while ((key = getopt_long (argc, argv, helper ? "o:fvnswrN:t:" : "c:u:o:fhV",
+                               long_options, NULL)) != -1)
         if (!helper || !parse_helper_flag (self, key))
             parse_flag (self, key);
     if (optind == argc)
         usage_error ("the mount point DIR is missing");
     if (argc - optind > 2)
         usage_error ("unexpected argument '%s': give at most one PATH and one DIR",
-               argv[optind + 2]);
+                     argv[optind + 2]);
     self->target = argv[argc - 1];
     const char *source = argc - optind == 2 ? argv[optind] : "/";
     bool prefixed = strncmp (source, PREFIX, strlen (PREFIX)) == 0;
     self->source = prefixed ? source + strlen (PREFIX) : source;
     if (self->source[0] != '/')
         usage_error ("%s: a path in the cluster must begin with /", source);
-    /* By its source mount -a knows a line of fstab again. */
+    /* "mount -a" recognizes a mounted fstab entry by its source, so the helper must not
+     * change the source. */
     add_defaults (self, prefixed || helper ? "" : PREFIX, source);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The command line of dfs-mount, which is also mount.dfs, the helper of mount(8). */
+/* Parses the command line of dfs-mount, which also serves as mount.dfs, the helper of
+ * mount(8). Only the main thread calls the parser, once at startup. */
 #ifndef CLIENT_MOUNT_OPTIONS_H
 #define CLIENT_MOUNT_OPTIONS_H
 
@@ -8,17 +9,17 @@
 
 typedef struct options {
     const char *config, *user;
-    const char *source; /* directory of the cluster */
-    const char *target; /* directory of this machine */
-    uint32_t wait_ms;   /* for a cluster that does not answer */
-    uint64_t cache_ns;  /* the kernel may believe names and attributes for so long */
+    const char *source; /* a directory of the cluster */
+    const char *target; /* the local mount point */
+    uint32_t wait_ms;   /* timeout while the cluster is unavailable */
+    uint64_t cache_ns;  /* how long the kernel may cache names and attributes */
     bool foreground;
-    uint64_t merge_ns; /* 0: never */
-    bool close_behind;       /* close returns before the content is committed */
-    char fuse[8192];   /* options for the kernel, with commas */
+    uint64_t merge_ns; /* idle time before extents are merged; 0: never */
+    bool close_behind; /* close(2) returns before the data is committed */
+    char fuse[8192];   /* options for libfuse, each preceded by a comma */
 } options_t;
 
-/* Ends the program with a message and 2 when they are wrong; --help and --version end
- * it, too. */
+/* Fills SELF from the arguments. Prints a message and exits with status 2 on a usage
+ * error, and exits with status 0 after --help or --version. */
 void options_parse (options_t *self, int argc, char **argv);
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Sets the read-ahead of the mount's backing device in sysfs. */
 #include "client/mount/readahead.h"
 
 #include <fcntl.h>
@@ -6,20 +7,21 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#define READAHEAD_KIB "1024" /* the largest request */
+#define READAHEAD_KIB "1024" /* the size of the largest request */
 
 void readahead_init (readahead_t *self, const char *target)
 {
     struct statx st;
 
-    /* What the kernel knows itself: nobody answers requests yet. */
+    /* Use only the attributes that the kernel has cached, because no thread serves
+     * requests yet. */
     if (statx (AT_FDCWD, target, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, 0, &st) != 0)
         return;
     self->major = st.stx_dev_major;
     self->minor = st.stx_dev_minor;
 }
 
-/* Where that is not allowed, files are read in smaller pieces. */
+/* Without permission to write to sysfs, the kernel keeps reading in smaller pieces. */
 void readahead_raise (readahead_t *self)
 {
     char path[64];

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How far the kernel reads ahead in files of the mount: 128 KiB unless it is told, and
- * no option of a mount tells it more. Each of its reads is a request. */
+/* Raises the kernel's read-ahead for the mount, because each read of the kernel costs
+ * one request. The default is 128 KiB, and no mount option can raise it. Any thread may
+ * call readahead_raise. */
 #ifndef CLIENT_MOUNT_READAHEAD_H
 #define CLIENT_MOUNT_READAHEAD_H
 
 #include <stdatomic.h>
 
 typedef struct readahead {
-    unsigned major, minor; /* of the device that the kernel shows for the mount */
+    unsigned major, minor; /* the device number of the mount */
     atomic_bool done;
 } readahead_t;
 
-/* TARGET was mounted, and no request was served yet. */
+/* Records the device number of TARGET, which must be mounted and must not have served a
+ * request yet. */
 void readahead_init (readahead_t *self, const char *target);
-/* From the first open on: the kernel must have had its answer about limits. */
+/* Raises the read-ahead on the first call. The kernel must have received the reply to
+ * FUSE_INIT by then, so the open handler calls this function. */
 void readahead_raise (readahead_t *self);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each task is an asynchronous call of dfs_start. */
 #include "client/mount/background/async_tasks.h"
 
 #include <pthread.h>
@@ -62,7 +63,7 @@ void async_tasks_start (async_tasks_t *self, async_task_f *function, void *arg)
 {
     task_t *task = memory_zalloc (sizeof *task);
 
-    async_tasks_pending (self); /* frees those that have finished */
+    async_tasks_pending (self); /* frees the tasks that have finished */
     *task = (task_t){function, arg};
     if (!dfs_start (self->dfs, run, task, done, NULL)) {
         free (task);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The pending commits form a queue, and waiting threads remove them from its head. */
 #include "client/mount/background/close_behind.h"
 
 #include <assert.h>
@@ -18,11 +19,13 @@ typedef struct pending {
 struct close_behind {
     dfs_t *dfs;
     open_files_t *open_files;
-    pthread_mutex_t wait_lock; /* of who waits: all that is not in the list has ended */
+    /* Held while a thread waits. When it is free, every commit that has left the queue
+     * has ended. */
+    pthread_mutex_t wait_lock;
     pthread_mutex_t lock;
-    pending_t *head, **tail; /* in the order in which they were closed */
+    pending_t *head, **tail; /* in the order of the closes */
     size_t n;
-    dfs_error_t err; /* the first that nobody was told of; code 0: none */
+    dfs_error_t err; /* the first unreported error; its code is 0 if there is none */
 };
 
 close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files)
@@ -57,7 +60,8 @@ static void record_error (close_behind_t *self, const dfs_error_t *err)
     pthread_mutex_unlock (&self->lock);
 }
 
-/* When this fails, the last close tries once more, and logs what is lost. */
+/* If the commit fails, the final close of the file tries again and logs any lost
+ * data. */
 static int commit (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     const pending_t *pending = arg;
@@ -69,7 +73,7 @@ static int commit (dfs_t *dfs, void *arg, dfs_error_t *err)
     return rc;
 }
 
-/* Waits for the oldest; false when there is none. */
+/* Waits for the oldest commit. Returns false if the queue is empty. */
 static bool wait_one (close_behind_t *self)
 {
     pthread_mutex_lock (&self->wait_lock);
@@ -118,7 +122,8 @@ void close_behind_drain (close_behind_t *self)
     pthread_mutex_lock (&self->lock);
     size_t n = self->n;
     pthread_mutex_unlock (&self->lock);
-    /* One more turn waits for a file that another thread has taken from the list. */
+    /* The extra iteration waits for a commit that another thread has removed from the
+     * queue. */
     for (size_t i = 0; i <= n && wait_one (self); i++)
         continue;
 }

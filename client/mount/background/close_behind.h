@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Closed files whose content is still to be committed (close=behind). Any thread. */
+/* Commits closed files in the background, for the mount option close=behind. The
+ * commits run in the thread pool of libdfs, and their number is bounded. Any thread may
+ * call these functions. */
 #ifndef CLIENT_MOUNT_BACKGROUND_CLOSE_BEHIND_H
 #define CLIENT_MOUNT_BACKGROUND_CLOSE_BEHIND_H
 
@@ -8,14 +10,15 @@
 typedef struct close_behind close_behind_t;
 
 close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files);
-/* Waits for all. */
+/* Waits for all pending commits. */
 void close_behind_destroy (close_behind_t **self_p);
-/* Commits what was written to FILE, which stays open until then, and returns before
- * that, unless many others are still to be committed. */
+/* Starts to commit FILE, and keeps it open until the commit ends. If too many commits
+ * are pending, the call waits for the oldest one. */
 void close_behind_add (close_behind_t *self, open_file_t *file);
-/* Waits for all that were added before. */
+/* Waits for all commits that were added before this call. */
 void close_behind_drain (close_behind_t *self);
-/* The same. Returns the first error since it was called last. */
+/* Like close_behind_drain, but returns the first commit error since the previous
+ * call. */
 int close_behind_sync (close_behind_t *self, dfs_error_t *err);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The candidates are kept in a direct-mapped table of a fixed size. Merging is only an
+ * optimization, so a file may evict another file from its slot. */
 #include "client/mount/background/extent_merge.h"
 
 #include <assert.h>
@@ -11,15 +13,17 @@
 #include "common/map.h"
 #include "common/units.h"
 
-#define SLOTS 4096
-#define SMALL_WRITE  (64 * KIB)
-#define MAX_DELAY_FACTOR 6 /* times as long for a file that is written all the time, as a log */
+#define SLOTS       4096
+#define SMALL_WRITE (64 * KIB)
+/* A file that is written continuously, such as a log, is merged after this many idle
+ * periods. */
+#define MAX_DELAY_FACTOR 6
 
-/* The latest of the files that share it. */
+/* A slot holds the most recently written of the files that hash to it. */
 typedef struct slot {
-    uint64_t inode; /* 0: none */
-    uint64_t last_write_at;    /* monotonic: it was written last */
-    uint64_t first_write_at; /* … and first, after it was put together */
+    uint64_t inode;          /* 0 if the slot is empty */
+    uint64_t last_write_at;  /* monotonic */
+    uint64_t first_write_at; /* monotonic; the first write since the last merge */
 } slot_t;
 
 struct extent_merge {
@@ -27,12 +31,12 @@ struct extent_merge {
     node_table_t *nodes;
     open_files_t *open_files;
     uint64_t idle_ns;
-    periodic_task_t *task;     /* NULL: nothing is put together */
-    pthread_mutex_t lock; /* of what follows */
+    periodic_task_t *task; /* NULL if merging is disabled */
+    pthread_mutex_t lock;  /* protects the slots */
     slot_t slots[SLOTS];
 };
 
-/* INODE has had pieces for AGE at least. */
+/* Makes INODE a candidate that has been fragmented for at least AGE ns. */
 static void schedule_merge (extent_merge_t *self, uint64_t inode, uint64_t age)
 {
     slot_t *slot = &self->slots[map_hash (inode) % SLOTS];
@@ -46,7 +50,7 @@ static void schedule_merge (extent_merge_t *self, uint64_t inode, uint64_t age)
     pthread_mutex_unlock (&self->lock);
 }
 
-/* Commits the pieces of INODE that are still in memory. Returns false if it cannot. */
+/* Commits the buffered writes of INODE. Returns false if they cannot be committed. */
 static bool commit_buffered (extent_merge_t *self, uint64_t inode)
 {
     node_t *node = node_table_find (self->nodes, inode);
@@ -66,14 +70,16 @@ static void merge_file (extent_merge_t *self, uint64_t inode)
     dfs_file_t *file =
         dfs_file_open_at (self->dfs, (dfs_at_t){inode, ""}, O_RDWR, NULL, NULL);
 
-    if (!file) /* it is gone */
+    if (!file) /* the file was deleted */
         return;
     if (!committed || dfs_file_merge (file, NULL) == DFS_ECONFLICT)
-        schedule_merge (self, inode, (MAX_DELAY_FACTOR - 1) * self->idle_ns); /* it is being written */
+        /* still being written */
+        schedule_merge (self, inode, (MAX_DELAY_FACTOR - 1) * self->idle_ns);
     dfs_file_close (&file);
 }
 
-/* The next file that is due; 0: none. */
+/* Removes the next file that is due from the table. Returns its inode, or 0 if no file
+ * is due. */
 static uint64_t pop_due (extent_merge_t *self)
 {
     uint64_t inode = 0;
@@ -82,8 +88,9 @@ static uint64_t pop_due (extent_merge_t *self)
     uint64_t now = clock_mono ();
     for (size_t i = 0; i < SLOTS && inode == 0; i++) {
         slot_t *slot = &self->slots[i];
-        if (slot->inode != 0 && (now - slot->last_write_at >= self->idle_ns ||
-                                  now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns)) {
+        if (slot->inode != 0 &&
+            (now - slot->last_write_at >= self->idle_ns ||
+             now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns)) {
             inode = slot->inode;
             slot->inode = 0;
         }
@@ -103,7 +110,8 @@ static uint64_t merge_next (void *arg)
     return 0;
 }
 
-extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t idle_ns)
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
+                                  open_files_t *open_files, uint64_t idle_ns)
 {
     extent_merge_t *self = calloc (1, sizeof *self);
     assert (self);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that were written in small pieces through this mount: when nobody has done that
- * for a while, or it goes on for long, the pieces are put together. Any thread. */
+/* Defragments files that were written in small pieces through this mount. A periodic
+ * task merges the extents of such a file when the small writes have stopped for a
+ * while, or have continued for a long time. Any thread may report writes. */
 #ifndef CLIENT_MOUNT_BACKGROUND_EXTENT_MERGE_H
 #define CLIENT_MOUNT_BACKGROUND_EXTENT_MERGE_H
 
@@ -8,11 +9,13 @@
 
 typedef struct extent_merge extent_merge_t;
 
-/* AFTER so many ns; 0: never. */
-extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes, open_files_t *open_files, uint64_t idle_ns);
-/* What is left stays in pieces. */
+/* A file is merged after IDLE_NS without a small write. A value of 0 disables
+ * merging. */
+extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
+                                  open_files_t *open_files, uint64_t idle_ns);
+/* Files that are still waiting stay fragmented. */
 void extent_merge_destroy (extent_merge_t **self_p);
-/* LENGTH bytes of INODE were written. */
+/* Records a write of LENGTH bytes to INODE. */
 void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length);
 
 #endif

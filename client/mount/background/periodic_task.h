@@ -16,7 +16,7 @@ typedef uint64_t (periodic_task_f) (void *arg);
 
 /* The first run starts at once. */
 periodic_task_t *periodic_task_new (dfs_t *dfs, periodic_task_f *function, void *arg);
-/* Interrupts the task's current call on DFS, and waits for the run to end. */
+/* Interrupts the task's current libdfs call, and waits for the run to end. */
 void periodic_task_destroy (periodic_task_t **self_p);
 /* Runs the task again as soon as possible. Any thread may call this. */
 void periodic_task_wake (periodic_task_t *self);

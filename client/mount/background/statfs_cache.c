@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A caller marks the slot of its directory as pending, wakes the task, and waits for a
+ * limited time. */
 #include "client/mount/background/statfs_cache.h"
 
 #include <pthread.h>
@@ -10,24 +12,24 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define MAX_AGE (1 * SEC)
-#define REPLY_TIMEOUT  (2 * SEC) /* for the cluster's reply */
-#define SLOTS 64        /* one for each serving thread */
-#define BLOCK 4096
+#define MAX_AGE       (1 * SEC)
+#define REPLY_TIMEOUT (2 * SEC)
+#define SLOTS         64 /* one for each FUSE thread */
+#define BLOCK         4096
 
 typedef struct slot {
     uint64_t directory;
     uint64_t requested_at; /* monotonic */
-    bool pending;       /* the thread has yet to fill it */
+    bool pending;          /* the task has yet to fill the slot */
     struct statvfs value;
 } slot_t;
 
 struct statfs_cache {
     dfs_t *dfs;
     periodic_task_t *task;
-    pthread_mutex_t lock; /* of what follows */
+    pthread_mutex_t lock; /* protects the following members */
     pthread_cond_t filled;
-    uint64_t busy_since; /* the thread's current request began then; 0: it has none */
+    uint64_t busy_since; /* start of the task's current request; 0 if it is idle */
     struct statvfs last;
     slot_t slots[SLOTS];
 };
@@ -36,7 +38,8 @@ static void convert (const dfs_space_t *space, struct statvfs *out)
 {
     out->f_blocks = space->bytes / BLOCK;
     out->f_bfree = out->f_bavail = space->bytes_free / BLOCK;
-    out->f_ffree = out->f_favail = /* without a quota nothing else limits them */
+    /* without a quota, only free space limits the files */
+    out->f_ffree = out->f_favail =
         space->files_free < out->f_bfree ? space->files_free : out->f_bfree;
     out->f_files = space->files + out->f_ffree;
 }
@@ -96,8 +99,8 @@ void statfs_cache_destroy (statfs_cache_t **self_p)
     *self_p = NULL;
 }
 
-/* With the lock: returns the slot of DIRECTORY, or reuses the oldest one. NULL: all are
- * waiting for the cluster. */
+/* Returns the slot of DIRECTORY, or reuses the oldest slot. Returns NULL if all slots
+ * are waiting for the cluster. The caller holds the lock. */
 static slot_t *find_slot (statfs_cache_t *self, uint64_t directory)
 {
     slot_t *oldest = NULL;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The free space that df shows for a directory. A thread of its own asks the cluster,
- * so that df does not hang during an outage. Any thread. */
+/* Caches the free space that df shows for a directory. A periodic task queries the
+ * cluster on demand, so that df does not hang during an outage. Any thread may call
+ * these functions. */
 #ifndef CLIENT_MOUNT_BACKGROUND_STATFS_CACHE_H
 #define CLIENT_MOUNT_BACKGROUND_STATFS_CACHE_H
 
@@ -12,8 +13,8 @@ typedef struct statfs_cache statfs_cache_t;
 
 statfs_cache_t *statfs_cache_new (dfs_t *dfs);
 void statfs_cache_destroy (statfs_cache_t **self_p);
-/* Returns the figures for DIRECTORY. If the cluster does not reply soon, they are the
- * last known ones, of another directory if need be. */
+/* Fills in OUT for DIRECTORY. If the cluster does not reply in time, OUT receives the
+ * last known values, if necessary those of another directory. */
 void statfs_cache_get (statfs_cache_t *self, uint64_t directory, struct statvfs *out);
 
 #endif

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each run of the task commits at most one file. */
 #include "client/mount/background/writeback.h"
 
 #include "common/units.h"
 
-#define DIRTY_EXPIRY (30 * SEC)
+#define DIRTY_EXPIRY  (30 * SEC)
 #define SCAN_INTERVAL (5 * SEC)
 
 static uint64_t commit_next (void *arg)
@@ -15,7 +16,7 @@ static uint64_t commit_next (void *arg)
         return SCAN_INTERVAL;
     file->dirty_since = 0;
     pthread_mutex_lock (&file->releasing);
-    /* If the commit fails, the next close reports that. */
+    /* If the commit fails, the next close reports the error. */
     open_files_release_locks (open_files, file, !file->rewriting, NULL);
     pthread_mutex_unlock (&file->releasing);
     open_files_put (open_files, file);

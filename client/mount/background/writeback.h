@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What programs write and neither close nor sync, such as a log, is committed all the
- * same after half a minute, as a disk does it. */
+/* Commits data that programs have written but neither closed nor synced, such as a log.
+ * A periodic task does this after 30 seconds, like the writeback of a local file
+ * system. The task also releases abandoned locks whose release has failed. */
 #ifndef CLIENT_MOUNT_BACKGROUND_WRITEBACK_H
 #define CLIENT_MOUNT_BACKGROUND_WRITEBACK_H
 
 #include "client/mount/background/periodic_task.h"
 #include "client/mount/state/open_files.h"
 
-/* Ends with the thread that it returns. */
+/* Starts the writeback. Destroying the returned task ends it. */
 periodic_task_t *writeback_start (dfs_t *dfs, open_files_t *open_files);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests that read and set attributes, and statfs. */
+/* Handles getattr, setattr and statfs in the FUSE threads. The attributes of an open
+ * file always come from that file, so they include its uncommitted changes. */
 #include <sys/stat.h>
 
 #include "client/mount/request/invalidate.h"
@@ -7,10 +8,11 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-/* The cluster confirmed ATTR at ASKED (monotonic). A setattr cannot wait for an
- * invalidation, because the kernel blocks the file's writeback meanwhile. */
-static void reply_attr (request_t *request, int code, dfs_attr_t *attr, uint64_t validated_at,
-                         bool may_wait)
+/* Replies with ATTR, which the cluster confirmed at the monotonic time VALIDATED_AT.
+ * MAY_WAIT is false for a setattr, which cannot wait for an invalidation because the
+ * kernel blocks the file's writeback meanwhile. */
+static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
+                        uint64_t validated_at, bool may_wait)
 {
     uint64_t age = clock_mono () - validated_at, cache_ns = request->mount->cache_ns;
     struct stat st;
@@ -29,20 +31,21 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr, uint64_t
                          seconds (cacheable && age < cache_ns ? cache_ns - age : 0));
 }
 
-/* The kernel asks for the attributes of a directory before each name that it creates
- * there, so those are cached. */
+/* The kernel requests the attributes of a directory before each name that it creates
+ * there, so the attributes of directories are cached. */
 static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
 {
     mount_t *mount = request->mount;
     uint64_t changes;
-    uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode, attr, &changes);
+    uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode,
+                                        attr, &changes);
 
     if (age < mount->cache_ns) {
         *validated_at -= age;
         return 0;
     }
-    int rc =
-        dfs_at_stat (mount->dfs, at_name (request->node, ""), false, attr, &request->err);
+    int rc = dfs_at_stat (mount->dfs, at_name (request->node, ""), false, attr,
+                          &request->err);
     if (rc == 0 && S_ISDIR (attr->mode))
         dir_attr_cache_store (mount->dir_attr_cache, attr, *validated_at, changes);
     return rc;
@@ -60,14 +63,15 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     uint64_t validated_at = request.started_at;
     open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
-        rc = open_files_refresh (mount->open_files, open, mount->cache_ns, &request.err);
+        rc =
+            open_files_refresh (mount->open_files, open, mount->cache_ns, &request.err);
         validated_at = open->validated_at;
         dfs_file_stat (open->file, &attr, NULL);
         open_files_put (mount->open_files, open);
     } else
         rc = stat_closed (&request, &attr, &validated_at);
-    /* The inode is gone. ESTALE would use up the one retry that a following open needs.
-     */
+    /* The inode was deleted. Reply with its last attributes, because ESTALE would use
+     * up the single retry that a following open needs. */
     if (rc == DFS_ESTALE && !open) {
         node_table_last_attr (mount->nodes, request.node, &attr);
         name_cache_invalidate (mount->name_cache, attr.inode);
@@ -111,9 +115,11 @@ static int parse_setattr (const struct stat *st, int to_set, dfs_attr_t *attr)
     return set;
 }
 
-/* Who gets a file, or finds it cut, has not chosen what runs as its owner. */
+/* Adds the removal of the set-ID bits to SET and TO if the request changes the owner or
+ * the size. A file must not run with the privileges of an owner who did not choose its
+ * content. */
 static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
-                               dfs_attr_t *to, int set)
+                             dfs_attr_t *to, int set)
 {
     const int owner_fields = DFS_ATTR_UID | DFS_ATTR_GID;
     dfs_attr_t attr;
@@ -129,10 +135,11 @@ static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
     return set | DFS_ATTR_MODE;
 }
 
-/* Of an open file they go with what it has to commit. Who changes the size by a name
- * has nothing to close, and waits. */
-static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to, int set,
-                     handle_t *handle, dfs_attr_t *attr)
+/* Changes the attributes of an open file, which are committed with its other changes. A
+ * truncate by path has no HANDLE and is not followed by a close, so it is committed at
+ * once. */
+static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
+                         int set, handle_t *handle, dfs_attr_t *attr)
 {
     open->written = true; /* the next commit includes the attributes */
     if ((set & DFS_ATTR_SIZE) && to->size == 0)
@@ -158,7 +165,8 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     open_file_t *open = open_files_find (request.mount->open_files, request.node);
     set = add_setid_change (&request, open, at, &to, set);
     if (open) {
-        rc = setattr_open (&request, open, &to, set, fi ? handle_of (fi->fh) : NULL, &attr);
+        rc = setattr_open (&request, open, &to, set, fi ? handle_of (fi->fh) : NULL,
+                           &attr);
         open_files_put (request.mount->open_files, open);
     } else
         rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
@@ -167,8 +175,8 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     reply_attr (&request, rc, &attr, request.started_at, false);
 }
 
-/* Quotas and policies belong to directories: a file counts as the one it was found in.
- */
+/* Quotas and policies belong to directories, so a file reports the values of the
+ * directory in which it was looked up. */
 static void do_statfs (fuse_req_t req, fuse_ino_t id)
 {
     const mount_t *mount = fuse_req_userdata (req);
@@ -176,9 +184,9 @@ static void do_statfs (fuse_req_t req, fuse_ino_t id)
     struct statvfs space;
 
     statfs_cache_get (mount->statfs_cache,
-               node->origin.time_id ? node->origin.dir_inode
-                                   : node_table_directory (mount->nodes, node),
-               &space);
+                      node->origin.time_id ? node->origin.dir_inode
+                                           : node_table_directory (mount->nodes, node),
+                      &space);
     fuse_reply_statfs (req, &space);
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests on open files. Written data stays in the library's buffer until a writer
- * closes, syncs or unlocks the file, until the buffer is full, or for half a minute
- * (writeback.h). close and fsync report an error until the data is stored. */
+/* Handles the requests on open files in the FUSE threads. Written data stays in the
+ * buffer of libdfs until a writer closes, syncs or unlocks the file, until the buffer
+ * is full, or for 30 seconds (background/writeback.h). close and fsync report an error
+ * until the data is stored. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/falloc.h>
@@ -40,7 +41,7 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
         mount->counters.read += (uint64_t)n;
 }
 
-/* The request has changed the content of FI's file. */
+/* Records that REQ has changed the content of FI's file. */
 static void note_change (fuse_req_t req, const struct fuse_file_info *fi)
 {
     setid_clear (req, file_of (fi));
@@ -79,7 +80,8 @@ int file_io_commit (request_t *request, handle_t *handle)
     return rc;
 }
 
-/* Commits for a close, or leaves that to the background with close=behind. */
+/* Commits the file for a close. With close=behind, the commit runs in the
+ * background. */
 static int commit_closed (request_t *request, handle_t *handle)
 {
     if (!request->mount->close_behind || !handle->file->written)
@@ -89,7 +91,8 @@ static int commit_closed (request_t *request, handle_t *handle)
     return 0;
 }
 
-/* Each close(2) sends this. It ends the fcntl locks of the process. */
+/* The kernel sends a flush for each close(2), which releases the fcntl locks of the
+ * process. */
 static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
     request_t request;
@@ -106,8 +109,9 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     request_reply (&request, rc);
 }
 
-/* The last descriptor and mapping of a handle are gone. That ends its flock and OFD
- * locks. It may have uncommitted writes from a mapping, or from a failed close. */
+/* The kernel sends a release when the last descriptor and mapping of a handle are gone.
+ * That ends the handle's flock and OFD locks. The handle may have uncommitted writes
+ * from a mapping, or from a failed close. */
 static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 {
     request_t request;
@@ -115,7 +119,8 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     lock_owners_t *owners = &handle->file->owners;
 
     request_begin (&request, req, id);
-    if (lock_owners_abandon (owners, NULL, handle) || lock_owners_any_abandoned (owners))
+    if (lock_owners_abandon (owners, NULL, handle) ||
+        lock_owners_any_abandoned (owners))
         locks_release (&request, handle);
     else if (handle->wrote)
         commit_closed (&request, handle);
@@ -133,12 +138,14 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     (void)datasync;
     request_begin (&request, req, id);
     int rc = file_io_commit (&request, handle_of (fi->fh));
-    int background_rc = request.mount->close_behind ? close_behind_sync (request.mount->close_behind, NULL) : 0;
+    int background_rc = request.mount->close_behind
+                            ? close_behind_sync (request.mount->close_behind, NULL)
+                            : 0;
     request_reply (&request, rc < 0 ? rc : background_rc);
 }
 
-/* Names are on a majority of brokers when the call that made them returns; what is in
- * files may be behind. */
+/* A directory entry is durable on a quorum of the brokers when the call that created it
+ * returns. Only the commits of close=behind can still be pending. */
 static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
                          struct fuse_file_info *fi)
 {
@@ -150,8 +157,8 @@ static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
     fuse_reply_err (req, dfs_error_errno (rc));
 }
 
-/* Sets the size and makes holes. A cluster cannot reserve space for later writes, so a
- * request that does nothing else is refused. */
+/* Extends the file and punches holes. A cluster cannot reserve space for later writes,
+ * so a request that only reserves space is refused. */
 static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
                           off_t length, struct fuse_file_info *fi)
 {
@@ -196,8 +203,8 @@ static void do_lseek (fuse_req_t req, fuse_ino_t id, off_t offset, int whence,
     request_t request;
 
     request_begin (&request, req, id);
-    int rc =
-        open_files_refresh (request.mount->open_files, file_of (fi), request.mount->cache_ns, &request.err);
+    int rc = open_files_refresh (request.mount->open_files, file_of (fi),
+                                 request.mount->cache_ns, &request.err);
     if (rc < 0)
         request_reply (&request, rc);
     else
@@ -221,9 +228,9 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
     }
     request_begin (&request, req, to);
     file_of (to_fi)->written = true;
-    int64_t n =
-        dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
-                       file_of (to_fi)->file, (uint64_t)to_offset, length, &request.err);
+    int64_t n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
+                               file_of (to_fi)->file, (uint64_t)to_offset, length,
+                               &request.err);
     note_change (req, to_fi);
     if (n < 0) {
         request_reply (&request, (int)n);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The parts of file_io.c that other request handlers use. */
+/* The functions of file_io.c that other request handlers use. Any thread may call
+ * them. */
 #ifndef CLIENT_MOUNT_HANDLERS_FILE_IO_H
 #define CLIENT_MOUNT_HANDLERS_FILE_IO_H
 

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Serves the directory .at, which exists in every directory but is never listed. Its
+ * entries are points in time, and each of them shows the directory as it was then.
+ * These handlers wrap those of the live tree, and run in the FUSE threads. */
 #include "client/mount/handlers/history_private.h"
 
 #include <assert.h>
@@ -11,13 +14,13 @@
 
 #include "client/mount/handlers/file_io.h"
 
-#define TIME_IDS 0xfffe /* then the oldest number is used again */
+#define TIME_IDS 0xfffe /* after this many IDs, the oldest is reused */
 
 struct history_reader {
     const dfs_options_t *options;
-    pthread_mutex_t lock;           /* held from history_reader_acquire to history_reader_release */
-    _Atomic (dfs_t *) dfs;          /* NULL: not connected yet */
-    uint64_t versions[TIME_IDS + 1]; /* by moment, from 1 on */
+    pthread_mutex_t lock;            /* held from acquire to release */
+    _Atomic (dfs_t *) dfs;           /* NULL until the first use */
+    uint64_t versions[TIME_IDS + 1]; /* indexed by time ID, from 1 */
     unsigned last;
 };
 
@@ -48,8 +51,6 @@ void history_reader_destroy (history_reader_t **self_p)
     free (self);
     *self_p = NULL;
 }
-
-/* --- questions about a moment --- */
 
 int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs)
 {
@@ -96,9 +97,10 @@ static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
     return 0;
 }
 
-/* With the lock: sets the version and the moment of ORIGIN to those that NAME means. */
-static int resolve_name (history_reader_t *self, const char *name, node_origin_t *origin,
-                        dfs_error_t *err)
+/* Sets the version and the time ID of ORIGIN from NAME, which is a snapshot or a point
+ * in time. The caller has acquired the reader. */
+static int resolve_name (history_reader_t *self, const char *name,
+                         node_origin_t *origin, dfs_error_t *err)
 {
     search_t search = {.name = name};
     dfs_moment_t moment = {0};
@@ -124,16 +126,16 @@ static int resolve_name (history_reader_t *self, const char *name, node_origin_t
 
 /* --- names --- */
 
-void entry_fill_history_stat (const mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
-                     struct stat *st)
+void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
+                              const dfs_attr_t *attr, struct stat *st)
 {
     entry_fill_stat (mount, attr, st);
-    /* Nobody may take it for the same file as today's. */
+    /* Programs must not mistake the old version for the live file. */
     st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
 }
 
-node_t *entry_fill_history (mount_t *mount, node_origin_t origin, const dfs_attr_t *attr,
-                         struct fuse_entry_param *entry)
+node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
+                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
 {
     node_t *node = node_table_get_history (mount->nodes, attr->inode, origin);
 
@@ -149,10 +151,10 @@ static dfs_attr_t at_dir_attr (uint64_t inode)
     return (dfs_attr_t){.inode = inode, .mode = S_IFDIR | 0555, .nlink = 2};
 }
 
-/* Looks up NAME in the request's node, or that node itself if NAME is empty. *ORIGIN
- * becomes that of the result. */
+/* Looks up NAME in the request's node, or that node itself if NAME is empty. Updates
+ * *ORIGIN to the origin of the result. */
 static int stat_history (request_t *request, const char *name, node_origin_t *origin,
-                      dfs_attr_t *attr)
+                         dfs_attr_t *attr)
 {
     dfs_at_t at = at_name (request->node, name);
     dfs_t *dfs;
@@ -185,11 +187,12 @@ static void history_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     node_origin_t origin = request.node->origin;
     dfs_attr_t attr = at_dir_attr (request.node->inode);
     if (origin.time_id == 0)
-        origin = (node_origin_t){.dir_inode = request.node->inode, .time_id = TIME_ID_AT_DIR};
+        origin = (node_origin_t){.dir_inode = request.node->inode,
+                                 .time_id = TIME_ID_AT_DIR};
     else
         rc = stat_history (&request, name, &origin, &attr);
     if (rc < 0) {
-        /* A point in time before the history is a name that .at does not have. */
+        /* A point in time whose history has been pruned is not an entry of .at. */
         const bool absent =
             rc == DFS_ESTALE ||
             (rc == DFS_EPRUNED && request.node->origin.time_id == TIME_ID_AT_DIR);
@@ -212,7 +215,9 @@ static void history_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_i
     request_begin (&request, req, node);
     node_origin_t origin = request.node->origin;
     dfs_attr_t attr = at_dir_attr (request.node->inode);
-    int rc = origin.time_id == TIME_ID_AT_DIR ? 0 : stat_history (&request, "", &origin, &attr);
+    int rc = origin.time_id == TIME_ID_AT_DIR
+                 ? 0
+                 : stat_history (&request, "", &origin, &attr);
     if (rc < 0) {
         request_reply (&request, rc);
         return;
@@ -225,11 +230,13 @@ static void history_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_i
 ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target)
 {
     dfs_t *dfs;
-    ssize_t n = history_reader_acquire (request, (node_origin_t){.version = version, .time_id = 1}, &dfs);
+    ssize_t n = history_reader_acquire (
+        request, (node_origin_t){.version = version, .time_id = 1}, &dfs);
 
     if (n < 0)
         return n;
-    n = dfs_at_readlink (dfs, at_name (request->node, ""), target, PATH_MAX, &request->err);
+    n = dfs_at_readlink (dfs, at_name (request->node, ""), target, PATH_MAX,
+                         &request->err);
     history_reader_release (request, dfs);
     return n;
 }
@@ -244,7 +251,8 @@ static void history_readlink (fuse_req_t req, fuse_ino_t node)
         return;
     }
     request_begin (&request, req, node);
-    ssize_t n = history_reader_readlink (&request, request.node->origin.version, target);
+    ssize_t n =
+        history_reader_readlink (&request, request.node->origin.version, target);
     if (n < 0) {
         request_reply (&request, (int)n);
         return;
@@ -273,10 +281,11 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
                  ? DFS_EROFS
                  : history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
-        self->file =
-            dfs_file_open_at (dfs, at_name (request.node, ""), O_RDONLY, NULL, &request.err);
+        self->file = dfs_file_open_at (dfs, at_name (request.node, ""), O_RDONLY, NULL,
+                                       &request.err);
         history_reader_release (&request, dfs);
-        rc = self->file ? dfs_file_stat (self->file, &attr, &request.err) : request.err.code;
+        rc = self->file ? dfs_file_stat (self->file, &attr, &request.err)
+                        : request.err.code;
     }
     if (rc < 0) {
         dfs_file_close (&self->file);
@@ -286,13 +295,13 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
     }
     self->version = attr.version;
     fi->fh = (uintptr_t)self;
-    fi->keep_cache = 1; /* it does not change any more */
+    fi->keep_cache = 1; /* an old version never changes */
     request_end (&request);
     fuse_reply_open (req, fi);
 }
 
 static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,
-                      struct fuse_file_info *fi)
+                          struct fuse_file_info *fi)
 {
     request_t request;
     dfs_attr_t attr;
@@ -306,7 +315,8 @@ static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t of
     assert (buf);
     request_begin (&request, req, node);
     ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &request.err);
-    /* What cannot be read any more is not what is there now. */
+    /* If the old version is no longer readable, do not return a newer version
+     * instead. */
     if (n >= 0 && (dfs_file_stat (self->file, &attr, &request.err) < 0 ||
                    attr.version != self->version))
         n = DFS_ESTALE;
@@ -320,7 +330,7 @@ static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t of
 }
 
 static void history_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int whence,
-                       struct fuse_file_info *fi)
+                           struct fuse_file_info *fi)
 {
     request_t request;
 
@@ -329,7 +339,8 @@ static void history_lseek (fuse_req_t req, fuse_ino_t node, off_t offset, int wh
         return;
     }
     request_begin (&request, req, node);
-    file_io_seek (&request, ((const history_file_t *)(uintptr_t)fi->fh)->file, offset, whence);
+    file_io_seek (&request, ((const history_file_t *)(uintptr_t)fi->fh)->file, offset,
+                  whence);
 }
 
 static void history_release (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi)

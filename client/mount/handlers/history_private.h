@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Shared by the two files that implement history_reader.h. */
+/* Declarations that history.c shares with history_readonly.c. history_live_ops is set
+ * once, before the FUSE threads start. */
 #ifndef CLIENT_MOUNT_HANDLERS_HISTORY_PRIVATE_H
 #define CLIENT_MOUNT_HANDLERS_HISTORY_PRIVATE_H
 
@@ -7,7 +8,7 @@
 
 #define HISTORY_DIR_NAME ".at"
 
-extern struct fuse_lowlevel_ops history_live_ops; /* what serves the nodes of today */
+extern struct fuse_lowlevel_ops history_live_ops; /* the handlers of the live tree */
 
 static inline bool is_history_node (fuse_req_t req, fuse_ino_t id)
 {

@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What cannot be done to the past. */
+/* Keeps the history read-only. These handlers reply to requests that would change, lock
+ * or sync a node below .at, and pass all other requests on. They run in the FUSE
+ * threads. */
 #include <errno.h>
 #include <string.h>
 
 #include "client/mount/handlers/history_private.h"
 
-/* NAME is of ops; IS_OLD tells whether it is about the past, then the answer is CODE.
- */
-#define REFUSE(name, in_history, code, parameters, arguments)                              \
-    static void guard_##name parameters                                                  \
+/* Defines a wrapper for the operation NAME. The wrapper replies with CODE if IN_HISTORY
+ * is true, and otherwise calls the handler of the live tree. */
+#define REFUSE(name, in_history, code, parameters, arguments)                          \
+    static void guard_##name parameters                                                \
     {                                                                                  \
-        if (in_history)                                                                    \
+        if (in_history)                                                                \
             fuse_reply_err (req, code);                                                \
         else                                                                           \
-            history_live_ops.name arguments;                                                   \
+            history_live_ops.name arguments;                                           \
     }
 
-#define IS_HISTORY_NAME(parent, name) (is_history_node (req, parent) || strcmp (name, HISTORY_DIR_NAME) == 0)
+#define IS_HISTORY_NAME(parent, name)                                                  \
+    (is_history_node (req, parent) || strcmp (name, HISTORY_DIR_NAME) == 0)
 
 REFUSE (setattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, struct stat *st, int to_set,
@@ -35,7 +38,8 @@ REFUSE (rmdir, IS_HISTORY_NAME (parent, name), EROFS,
 REFUSE (symlink, IS_HISTORY_NAME (parent, name), EROFS,
         (fuse_req_t req, const char *target, fuse_ino_t parent, const char *name),
         (req, target, parent, name))
-REFUSE (rename, IS_HISTORY_NAME (parent, name) || IS_HISTORY_NAME (new_parent, new_name), EROFS,
+REFUSE (rename,
+        IS_HISTORY_NAME (parent, name) || IS_HISTORY_NAME (new_parent, new_name), EROFS,
         (fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
          const char *new_name, unsigned flags),
         (req, parent, name, new_parent, new_name, flags))
@@ -68,7 +72,8 @@ REFUSE (flush, is_history_node (req, node), 0,
 REFUSE (fsync, is_history_node (req, node), 0,
         (fuse_req_t req, fuse_ino_t node, int datasync, struct fuse_file_info *fi),
         (req, node, datasync, fi))
-REFUSE (copy_file_range, is_history_node (req, from) || is_history_node (req, to), EXDEV,
+REFUSE (copy_file_range, is_history_node (req, from) || is_history_node (req, to),
+        EXDEV,
         (fuse_req_t req, fuse_ino_t from, off_t from_offset,
          struct fuse_file_info *from_fi, fuse_ino_t to, off_t to_offset,
          struct fuse_file_info *to_fi, size_t length, int flags),

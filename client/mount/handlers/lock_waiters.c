@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A periodic task schedules the queues with exponential backoff. Each pass over a queue
+ * runs as an asynchronous task, and a queue has at most one pass at a time. */
 #include "client/mount/handlers/lock_waiters.h"
 
 #include <stdlib.h>
@@ -8,18 +10,17 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define PASSES_MAX 8 /* at the same time */
+#define PASSES_MAX 8 /* concurrent passes */
 #define POLL_MIN   (4 * MS)
 #define POLL_MAX   (500 * MS)
-#define POLL_LIVE  (30 * SEC) /* only a safety net */
-#define POLL_FAST  (32 * MS) /* up to here polling is faster than the cluster's report \
-                              */
+#define POLL_LIVE  (30 * SEC) /* a safety net while the change feed is running */
+#define POLL_FAST  (32 * MS)  /* up to this interval, polling is faster than the feed */
 
 typedef struct waiter {
     lock_request_t lock_req;
     lock_waiters_t *waiters;
-    struct lock_queue *queue; /* NULL: not yet queued */
-    bool busy;                /* a pass is trying it, and will reply */
+    struct lock_queue *queue; /* NULL until the request is queued */
+    bool busy;                /* a pass is trying the request, and will reply */
     TAILQ_ENTRY (waiter) link;
 } waiter_t;
 
@@ -28,19 +29,19 @@ typedef struct lock_queue {
     uint64_t inode;
     TAILQ_HEAD (waiter_list, waiter) list; /* the oldest first */
     uint64_t due, interval;
-    bool running; /* a pass */
+    bool running; /* a pass is running */
 } lock_queue_t;
 
 struct lock_waiters {
     mount_t *mount;
     periodic_task_t *task;
-    pthread_mutex_t lock; /* of what follows, and of all queues */
+    pthread_mutex_t lock; /* protects the following members and all queues */
     map_t *queues;        /* by inode */
     size_t running;
     bool live, stopped;
 };
 
-/* With the lock. */
+/* The caller holds the lock. */
 static void free_if_unused (lock_waiters_t *self, lock_queue_t *queue)
 {
     if (!queue->running && TAILQ_EMPTY (&queue->list))
@@ -62,8 +63,9 @@ static bool conflicts (const dfs_lock_t *held, const dfs_lock_t *wanted)
            (held->type == DFS_LOCK_WRITE || wanted->type == DFS_LOCK_WRITE);
 }
 
-/* With the lock, which is released meanwhile. Sets *HELD to a lock that is held now.
- * Returns true if WAITER has its reply. */
+/* Tries WAITER once, and sets *HELD to a file lock that is now held. Returns true if
+ * WAITER has received its reply. The caller holds the mutex, which is released during
+ * the try. */
 static bool try_waiter (lock_waiters_t *self, waiter_t *waiter, dfs_lock_t *held)
 {
     lock_request_t *lock_req = &waiter->lock_req;
@@ -111,7 +113,8 @@ static void run_pass (void *arg)
 
 /* --- scheduling --- */
 
-/* With the lock: a pass over QUEUE begins. A wake-up during the pass causes another. */
+/* Marks the start of a pass over QUEUE. A wake-up during the pass causes another pass.
+ * The caller holds the lock. */
 static void begin_pass (lock_waiters_t *self, lock_queue_t *queue, uint64_t now)
 {
     queue->running = true;
@@ -147,7 +150,7 @@ static uint64_t schedule (void *arg)
     return wait;
 }
 
-/* With the lock. */
+/* The caller holds the lock. */
 static void make_due (lock_queue_t *queue, uint64_t at)
 {
     if (at < queue->due)
@@ -204,8 +207,8 @@ static void interrupt (fuse_req_t req, void *arg)
     }
 }
 
-/* With the lock. The lock may have been released since the first try, so a pass follows
- * soon. */
+/* The file lock may have been released since the first try, so a pass follows soon. The
+ * caller holds the mutex. */
 static void enqueue (lock_waiters_t *self, waiter_t *waiter)
 {
     uint64_t inode = waiter->lock_req.handle->file->node->inode;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The FUSE thread tries each request once, and passes a blocking request that meets a
+ * conflict to lock_waiters.c. */
 #include "client/mount/handlers/locks.h"
 
 #include <errno.h>
@@ -9,7 +11,7 @@
 #include "client/mount/handlers/lock_waiters.h"
 #include "client/mount/request/invalidate.h"
 
-/* The next holder may open any file that this one has closed. */
+/* The next holder of the lock may open any file that the current holder has closed. */
 static void wait_for_closed_files (const mount_t *mount)
 {
     if (mount->close_behind)
@@ -25,7 +27,8 @@ int locks_release (request_t *request, handle_t *handle)
     int rc = request_lock (request, &file->releasing);
     if (rc < 0)
         return rc;
-    rc = open_files_release_locks (request->mount->open_files, file, commit, &request->err);
+    rc = open_files_release_locks (request->mount->open_files, file, commit,
+                                   &request->err);
     pthread_mutex_unlock (&file->releasing);
     if (rc == 0)
         handle->wrote = false;
@@ -49,8 +52,8 @@ static int send_lock (request_t *request, handle_t *handle, const lock_owner_t *
     /* After DFS_ESTALE the changes can never be committed. */
     if (committed < 0 && !(committed == DFS_ESTALE && unlocks))
         return committed;
-    int rc =
-        dfs_lock (request->mount->dfs, request->node->inode, lock, false, false, &request->err);
+    int rc = dfs_lock (request->mount->dfs, request->node->inode, lock, false, false,
+                       &request->err);
     if (rc < 0)
         return rc;
     lock_owners_granted (&handle->file->owners, lock, handle);
@@ -75,12 +78,13 @@ static int try_lock (request_t *request, lock_request_t *lock_req)
 
     if (rc < 0)
         return rc;
-    const lock_owner_t owner = lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle);
+    const lock_owner_t owner =
+        lock_owners_claim (&file->owners, &lock_req->lock, lock_req->handle);
     pthread_mutex_unlock (&file->releasing);
     lock_req->blocker = lock_req->lock;
     rc = send_lock (request, lock_req->handle, &owner, &lock_req->blocker);
-    /* As on Linux, so that two programs that both upgrade do not wait for each other.
-     */
+    /* Drop the old flock lock, as Linux does, so that two programs that both upgrade do
+     * not wait for each other. */
     if (rc == DFS_EINUSE && lock_req->waits && owner.flock && owner.holds) {
         int code = unlock_all (request, lock_req, &owner);
         return code < 0 ? code : rc;
@@ -97,7 +101,8 @@ int locks_try (lock_request_t *lock_req)
 {
     request_t request;
 
-    request_begin_cancelable (&request, lock_req->req, lock_req->id, &lock_req->interrupted);
+    request_begin_cancelable (&request, lock_req->req, lock_req->id,
+                              &lock_req->interrupted);
     int rc = try_lock (&request, lock_req);
     request_end (&request);
     return rc;
@@ -193,8 +198,8 @@ static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
     dfs_lock_t wanted = lock_of (lock, fi->lock_owner);
 
     request_begin (&request, req, id);
-    int rc =
-        dfs_lock (request.mount->dfs, request.node->inode, &wanted, false, true, &request.err);
+    int rc = dfs_lock (request.mount->dfs, request.node->inode, &wanted, false, true,
+                       &request.err);
     request_end (&request);
     if (rc < 0 && rc != DFS_EINUSE) {
         fuse_reply_err (req, errno_of (rc));

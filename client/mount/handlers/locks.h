@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Cluster-wide flock and fcntl locks. A lock hands over data, as on NFS: the mount
- * commits a file before it releases or downgrades a lock, and revalidates the file
- * before it grants one. */
+/* Implements cluster-wide flock and fcntl locks. A lock hands over data, as on NFS: the
+ * mount commits a file before it releases or downgrades a lock, and revalidates the
+ * file before it grants a lock. FUSE threads and the tasks of lock_waiters.h call these
+ * functions. */
 #ifndef CLIENT_MOUNT_HANDLERS_LOCKS_H
 #define CLIENT_MOUNT_HANDLERS_LOCKS_H
 
@@ -15,14 +16,15 @@ typedef struct lock_request {
     dfs_lock_t lock;
     bool waits;
     atomic_bool interrupted;
-    dfs_lock_t blocker; /* after DFS_EINUSE: the lock that is in the way */
+    dfs_lock_t blocker; /* the conflicting lock, after DFS_EINUSE */
 } lock_request_t;
 
-/* Tries once. Does not reply. */
+/* Tries the request once, without replying to the kernel. */
 int locks_try (lock_request_t *lock_req);
 /* Replies with CODE, the result of the last try. */
 void locks_reply (const lock_request_t *lock_req, int code);
-/* HANDLE is being closed: commits, and releases the abandoned locks of its file. */
+/* Commits the file of HANDLE, which is being closed, and releases the file's abandoned
+ * locks. */
 int locks_release (request_t *request, handle_t *handle);
 
 #endif

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests of a path walk: lookup, readlink and forget. */
+/* Handles the requests of a path walk in the FUSE threads: lookup, readlink and
+ * forget. */
 #include <sys/stat.h>
 
 #include "client/mount/mount.h"
 #include "client/mount/request/history_reader.h"
 
-/* Asks the cluster for AT. A name must not count as missing because the kernel has
- * reached its directory by an outdated path, so the same request checks that path:
- * DFS_ESTALE if it now leads elsewhere. */
-static int lookup_in_cluster (request_t *request, dfs_at_t at, bool second_walk, dfs_attr_t *attr)
+/* Looks up AT in the cluster. A name must not count as missing because the kernel has
+ * reached its directory by an outdated path, so the same request checks that path.
+ * Returns DFS_ESTALE if the path now leads elsewhere. */
+static int lookup_in_cluster (request_t *request, dfs_at_t at, bool second_walk,
+                              dfs_attr_t *attr)
 {
     mount_t *mount = request->mount;
     const name_cache_stamp_t stamp = name_cache_stamp (mount->name_cache);
@@ -17,9 +19,9 @@ static int lookup_in_cluster (request_t *request, dfs_at_t at, bool second_walk,
 
     bool outdated = !node_table_cached_path (mount->nodes, request->node, &path);
     bool cached = !second_walk && (outdated || *path.at.path);
-    int rc = cached
-                 ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &request->err)
-                 : dfs_at_stat (mount->dfs, at, false, attr, &request->err);
+    int rc =
+        cached ? dfs_at_stat_two (mount->dfs, at, attr, path.at, &parent, &request->err)
+               : dfs_at_stat (mount->dfs, at, false, attr, &request->err);
     if (rc == 0 || rc == DFS_ENOENT)
         name_cache_add (mount->name_cache, &stamp, at, rc == 0 ? attr : NULL);
     if (rc != DFS_ENOENT && rc != DFS_ESTALE)
@@ -42,13 +44,15 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     mount_t *mount = request.mount;
     dfs_at_t at = at_name (request.node, name);
     bool second_walk = walk_retry_lookup (mount->walk_retry, request.caller, at);
-    uint64_t age = second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
+    uint64_t age =
+        second_walk ? UINT64_MAX : name_cache_find (mount->name_cache, at, &attr);
     if (age == UINT64_MAX) {
         rc = lookup_in_cluster (&request, at, second_walk, &attr);
         age = 0;
     } else
         mount->counters.name_cache_hits++;
-    bool renamed = rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
+    bool renamed =
+        rc == 0 && entry_fill (mount, at, attr, mount->cache_ns - age, &entry);
     node_t *node = rc == 0 ? node_of (mount, entry.ino) : NULL;
     /* This may be the target of a rename whose source the kernel has taken from its
      * cache. It would find one file under both names, and report success without a
@@ -60,7 +64,7 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     }
     if (second_walk)
         walk_retry_found (mount->walk_retry, request.caller, node,
-                     !node || !(S_ISDIR (attr.mode) || S_ISLNK (attr.mode)));
+                          !node || !(S_ISDIR (attr.mode) || S_ISLNK (attr.mode)));
     if (node)
         request_reply_entry (&request, &entry);
     else if (rc == DFS_ESTALE)
@@ -85,13 +89,14 @@ static int check_symlink (request_t *request)
                : rc;
 }
 
-/* With HISTORY, it also finds the target of a symlink that has just been removed. */
+/* Stores the target of the request's symlink in its node. If HISTORY is true, the
+ * target of a symlink that has just been removed is read from the history. */
 static int load_target (request_t *request, bool history)
 {
     char target[PATH_MAX + 1];
     dfs_attr_t attr;
-    ssize_t n = dfs_at_readlink (request->mount->dfs, at_name (request->node, ""), target,
-                                 PATH_MAX, &request->err);
+    ssize_t n = dfs_at_readlink (request->mount->dfs, at_name (request->node, ""),
+                                 target, PATH_MAX, &request->err);
 
     if (n == DFS_ESTALE && history) {
         node_table_last_attr (request->mount->nodes, request->node, &attr);
@@ -110,8 +115,8 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
 
     request_begin (&request, req, id);
     node_table_t *nodes = request.mount->nodes;
-    bool second_walk =
-        walk_retry_reached (request.mount->walk_retry, request.caller, request.node, false);
+    bool second_walk = walk_retry_reached (request.mount->walk_retry, request.caller,
+                                           request.node, false);
     int rc = second_walk ? 0 : check_symlink (&request);
     if (rc == 0 && !node_table_symlink_target (nodes, request.node, NULL))
         rc = load_target (&request, second_walk);
@@ -121,7 +126,8 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
         request_reply (&request, rc);
     else {
         request_end (&request);
-        fuse_reply_readlink (req, node_table_symlink_target (nodes, request.node, NULL));
+        fuse_reply_readlink (req,
+                             node_table_symlink_target (nodes, request.node, NULL));
     }
 }
 

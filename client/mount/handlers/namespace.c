@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests that create, remove and rename names. */
+/* Handles the requests that create, remove and rename directory entries, in the FUSE
+ * threads. Each handler invalidates the cache entries that it affects, even if the call
+ * has failed. */
 #include <stdio.h>
 #include <sys/stat.h>
 
 #include "client/mount/mount.h"
 #include "common/clock.h"
 
-static void reply_entry (request_t *request, int code, dfs_at_t at, const dfs_attr_t *attr)
+static void reply_entry (request_t *request, int code, dfs_at_t at,
+                         const dfs_attr_t *attr)
 {
     struct fuse_entry_param entry;
 
@@ -18,9 +21,10 @@ static void reply_entry (request_t *request, int code, dfs_at_t at, const dfs_at
     request_reply_entry (request, &entry);
 }
 
-/* --- what is made --- */
+/* --- creation --- */
 
-/* What has ATTR got the name AT. */
+/* Updates the caches after an attempt to create the name AT. CODE is the result, and
+ * ATTR describes the new file. */
 static void note_created (mount_t *mount, dfs_at_t at, int code, const dfs_attr_t *attr)
 {
     dfs_attr_t before;
@@ -35,13 +39,14 @@ static void note_created (mount_t *mount, dfs_at_t at, int code, const dfs_attr_
     dir_attr_cache_invalidate (mount->dir_attr_cache, parent);
     if (code < 0)
         return;
-    /* Nobody here knows it yet: nothing was changed in it. */
+    /* The kernel does not know the new directory yet, so this mount cannot have changed
+     * it. */
     dir_attr_cache_find (mount->dir_attr_cache, attr->inode, &before, &changes);
     dir_attr_cache_store (mount->dir_attr_cache, attr, clock_mono (), changes);
 }
 
-static void create_node (fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
-                  dev_t rdev, const char *target)
+static void create_node (fuse_req_t req, fuse_ino_t parent, const char *name,
+                         mode_t mode, dev_t rdev, const char *target)
 {
     request_t request;
     const struct fuse_ctx *caller = fuse_req_ctx (req);
@@ -88,7 +93,7 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
     reply_entry (&request, rc, at, &attr);
 }
 
-/* --- what goes: the library keeps what is open --- */
+/* --- removal and rename; libdfs keeps removed files that are open --- */
 
 static void remove_name (fuse_req_t req, fuse_ino_t parent, const char *name,
                          bool directory)
@@ -128,17 +133,19 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     }
     dfs_at_t from = at_name (request.node, name);
     dfs_at_t to = at_name (node_of (request.mount, new_parent), new_name);
-    int rc =
-        dfs_at_rename (request.mount->dfs, from, to, flags & RENAME_NOREPLACE, &request.err);
+    int rc = dfs_at_rename (request.mount->dfs, from, to, flags & RENAME_NOREPLACE,
+                            &request.err);
     open_files_links_changed (request.mount->open_files);
-    dir_attr_cache_invalidate (request.mount->dir_attr_cache, 0); /* what moved may be one, too */
+    /* the renamed file may be a directory too */
+    dir_attr_cache_invalidate (request.mount->dir_attr_cache, 0);
     name_cache_invalidate (request.mount->name_cache, from.inode);
     name_cache_invalidate (request.mount->name_cache, to.inode);
     name_cache_invalidate_name (request.mount->name_cache, from);
     name_cache_invalidate_name (request.mount->name_cache, to);
     if (rc == 0)
         node_table_move_name (request.mount->nodes, from, &to);
-    /* No symlink is on the way: the directory would go below itself. */
+    /* The paths contain no symlink, so DFS_ELOOP means that a directory would move
+     * below itself. */
     request_reply (&request, rc == DFS_ELOOP ? DFS_EINVAL : rc);
 }
 

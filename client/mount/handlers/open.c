@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests open and create. They provide close-to-open consistency, also for names:
- * an open checks with the cluster that the path in the kernel's cache still leads to
- * the file, and makes the kernel walk the path again if it does not (walk_retry.h). */
+/* Handles open and create in the FUSE threads. The handlers provide close-to-open
+ * consistency, also for names: an open checks with the cluster that the path in the
+ * kernel's cache still leads to the file, and otherwise makes the kernel walk the path
+ * again (state/walk_retry.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -15,7 +16,8 @@
 
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
 
-/* Takes OPENED as the file of NODE, unless another thread has opened that meanwhile. */
+/* Makes OPENED the open file of NODE, unless another thread has opened NODE
+ * meanwhile. */
 static int add_file (request_t *request, node_t *node, dfs_file_t *opened,
                      open_file_t **file_p)
 {
@@ -26,17 +28,21 @@ static int add_file (request_t *request, node_t *node, dfs_file_t *opened,
         dfs_file_close (&opened);
         return DFS_ESTALE;
     }
-    *file_p = open_files_add (request->mount->open_files, node, opened, request->started_at);
+    *file_p =
+        open_files_add (request->mount->open_files, node, opened, request->started_at);
     return open_files_catch_up (*file_p, &attr, &request->err);
 }
 
-/* Opens NODE, even if it has just lost its name: a fresh lookup has led to it. */
+/* Opens NODE even if it has just lost its name, because a fresh lookup has led to
+ * it. */
 static int open_node (request_t *request, node_t *node, open_file_t **file_p)
 {
     *file_p = open_files_find (request->mount->open_files, node);
     if (*file_p)
-        return open_files_refresh (request->mount->open_files, *file_p, 0, &request->err);
-    dfs_file_t *opened = dfs_file_open_last (request->mount->dfs, node->inode, &request->err);
+        return open_files_refresh (request->mount->open_files, *file_p, 0,
+                                   &request->err);
+    dfs_file_t *opened =
+        dfs_file_open_last (request->mount->dfs, node->inode, &request->err);
     return opened ? add_file (request, node, opened, file_p) : request->err.code;
 }
 
@@ -49,8 +55,8 @@ static int check_open (request_t *request, dfs_at_t at, open_file_t *file)
     if (rc < 0 || current.inode != file->node->inode)
         return rc < 0 ? rc : DFS_ESTALE;
     dfs_file_stat (file->file, &open, NULL);
-    /* Its descriptors keep the old content, or their errors; this one gets a new node.
-     */
+    /* Existing descriptors keep the old content, or their errors. This open gets a new
+     * node. */
     if (current.generation > open.generation || dfs_file_lost_locks (file->file)) {
         node_table_retire (request->mount->nodes, file->node);
         return DFS_ESTALE;
@@ -58,8 +64,8 @@ static int check_open (request_t *request, dfs_at_t at, open_file_t *file)
     return open_files_catch_up (file, &current, &request->err);
 }
 
-/* The kernel has checked the caller's permissions against the attributes that it has.
- */
+/* Returns true if FILE still has the mode and owner against which the kernel has
+ * checked the caller's permissions. */
 static bool has_checked_permissions (const request_t *request, const open_file_t *file)
 {
     dfs_attr_t checked, current;
@@ -71,7 +77,8 @@ static bool has_checked_permissions (const request_t *request, const open_file_t
 }
 
 /* Opens the request's node by the path that the kernel has cached, in one round trip.
- * DFS_ESTALE: the kernel has relied on something outdated. */
+ * Returns DFS_ESTALE if the kernel has relied on an outdated name or on outdated
+ * permissions. */
 static int open_path (request_t *request, open_file_t **file_p)
 {
     mount_t *mount = request->mount;
@@ -86,9 +93,11 @@ static int open_path (request_t *request, open_file_t **file_p)
     else {
         dfs_file_t *opened =
             dfs_file_open_at (mount->dfs, path.at, O_RDWR, NULL, &request->err);
-        rc = opened ? add_file (request, request->node, opened, file_p) : request->err.code;
+        rc = opened ? add_file (request, request->node, opened, file_p)
+                    : request->err.code;
     }
-    return is_path_error (rc) || (rc == 0 && !has_checked_permissions (request, *file_p))
+    return is_path_error (rc) ||
+                   (rc == 0 && !has_checked_permissions (request, *file_p))
                ? DFS_ESTALE
                : rc;
 }
@@ -114,10 +123,10 @@ static int make_handle (request_t *request, open_file_t *file, bool truncate,
     handle->wrote = truncate;
     handle->version = attr.version;
     fi->fh = (uintptr_t)handle;
-    fi->keep_cache =
-        !file->written && node_table_is_cached (request->mount->nodes, file->node, attr.version);
+    fi->keep_cache = !file->written && node_table_is_cached (request->mount->nodes,
+                                                             file->node, attr.version);
     node_table_last_attr (request->mount->nodes, file->node, &reported);
-    /* The size that the kernel knows limits its reads. */
+    /* The kernel limits its reads to the cached size, which may be outdated. */
     if (!fi->keep_cache || reported.ctime_ns != attr.ctime_ns)
         invalidate_attr (request->mount, file->node);
     return 0;
@@ -138,9 +147,10 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     request_begin (&request, req, id);
     mount_t *mount = request.mount;
     readahead_raise (&mount->readahead);
-    bool second_walk = walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
-    int rc =
-        second_walk ? open_node (&request, request.node, &file) : open_path (&request, &file);
+    bool second_walk =
+        walk_retry_reached (mount->walk_retry, request.caller, request.node, true);
+    int rc = second_walk ? open_node (&request, request.node, &file)
+                         : open_path (&request, &file);
     if (rc == 0)
         rc = make_handle (&request, file, fi->flags & O_TRUNC, fi);
     if (rc < 0 && file)
@@ -172,8 +182,8 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
     const struct fuse_ctx *caller = fuse_req_ctx (request->req);
     dfs_attr_t attr = {
         .mode = S_IFREG | (mode & 07777), .uid = caller->uid, .gid = caller->gid};
-    dfs_file_t *opened =
-        dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL, &attr, &request->err);
+    dfs_file_t *opened = dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL,
+                                           &attr, &request->err);
 
     name_cache_invalidate (mount->name_cache, at.inode);
     name_cache_invalidate_name (mount->name_cache, at);
@@ -185,8 +195,9 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
     dir_attr_cache_note_create (mount->dir_attr_cache, at.inode, &attr);
     entry_fill (mount, at, attr, mount->cache_ns, &out->entry);
     out->node = node_of (mount, out->entry.ino);
-    out->file = open_files_add (mount->open_files, out->node, opened, request->started_at);
-    out->file->written = true; /* or soon */
+    out->file =
+        open_files_add (mount->open_files, out->node, opened, request->started_at);
+    out->file->written = true; /* a new file is about to be written */
     return 0;
 }
 
@@ -214,10 +225,10 @@ static int open_existing (request_t *request, dfs_at_t at, int flags, created_t 
     return open_node (request, out->node, &out->file);
 }
 
-/* If the name exists after all, the kernel is asked to walk the path again and to open
- * the file with its own checks. It does that only once. */
-static int create (request_t *request, dfs_at_t at, mode_t mode, int flags, bool second_walk,
-                   created_t *out)
+/* If the name exists after all, DFS_ESTALE makes the kernel walk the path again and
+ * open the file with its own checks. The kernel does that only once. */
+static int create (request_t *request, dfs_at_t at, mode_t mode, int flags,
+                   bool second_walk, created_t *out)
 {
     int rc = DFS_ENOENT;
 
@@ -238,9 +249,10 @@ static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode
 
     request_begin (&request, req, parent);
     mount_t *mount = request.mount;
-    bool second_walk = walk_retry_reached (mount->walk_retry, request.caller, NULL, true);
-    int rc =
-        create (&request, at_name (request.node, name), mode, fi->flags, second_walk, &new);
+    bool second_walk =
+        walk_retry_reached (mount->walk_retry, request.caller, NULL, true);
+    int rc = create (&request, at_name (request.node, name), mode, fi->flags,
+                     second_walk, &new);
     if (rc == 0)
         rc = make_handle (&request, new.file, new.existed && fi->flags &O_TRUNC, fi);
     if (rc < 0 && new.file)

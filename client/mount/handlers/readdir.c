@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reads directories, current and past. An offset is the number that a name got when it
- * was first returned (readdir_index.h), and it keeps that meaning until the directory is
- * rewound. So no name is skipped or repeated when other names come and go. */
+/* Lists directories of the live tree and of the history, in the FUSE threads. An offset
+ * is the number that a name received when it was first returned
+ * (state/readdir_index.h), and it keeps that meaning until the directory is rewound. No
+ * name is therefore skipped or repeated when other names are created or removed. */
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -13,35 +14,34 @@
 #include "common/clock.h"
 #include "common/memory.h"
 
-#define DOT_ENTRIES 2 /* entries before the names: . and .. */
+#define DOT_ENTRIES 2 /* . and .. precede the numbered names */
 #define PAGE_BACK                                                                      \
-    256 /* names fetched at once after a step back, as more steps follow */
+    256 /* names fetched after a backward seek, as more seeks tend to follow */
 
 typedef struct dir {
     pthread_mutex_t lock;
     readdir_index_t *name_index;
-    dfs_dir_t *cursor;        /* NULL: none yet */
-    name_cache_stamp_t stamp;            /* when the cursor was opened */
-    const dfs_entry_t *entry; /* the cursor's last; NULL: none */
-    uint64_t from;          /* numbers from here up to the entry's have no names now */
-    uint64_t next;          /* the entry's number plus 1 */
-    dfs_entry_t *snapshots; /* of .at */
+    dfs_dir_t *cursor;        /* NULL until the first read */
+    name_cache_stamp_t stamp; /* taken when the cursor was opened */
+    const dfs_entry_t *entry; /* the entry that the cursor returned last, or NULL */
+    uint64_t from;          /* the names from this number up to ENTRY no longer exist */
+    uint64_t next;          /* the number of ENTRY, plus 1 */
+    dfs_entry_t *snapshots; /* the entries of a .at directory */
     size_t n_snapshots, cap_snapshots;
 } dir_t;
 
-/* A reply while it is filled. */
+/* A reply that is being filled. */
 typedef struct reply {
     bool plus;
     char *buf;
     size_t size, len;
-    node_t **nodes; /* with a reference for the kernel */
+    node_t **nodes; /* each holds a reference for the kernel */
     size_t n_nodes, cap_nodes;
 } reply_t;
 
 /* --- finding an entry --- */
 
-/* Opens the cursor before the name with NUMBER, or after the last one that is listed.
- */
+/* Opens the cursor before the name with NUMBER, or after the last numbered name. */
 static int seek_cursor (request_t *request, dir_t *self, dfs_t *dfs, uint64_t number)
 {
     uint64_t count = readdir_index_count (self->name_index);
@@ -50,15 +50,17 @@ static int seek_cursor (request_t *request, dir_t *self, dfs_t *dfs, uint64_t nu
     dfs_dir_close (&self->cursor);
     self->entry = NULL;
     self->from = self->next = number < count ? number : count;
-    if (self->next > 0 && !(options.after = readdir_index_get (self->name_index, self->next - 1)))
+    if (self->next > 0 &&
+        !(options.after = readdir_index_get (self->name_index, self->next - 1)))
         return DFS_EIO;
     self->stamp = name_cache_stamp (request->mount->name_cache);
-    self->cursor = dfs_dir_open (dfs, at_name (request->node, ""), &options, &request->err);
+    self->cursor =
+        dfs_dir_open (dfs, at_name (request->node, ""), &options, &request->err);
     return self->cursor ? 0 : request->err.code;
 }
 
-/* Advances self->next past NAME. Returns 0 if NAME was created among the names that are
- * numbered already; it is left out, as POSIX allows. */
+/* Advances self->next past NAME. Returns 1, an error, or 0 if NAME was created among
+ * the names that are already numbered. Such a name is left out, as POSIX allows. */
 static int assign_number (dir_t *self, const char *name)
 {
     for (; self->next < readdir_index_count (self->name_index); self->next++) {
@@ -85,7 +87,9 @@ static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t num
         self->next = number + 1;
         return self->entry != NULL;
     }
-    int rc = self->cursor && number >= self->from ? 0 : seek_cursor (request, self, dfs, number);
+    int rc = self->cursor && number >= self->from
+                 ? 0
+                 : seek_cursor (request, self, dfs, number);
     while (rc >= 0 && (!self->entry || self->next <= number)) {
         const dfs_entry_t *entry;
         if (self->entry)
@@ -149,7 +153,7 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     fi->fh = (uintptr_t)self;
     request_end (&request);
     if (fuse_reply_open (req, fi) < 0)
-        free_dir (self); /* interrupted: nobody will release it */
+        free_dir (self); /* interrupted, so the kernel will not release it */
 }
 
 static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
@@ -161,17 +165,19 @@ static void do_releasedir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info 
 
 /* --- the reply --- */
 
-/* Returns a node for the kernel's caches, with a reference. */
-static node_t *make_entry (const request_t *request, const dir_t *self, const char *name,
-                           const dfs_attr_t *attr, struct fuse_entry_param *entry)
+/* Fills ENTRY for the kernel's caches, and returns a reference to its node. */
+static node_t *make_entry (const request_t *request, const dir_t *self,
+                           const char *name, const dfs_attr_t *attr,
+                           struct fuse_entry_param *entry)
 {
     mount_t *mount = request->mount;
-    /* All names are of the moment at which the first was asked for. */
+    /* The whole listing is a snapshot from the time at which the cursor was opened. */
     uint64_t age = clock_mono () - self->stamp.at;
 
     if (request->node->origin.time_id != 0)
         return entry_fill_history (mount, request->node->origin, attr, entry);
-    if (name_cache_is_unchanged (mount->name_cache, &self->stamp, request->node->inode, attr->inode))
+    if (name_cache_is_unchanged (mount->name_cache, &self->stamp, request->node->inode,
+                                 attr->inode))
         age = 0;
     entry_fill (mount, at_name (request->node, name), *attr,
                 age < mount->cache_ns ? mount->cache_ns - age : 0, entry);
@@ -180,8 +186,8 @@ static node_t *make_entry (const request_t *request, const dir_t *self, const ch
 
 /* Adds an entry whose successor has the offset NEXT. Returns false if it does not fit.
  */
-static bool add_entry (request_t *request, const dir_t *self, reply_t *reply, const char *name,
-                 const dfs_attr_t *attr, uint64_t next)
+static bool add_entry (request_t *request, const dir_t *self, reply_t *reply,
+                       const char *name, const dfs_attr_t *attr, uint64_t next)
 {
     struct fuse_entry_param entry = {0};
     char *at = reply->buf + reply->len;
@@ -191,12 +197,13 @@ static bool add_entry (request_t *request, const dir_t *self, reply_t *reply, co
 
     if (len > reply->size - reply->len)
         return false;
-    /* The kernel knows . and .., and looks a snapshot up. */
+    /* The kernel already knows . and .., and looks up snapshots separately. */
     if (reply->plus && next > DOT_ENTRIES && attr->inode != 0) {
         ARRAY_GROW (reply->nodes, reply->cap_nodes, reply->n_nodes);
         reply->nodes[reply->n_nodes++] = make_entry (request, self, name, attr, &entry);
     } else if (request->node->origin.time_id != 0)
-        entry_fill_history_stat (request->mount, request->node->origin, attr, &entry.attr);
+        entry_fill_history_stat (request->mount, request->node->origin, attr,
+                                 &entry.attr);
     else
         entry_fill_stat (request->mount, attr, &entry.attr);
     if (reply->plus)
@@ -207,13 +214,16 @@ static bool add_entry (request_t *request, const dir_t *self, reply_t *reply, co
     return true;
 }
 
-/* Fills REPLY with entries from OFFSET on. Returns an error if one has ended that. */
-static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *reply, uint64_t offset)
+/* Fills REPLY with the entries from OFFSET on. Returns 0, or the error that ended the
+ * listing. */
+static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *reply,
+                       uint64_t offset)
 {
     const dfs_attr_t dot_attr = {.mode = S_IFDIR, .inode = request->node->inode};
 
     for (; offset < DOT_ENTRIES; offset++)
-        if (!add_entry (request, self, reply, offset == 0 ? "." : "..", &dot_attr, offset + 1))
+        if (!add_entry (request, self, reply, offset == 0 ? "." : "..", &dot_attr,
+                        offset + 1))
             return 0;
     for (;; offset = DOT_ENTRIES + self->next) {
         int rc = find_entry (request, self, dfs, offset - DOT_ENTRIES);
@@ -222,8 +232,9 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
         const dfs_entry_t *entry = self->entry;
         if (request->node->origin.time_id == 0)
             name_cache_add (request->mount->name_cache, &self->stamp,
-                       at_name (request->node, entry->path), &entry->attr);
-        if (!add_entry (request, self, reply, entry->path, &entry->attr, DOT_ENTRIES + self->next))
+                            at_name (request->node, entry->path), &entry->attr);
+        if (!add_entry (request, self, reply, entry->path, &entry->attr,
+                        DOT_ENTRIES + self->next))
             return 0;
     }
 }
@@ -239,7 +250,7 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     assert (reply.buf);
     request_begin (&request, req, id);
     pthread_mutex_lock (&self->lock);
-    if (offset == 0) { /* rewinddir: the directory is read as it is now */
+    if (offset == 0) { /* rewinddir starts a new listing */
         dfs_dir_close (&self->cursor);
         readdir_index_destroy (&self->name_index);
         self->name_index = readdir_index_new ();

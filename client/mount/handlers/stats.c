@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each open renders the metrics in the Prometheus text format. */
 #include "client/mount/handlers/stats.h"
 
 #include <assert.h>
@@ -13,12 +14,12 @@
 #include "common/metrics/metrics.h"
 #include "common/units.h"
 
-#define NAME ".dfs-stats"
+#define NAME  ".dfs-stats"
 #define INODE ((ino_t)TIME_ID_AT_DIR << TIME_ID_SHIFT)
 
-static struct fuse_lowlevel_ops next_ops; /* what serves all other nodes */
+static struct fuse_lowlevel_ops next_ops; /* the handlers for all other nodes */
 
-/* As it was when it was opened. */
+/* The content of the file at the time of the open. */
 typedef struct text {
     char *data;
     size_t len;
@@ -31,28 +32,30 @@ static void write_text (const mount_t *mount, text_t *text)
 
     assert (file);
     metrics_single (file, "dfs_mount_requests_total", "counter",
-                 "Number of FUSE requests received from the kernel.",
-                 (double)counters->requests);
+                    "Number of FUSE requests received from the kernel.",
+                    (double)counters->requests);
     metrics_single (file, "dfs_mount_request_seconds_total", "counter",
-                 "Total time spent serving FUSE requests, in seconds.",
-                 (double)counters->ns / (double)SEC);
+                    "Total time spent serving FUSE requests, in seconds.",
+                    (double)counters->ns / (double)SEC);
     metrics_single (
         file, "dfs_mount_failures_total", "counter",
         "Number of FUSE requests that failed with an input/output error (EIO).",
         (double)counters->failures);
     metrics_single (file, "dfs_mount_read_bytes_total", "counter",
-                 "Bytes read by applications.", (double)counters->read);
+                    "Bytes read by applications.", (double)counters->read);
     metrics_single (file, "dfs_mount_written_bytes_total", "counter",
-                 "Bytes written by applications.", (double)counters->written);
-    metrics_single (file, "dfs_mount_names_known_total", "counter",
-                 "Number of lookups served from the mount's cache without a request to "
-                 "a broker.",
-                 (double)counters->name_cache_hits);
+                    "Bytes written by applications.", (double)counters->written);
+    metrics_single (
+        file, "dfs_mount_names_known_total", "counter",
+        "Number of lookups served from the mount's cache without a request to "
+        "a broker.",
+        (double)counters->name_cache_hits);
     metrics_process (file);
     fclose (file);
 }
 
-/* Its node is the .at of inode 0, which no directory has; so it cannot be changed. */
+/* The file's node is the .at of inode 0, which belongs to no directory. It is therefore
+ * read-only. */
 static const node_origin_t origin = {.time_id = TIME_ID_AT_DIR};
 
 static bool is_stats (fuse_req_t req, fuse_ino_t id)
@@ -102,7 +105,7 @@ static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *
     assert (text);
     write_text (fuse_req_userdata (req), text);
     fi->fh = (uintptr_t)text;
-    fi->direct_io = 1; /* its length is not known before */
+    fi->direct_io = 1; /* the size is not known in advance */
     fuse_reply_open (req, fi);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The requests for extended attributes. */
+/* Handles the requests for extended attributes in the FUSE threads. */
 #include <assert.h>
 #include <errno.h>
 #include <linux/capability.h>
@@ -11,8 +11,9 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/history_reader.h"
 
-/* Programs' own. The others would have to mean something here, as lists of rights do,
- * and are asked for all the time: before each write, and for each name of ls -l. */
+/* Only the user and trusted namespaces are stored. The mount would have to interpret
+ * the others, such as ACLs, and they are requested constantly: before each write, and
+ * for each name of "ls -l". */
 static bool is_supported (const char *name)
 {
     return strncmp (name, "user.", 5) == 0 || strncmp (name, "trusted.", 8) == 0;
@@ -66,14 +67,15 @@ static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t
     free (buf);
 }
 
-/* Only an administrator may learn of trusted attributes: see xattr(7). */
+/* Only an administrator may list trusted attributes; see xattr(7). */
 static bool is_listed (fuse_req_t req, const char *name)
 {
     return is_supported (name) &&
            (strncmp (name, "trusted.", 8) != 0 || caller_has (req, CAP_SYS_ADMIN));
 }
 
-/* Filters N bytes of NAMES in place. Returns the length of the rest. */
+/* Removes the names that the caller may not see from the N bytes of NAMES. Returns the
+ * remaining length. */
 static ssize_t filter_names (fuse_req_t req, char *names, ssize_t n)
 {
     ssize_t kept = 0;
@@ -112,8 +114,8 @@ static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
         return;
     }
     request_begin (&request, req, id);
-    int rc = dfs_xattr_set (request.mount->dfs, at_name (request.node, ""), name, value, size,
-                            flags, &request.err);
+    int rc = dfs_xattr_set (request.mount->dfs, at_name (request.node, ""), name, value,
+                            size, flags, &request.err);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, request.node->inode);
     name_cache_invalidate (request.mount->name_cache, request.node->inode);
     request_end (&request);

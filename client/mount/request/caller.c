@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the signal and capability masks from /proc/TID/status. */
 #include "client/mount/request/caller.h"
 
 #include <fcntl.h>
@@ -15,7 +16,7 @@
 
 enum mask { PENDING, SHARED, BLOCKED, IGNORED, CAUGHT, CAPABILITIES, MASKS };
 
-/* Returns false if THREAD is not visible from here. */
+/* Returns false if THREAD is not visible in /proc. */
 static bool read_masks (pid_t thread, uint64_t masks[MASKS])
 {
     static const char *const names[MASKS] = {
@@ -77,7 +78,7 @@ bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat 
     mode_t needed = ((flags & O_ACCMODE) != O_WRONLY ? S_IROTH : 0) |
                     ((flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC ? S_IWOTH : 0);
 
-    /* As with fs.protected_regular=2. */
+    /* This check corresponds to fs.protected_regular=2. */
     if (dir->st_mode & S_ISVTX && dir->st_mode & (S_IWGRP | S_IWOTH) &&
         file->st_uid != uid && file->st_uid != dir->st_uid)
         return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Facts about the thread behind a request, read from /proc. They cost a few system
- * calls, so only rare cases ask for them. */
+/* Inspects the thread that made a request, by reading /proc. Each check costs a few
+ * system calls, so handlers use them only in rare cases. Any thread may call these
+ * functions. */
 #ifndef CLIENT_MOUNT_REQUEST_CALLER_H
 #define CLIENT_MOUNT_REQUEST_CALLER_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Converts nodes and attributes to the kernel's types. */
+/* The kernel's ID of a node is the node's address, except for the root. */
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,7 +10,8 @@
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id)
 {
-    return id == FUSE_ROOT_ID ? node_table_root (mount->nodes) : (node_t *)(uintptr_t)id;
+    return id == FUSE_ROOT_ID ? node_table_root (mount->nodes)
+                              : (node_t *)(uintptr_t)id;
 }
 
 fuse_ino_t id_of (const mount_t *mount, const node_t *node)
@@ -44,13 +45,14 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
     st->st_ino = root ? FUSE_ROOT_ID : attr->inode;
     st->st_mode = attr->mode;
     st->st_nlink = attr->nlink;
-    /* Nobody has set it: who mounts may do what the brokers let them. */
+    /* A file without an owner appears to belong to the user who mounted the file
+     * system, so that only the brokers restrict that user's access. */
     st->st_uid = attr->uid == UINT32_MAX ? getuid () : attr->uid;
     st->st_gid = attr->gid == UINT32_MAX ? getgid () : attr->gid;
     st->st_rdev = attr->rdev;
     st->st_size = (off_t)attr->size;
     st->st_blocks = (blkcnt_t)((attr->size - attr->hole_bytes + 511) / 512);
-    st->st_blksize = 1024 * 1024; /* what programs read and write at once */
+    st->st_blksize = 1024 * 1024; /* the preferred I/O size for programs */
     st->st_atim = time_of (attr->atime_ns);
     st->st_mtim = time_of (attr->mtime_ns);
     st->st_ctim = time_of (attr->ctime_ns);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Notifications that can block in the kernel run as asynchronous tasks. */
 #include "client/mount/request/invalidate.h"
 
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 #include "common/memory.h"
 
 typedef struct drop {
-    node_t *node; /* the kernel keeps it until the reply */
+    node_t *node; /* the kernel holds a reference until the reply */
     uint64_t version;
     fuse_req_t req;
     bool has_stat;

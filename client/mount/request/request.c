@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The beginning and the end of every request. */
+/* Registers each request with the watchdog, counts it, and sends its reply. */
 #include <errno.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #define CANCEL_CHECK_INTERVAL (200 * MS)
 
 void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
-                            const atomic_bool *canceled)
+                               const atomic_bool *canceled)
 {
     memset (request, 0, sizeof *request);
     request->req = req;
@@ -30,7 +30,7 @@ void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id)
     request_begin_cancelable (request, req, id, NULL);
 }
 
-/* The thread goes on with something else: nobody may interrupt that. */
+/* The thread moves on to other work, which the watchdog must not interrupt. */
 void request_end (request_t *request)
 {
     if (request->started_at == 0)
@@ -43,7 +43,8 @@ void request_end (request_t *request)
 
 bool request_is_canceled (const request_t *request)
 {
-    return (request->canceled && *request->canceled) || caller_is_dying (request->caller);
+    return (request->canceled && *request->canceled) ||
+           caller_is_dying (request->caller);
 }
 
 int request_lock (const request_t *request, pthread_mutex_t *mutex)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The new mode of an open file is committed together with its content. */
 #include "client/mount/request/setid.h"
 
 #include <linux/capability.h>
@@ -11,7 +12,7 @@ uint32_t setid_strip (uint32_t mode)
 {
     if (S_ISDIR (mode))
         return mode;
-    /* Without a right to run it the group's bit says something else. */
+    /* Without group execute permission, the set-group-ID bit grants no privilege. */
     return mode & ~(uint32_t)(S_ISUID | (mode & S_IXGRP ? S_ISGID : 0));
 }
 

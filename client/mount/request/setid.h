@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is written, cut or given away must not run as its owner, or group, any more. The
- * kernel sees to that, but asks before each write whether the file has capabilities,
- * too: a second request for each. So the mount does it (features.h). */
+/* Clears the set-user-ID and set-group-ID bits of a file that is written, truncated or
+ * given to another owner. The kernel could do this, but it would then query the file's
+ * capabilities before each write, which costs a second request. The mount therefore
+ * takes over the job (features.h). Any thread may call these functions. */
 #ifndef CLIENT_MOUNT_REQUEST_SETID_H
 #define CLIENT_MOUNT_REQUEST_SETID_H
 
 #include "client/mount/mount.h"
 
-/* MODE without the bits that go. */
+/* Returns MODE without the bits that such a change clears. */
 uint32_t setid_strip (uint32_t mode);
-/* Returns true if the caller of REQ may change a file's content without losing them. */
+/* Returns true if the caller of REQ may change a file's content without clearing the
+ * bits. */
 bool setid_may_keep (fuse_req_t req);
-/* The caller of REQ has changed the content of FILE. */
+/* Clears the bits of FILE, whose content the caller of REQ has changed, unless the
+ * caller may keep them. */
 void setid_clear (fuse_req_t req, const open_file_t *file);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each tick checks the requests that have been running for at least one tick. */
 #include "client/mount/request/watchdog.h"
 
 #include <stdlib.h>
@@ -13,10 +14,10 @@
 struct watchdog {
     mount_t *mount;
     periodic_task_t *task;
-    pthread_mutex_t lock;                /* of what follows */
+    pthread_mutex_t lock;                         /* protects the following members */
     TAILQ_HEAD (request_queue, request) requests; /* the oldest first */
-    bool used;                           /* since the last tick */
-    bool asleep;                         /* an idle mount does not wake up */
+    bool used;   /* a request was added since the last tick */
+    bool asleep; /* the task does not tick while the mount is idle */
 };
 
 static uint64_t tick (void *arg)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The cache is direct-mapped, so its size is fixed and a new entry evicts the entry in
+ * its slot. */
 #include "client/mount/state/dir_attr_cache.h"
 
 #include <assert.h>
@@ -9,18 +11,20 @@
 
 #define SLOTS 1024
 
-/* The latest of the directories that share it. */
+/* A slot holds the most recently stored of the directories that map to it. */
 typedef struct slot {
-    uint64_t inode; /* 0: none */
+    uint64_t inode; /* 0 if the slot is empty */
     uint64_t fetched_at;
-    uint64_t changes; /* made here, in any of them: an answer from before is too old */
-    uint64_t global_changes;     /* the others then */
+    /* counts local changes of the slot's directories, so that older replies are
+     * ignored */
+    uint64_t changes;
+    uint64_t global_changes; /* the cache's counter when the entry was stored */
     dfs_attr_t attr;
 } slot_t;
 
 struct dir_attr_cache {
     pthread_mutex_t lock;
-    uint64_t changes; /* in any directory: places from before are too old */
+    uint64_t changes; /* counts the invalidations of all directories */
     slot_t slots[SLOTS];
 };
 
@@ -43,7 +47,7 @@ void dir_attr_cache_destroy (dir_attr_cache_t **self_p)
 }
 
 uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t *attr,
-                       uint64_t *changes)
+                              uint64_t *changes)
 {
     uint64_t age = UINT64_MAX;
 
@@ -58,8 +62,8 @@ uint64_t dir_attr_cache_find (dir_attr_cache_t *self, uint64_t inode, dfs_attr_t
     return age;
 }
 
-void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint64_t fetched_at,
-                   uint64_t changes)
+void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr,
+                           uint64_t fetched_at, uint64_t changes)
 {
     pthread_mutex_lock (&self->lock);
     slot_t *slot = &self->slots[attr->inode % SLOTS];
@@ -72,14 +76,16 @@ void dir_attr_cache_store (dir_attr_cache_t *self, const dfs_attr_t *attr, uint6
     pthread_mutex_unlock (&self->lock);
 }
 
-/* The entry that made it gave the directory its time, too. */
-void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode, const dfs_attr_t *created)
+/* The log entry that created the file gave the directory the same timestamp. */
+void dir_attr_cache_note_create (dir_attr_cache_t *self, uint64_t inode,
+                                 const dfs_attr_t *created)
 {
     pthread_mutex_lock (&self->lock);
     slot_t *slot = &self->slots[inode % SLOTS];
     slot->changes++;
     if (slot->inode == inode && created->ctime_ns > slot->attr.ctime_ns) {
-        if (slot->attr.atime_ns == slot->attr.mtime_ns) /* nobody has set it */
+        /* the atime was never set explicitly */
+        if (slot->attr.atime_ns == slot->attr.mtime_ns)
             slot->attr.atime_ns = created->ctime_ns;
         slot->attr.mtime_ns = slot->attr.ctime_ns = created->ctime_ns;
     }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The owners are kept in an unsorted array. */
 #include "client/mount/state/lock_owners.h"
 
 #include <stdlib.h>
@@ -17,7 +18,7 @@ void lock_owners_clear (lock_owners_t *self)
     free (self->list);
 }
 
-/* With the lock. */
+/* The caller holds the lock. */
 static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
 {
     for (size_t i = 0; i < self->n; i++)
@@ -28,7 +29,8 @@ static lock_owner_t *find_or_add (lock_owners_t *self, uint64_t id, bool flock)
     return &self->list[self->n++];
 }
 
-lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
+lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
+                                const void *handle)
 {
     pthread_mutex_lock (&self->lock);
     lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
@@ -38,7 +40,8 @@ lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock, con
     return copy;
 }
 
-void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock,
+                          const void *handle)
 {
     pthread_mutex_lock (&self->lock);
     lock_owner_t *owner = find_or_add (self, lock->owner, lock->flock);
@@ -51,7 +54,8 @@ void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, const voi
     pthread_mutex_unlock (&self->lock);
 }
 
-bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, const void *handle)
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
+                          const void *handle)
 {
     bool any = false;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The lock owners of one open file. The kernel leaves it to the mount to release locks
- * when a descriptor is closed or a program ends. Any thread. */
+/* Tracks the lock owners of one open file. The kernel leaves it to the mount to release
+ * locks when a descriptor is closed or a program ends. Such locks are "abandoned" until
+ * the mount has released them in the cluster. Any thread may call these functions. */
 #ifndef CLIENT_MOUNT_STATE_LOCK_OWNERS_H
 #define CLIENT_MOUNT_STATE_LOCK_OWNERS_H
 
@@ -11,9 +12,9 @@
 typedef struct lock_owner {
     uint64_t id;
     bool flock;
-    bool holds;         /* it has been granted a lock since it last held none */
-    bool exclusive;     /* … a write lock */
-    const void *handle; /* that it used last; NULL: its locks are abandoned */
+    bool holds;         /* was granted a lock since it last held none */
+    bool exclusive;     /* one of those locks was a write lock */
+    const void *handle; /* the handle used last; NULL if the locks are abandoned */
 } lock_owner_t;
 
 typedef struct lock_owners {
@@ -25,20 +26,25 @@ typedef struct lock_owners {
 void lock_owners_init (lock_owners_t *self);
 void lock_owners_clear (lock_owners_t *self);
 
-/* The owner of LOCK is about to send that request through HANDLE. Returns its record.
- * The kernel reuses the id of a closed file before the mount has learned of the close;
- * this call keeps that close from releasing the new owner's locks. */
-lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
-/* The cluster has granted LOCK, which may be an unlock. */
-void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
+/* Records that the owner of LOCK is about to request it through HANDLE, and returns a
+ * copy of the owner's record. The kernel reuses the ID of a closed file before the
+ * mount has learned of the close; this call keeps that close from releasing the new
+ * owner's locks. */
+lock_owner_t lock_owners_claim (lock_owners_t *self, const dfs_lock_t *lock,
+                                const void *handle);
+/* Records that the cluster has granted LOCK, which may be an unlock. */
+void lock_owners_granted (lock_owners_t *self, const dfs_lock_t *lock,
+                          const void *handle);
 
 /* Marks the locks of LOCK's owner as abandoned, or, if LOCK is NULL, those that were
  * taken through HANDLE. Returns true if there are any. */
-bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock, const void *handle);
+bool lock_owners_abandon (lock_owners_t *self, const dfs_lock_t *lock,
+                          const void *handle);
 bool lock_owners_any_abandoned (lock_owners_t *self);
-/* Removes the owners of abandoned locks. Returns *N of them, to be freed. */
+/* Removes the owners of abandoned locks. Returns an array of *N owners, which the
+ * caller frees. */
 lock_owner_t *lock_owners_take_abandoned (lock_owners_t *self, size_t *n);
-/* Adds an owner again whose locks could not be released. */
+/* Restores an owner whose abandoned locks could not be released. */
 void lock_owners_put_back (lock_owners_t *self, const lock_owner_t *owner);
 
 #endif

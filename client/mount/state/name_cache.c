@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The cache is direct-mapped, so its size is fixed and a new entry evicts the entry in
+ * its slot. A counter orders all changes. An entry is valid if its stamp is not older
+ * than the last change of its inode and of its parent. Inodes that share a slot
+ * invalidate each other's entries. */
 #include "client/mount/state/name_cache.h"
 
 #include <assert.h>
@@ -11,29 +15,30 @@
 #include "common/map.h"
 #include "common/units.h"
 
-#define SLOTS 32768
-#define MAX_AGE   (60 * SEC) /* then even what nobody has changed is asked for again */
-#define EVENT_DELAY   (50 * MS)  /* the cluster tells of a change within that */
+#define SLOTS       32768
+#define MAX_AGE     (60 * SEC) /* even an unchanged entry expires at this age */
+#define EVENT_DELAY (50 * MS)  /* the cluster reports a change within this time */
 
-/* The latest of the names that share it. */
+/* A slot holds the most recently stored of the names that hash to it. */
 typedef struct slot {
     uint64_t parent;
-    char *name; /* NULL: none */
+    char *name; /* NULL if the slot is empty */
     name_cache_stamp_t stamp;
-    uint64_t changed; /* changes there were when one of its names was changed here */
+    /* change counter at the last local change of a name in this slot */
+    uint64_t changed;
     dfs_attr_t attr;
 } slot_t;
 
 struct name_cache {
     uint64_t cache_ns;
-    pthread_mutex_t lock; /* of what follows */
-    bool live;            /* the cluster tells what others change */
-    uint64_t current_at;       /* it was there, and had told what was older */
-    uint64_t changes;     /* counted, so that they have an order */
-    uint64_t flushed;         /* the last that may have been about anything */
-    /* the last of each inode, and of those that share its place */
-    uint64_t attr_changed[SLOTS]; /* … that changed its attributes */
-    uint64_t names_changed[SLOTS]; /* … that others made, maybe to its names */
+    pthread_mutex_t lock; /* protects the following members */
+    bool live;            /* the change feed is running */
+    uint64_t current_at;  /* monotonic; all earlier changes have been reported */
+    uint64_t changes;     /* the change counter */
+    uint64_t flushed;     /* the last change that may have affected any inode */
+    /* The last change of the inodes that hash to each slot. */
+    uint64_t attr_changed[SLOTS];  /* of their attributes */
+    uint64_t names_changed[SLOTS]; /* by another client, possibly of their entries */
     slot_t slots[SLOTS];
 };
 
@@ -48,9 +53,10 @@ static slot_t *find_slot (name_cache_t *self, dfs_at_t at)
     return &self->slots[map_hash (at.inode ^ name) % SLOTS];
 }
 
-/* --- what others change --- */
+/* --- changes by other clients --- */
 
-void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_t n, bool live)
+void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_t n,
+                               bool live)
 {
     pthread_mutex_lock (&self->lock);
     self->live = live && self->cache_ns > 0;
@@ -58,8 +64,8 @@ void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_
     if (n == 0)
         self->flushed = self->changes;
     for (size_t i = 0; i < n; i++)
-        self->attr_changed[slot_of (inodes[i])] = self->names_changed[slot_of (inodes[i])] =
-            self->changes;
+        self->attr_changed[slot_of (inodes[i])] =
+            self->names_changed[slot_of (inodes[i])] = self->changes;
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -86,10 +92,10 @@ void name_cache_destroy (name_cache_t **self_p)
 
 /* --- names --- */
 
-/* The cluster has told of no change of INODE, or of the names in PARENT, since ASKED.
- */
-static bool is_unchanged (const name_cache_t *self, const name_cache_stamp_t *stamp, uint64_t parent,
-                          uint64_t inode)
+/* Returns true if no change of INODE, or of the names in PARENT, has been reported
+ * since STAMP. */
+static bool is_unchanged (const name_cache_t *self, const name_cache_stamp_t *stamp,
+                          uint64_t parent, uint64_t inode)
 {
     return self->live && stamp->changes >= self->flushed &&
            stamp->changes >= self->names_changed[slot_of (parent)] &&
@@ -108,8 +114,8 @@ uint64_t name_cache_find (name_cache_t *self, dfs_at_t at, dfs_attr_t *attr)
 
     pthread_mutex_lock (&self->lock);
     const slot_t *slot = find_slot (self, at);
-    if (slot->name && slot->parent == at.inode &&
-        strcmp (slot->name, at.path) == 0 && is_valid (self, slot, now)) {
+    if (slot->name && slot->parent == at.inode && strcmp (slot->name, at.path) == 0 &&
+        is_valid (self, slot, now)) {
         *attr = slot->attr;
         age = now - self->current_at;
     }
@@ -125,8 +131,8 @@ name_cache_stamp_t name_cache_stamp (name_cache_t *self)
     return stamp;
 }
 
-bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp, uint64_t parent,
-                      uint64_t inode)
+bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp,
+                              uint64_t parent, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
     bool unchanged = is_unchanged (self, stamp, parent, inode);
@@ -134,15 +140,15 @@ bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stam
     return unchanged;
 }
 
-/* Other names of the same file are not found here: what is done by one of them changes
- * the attributes of all. */
+/* Files with several hard links are not cached. A change through one name alters the
+ * attributes of all names, and the cache cannot find the other names. */
 static bool has_one_name (const dfs_attr_t *attr)
 {
     return S_ISDIR (attr->mode) || attr->nlink == 1;
 }
 
 void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at_t at,
-                const dfs_attr_t *attr)
+                     const dfs_attr_t *attr)
 {
     pthread_mutex_lock (&self->lock);
     slot_t *slot = find_slot (self, at);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names that were asked for, with their attributes. As long as the cluster tells what
- * others change, they are as good as a new answer; without that nothing is known. What
- * this mount changes is forgotten by who does it. Any thread. */
+/* Caches the results of lookups: directory entries with their attributes. While the
+ * change feed reports the changes of other clients, a cached entry is as good as a new
+ * reply. Without the feed, the cache returns nothing. The feed omits the changes of
+ * this mount, so the code that makes a change must invalidate the entries that it
+ * affects. Any thread may call these functions. */
 #ifndef CLIENT_MOUNT_STATE_NAME_CACHE_H
 #define CLIENT_MOUNT_STATE_NAME_CACHE_H
 
@@ -9,29 +11,35 @@
 
 typedef struct name_cache name_cache_t;
 
-/* When a question was asked: its answer does not know what was changed since. */
+/* The state of the cache when a request was sent. The reply may not reflect later
+ * changes. */
 typedef struct name_cache_stamp {
-    uint64_t at;      /* monotonic */
-    uint64_t changes; /* so many were known of */
+    uint64_t at;      /* monotonic time */
+    uint64_t changes; /* the value of the change counter */
 } name_cache_stamp_t;
 
-/* Nothing is told that is older than KEEP ns. */
+/* The cache returns no result that may be more than CACHE_NS out of date. */
 name_cache_t *name_cache_new (uint64_t cache_ns);
 void name_cache_destroy (name_cache_t **self_p);
 
-/* Other clients have changed N INODES. The arguments are those of a dfs_changed_f. */
-void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_t n, bool live);
-/* How old *ATTR, of the name AT, is in ns; UINT64_MAX: not known. */
+/* Records that other clients have changed N INODES. The arguments are those of a
+ * dfs_changed_f. */
+void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_t n,
+                               bool live);
+/* Looks up the name AT. Fills in *ATTR and returns its age in ns, or returns UINT64_MAX
+ * on a miss. */
 uint64_t name_cache_find (name_cache_t *self, dfs_at_t at, dfs_attr_t *attr);
 name_cache_stamp_t name_cache_stamp (name_cache_t *self);
-/* An answer about INODE, or names in PARENT, is as good as when it was ASKED for: to be
- * used while the cluster goes on answering. */
-bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp, uint64_t parent,
-                      uint64_t inode);
-/* The cluster has answered what was ASKED; ATTR NULL: there is no such name. */
+/* Returns true if no change of INODE, or of the names in PARENT, has been reported
+ * since STAMP. The result is meaningful only while the cluster keeps replying. */
+bool name_cache_is_unchanged (name_cache_t *self, const name_cache_stamp_t *stamp,
+                              uint64_t parent, uint64_t inode);
+/* Stores the reply to a lookup of AT that was sent at STAMP. ATTR is NULL if the name
+ * does not exist; such a reply only shows that the cluster is reachable. */
 void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at_t at,
-                const dfs_attr_t *attr);
-/* It is, or was, changed here: the attributes of INODE; what the name AT means. */
+                     const dfs_attr_t *attr);
+/* These two functions record a change by this mount: of the attributes of INODE, or of
+ * the file that the name AT refers to. */
 void name_cache_invalidate (name_cache_t *self, uint64_t inode);
 void name_cache_invalidate_name (name_cache_t *self, dfs_at_t at);
 

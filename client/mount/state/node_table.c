@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Three maps index the entries, and one lock protects the maps and the entries. An
+ * entry is freed with its last reference. */
 #include "client/mount/state/node_table.h"
 
 #include <assert.h>
@@ -17,22 +19,22 @@
 #define WALK_SLACK (2 * SEC)
 
 typedef struct entry {
-    node_t node; /* first: callers get a pointer to it */
+    node_t node; /* must be first, because callers get a pointer to it */
     uint64_t refs;
-    /* the last name that the kernel got; NULL: none */
+    /* The last name that the kernel received. NAME is NULL if there is none. */
     uint64_t parent;
     char *name;
-    uint64_t named_until;     /* monotonic */
+    uint64_t named_until;     /* monotonic; the kernel may cache the name until then */
     uint64_t ambiguous_until; /* the kernel may have an earlier name until then */
-    /* the last attributes that the kernel got */
+    /* The last attributes that the kernel received. */
     uint64_t size, version;
     int64_t mtime_ns, ctime_ns;
     uint32_t mode, uid, gid;
     bool retired, open;
-    bool renamed;        /* rename_effect_t.refuse is still to be reported */
-    uint64_t generation; /* of the open file */
-    uint64_t cached_version;     /* see node_table_set_cached */
-    uint64_t silent_change;     /* the last version that changed neither size nor mtime */
+    bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
+    uint64_t generation;     /* of the open file */
+    uint64_t cached_version; /* see node_table_set_cached */
+    uint64_t silent_change;  /* the last version that changed neither size nor mtime */
     char *target;
 } entry_t;
 
@@ -50,14 +52,15 @@ static entry_t *entry_of (node_t *node)
     return (entry_t *)node;
 }
 
-/* --- the tables, with the lock --- */
+/* --- the maps; callers hold the lock --- */
 
 static bool has_key (const void *entry, const void *key)
 {
     const node_t *a = entry, *b = key;
 
     return a->inode == b->inode && a->origin.time_id == b->origin.time_id &&
-           a->origin.version == b->origin.version && a->origin.dir_inode == b->origin.dir_inode;
+           a->origin.version == b->origin.version &&
+           a->origin.dir_inode == b->origin.dir_inode;
 }
 
 static uint64_t hash_key (const node_t *key)
@@ -80,7 +83,7 @@ static uint64_t hash_name (const node_table_t *self, dfs_at_t at)
                      map_hash_bytes (at.path, strlen (at.path)));
 }
 
-/* Takes the name AT from the node that has it, and returns that node or NULL. */
+/* Removes the name AT from the entry that has it. Returns that entry, or NULL. */
 static entry_t *detach_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = map_take (self->named, hash_name (self, at), &at);
@@ -98,7 +101,8 @@ static void clear_name (node_table_t *self, entry_t *entry)
         detach_name (self, (dfs_at_t){entry->parent, entry->name});
 }
 
-/* AT no longer leads to its node. A path walk may have passed it just before. */
+/* Records that AT no longer leads to its node, although a path walk may have passed the
+ * name just before. Returns true if a node had the name. */
 static bool expire_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = detach_name (self, at);
@@ -191,7 +195,7 @@ node_t *node_table_root (node_table_t *self)
 }
 
 node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t name,
-                   rename_effect_t *renamed)
+                        rename_effect_t *renamed)
 {
     const node_t key = {.inode = attr->inode};
     uint64_t now = clock_mono ();
@@ -221,7 +225,8 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
     return &entry->node;
 }
 
-node_t *node_table_get_history (node_table_t *self, uint64_t inode, node_origin_t origin)
+node_t *node_table_get_history (node_table_t *self, uint64_t inode,
+                                node_origin_t origin)
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find_or_add (self, &(node_t){inode, origin});
@@ -321,8 +326,8 @@ void node_table_retire (node_table_t *self, node_t *node)
 
 /* --- the kernel's caches --- */
 
-enum report node_table_report_attr (node_table_t *self, node_t *node, const dfs_attr_t *attr,
-                          bool from_file)
+enum report node_table_report_attr (node_table_t *self, node_t *node,
+                                    const dfs_attr_t *attr, bool from_file)
 {
     entry_t *entry = entry_of (node);
     enum report result = REPORT_OPEN;
@@ -330,11 +335,13 @@ enum report node_table_report_attr (node_table_t *self, node_t *node, const dfs_
     pthread_mutex_lock (&self->lock);
     if (from_file || !entry->open) {
         /* The kernel drops the pages itself when the size or the mtime changes. */
-        bool silent_change = entry->version != attr->version && entry->size == attr->size &&
-                      entry->mtime_ns == attr->mtime_ns;
+        bool silent_change = entry->version != attr->version &&
+                             entry->size == attr->size &&
+                             entry->mtime_ns == attr->mtime_ns;
         if (entry->open && silent_change)
             entry->silent_change = attr->version;
-        result = entry->cached_version < entry->silent_change ? REPORT_STALE_PAGES : REPORT_OK;
+        result = entry->cached_version < entry->silent_change ? REPORT_STALE_PAGES
+                                                              : REPORT_OK;
         entry->size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
@@ -364,7 +371,8 @@ void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr)
     pthread_mutex_unlock (&self->lock);
 }
 
-void node_table_set_open (node_table_t *self, node_t *node, bool open, uint64_t generation)
+void node_table_set_open (node_table_t *self, node_t *node, bool open,
+                          uint64_t generation)
 {
     pthread_mutex_lock (&self->lock);
     entry_of (node)->open = open;
@@ -376,8 +384,8 @@ void node_table_set_open (node_table_t *self, node_t *node, bool open, uint64_t 
 bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)
 {
     pthread_mutex_lock (&self->lock);
-    bool same =
-        entry_of (node)->cached_version == version && entry_of (node)->version == version;
+    bool same = entry_of (node)->cached_version == version &&
+                entry_of (node)->version == version;
     pthread_mutex_unlock (&self->lock);
     return same;
 }
@@ -390,7 +398,8 @@ void node_table_set_cached (node_table_t *self, node_t *node, uint64_t version)
     pthread_mutex_unlock (&self->lock);
 }
 
-const char *node_table_symlink_target (node_table_t *self, node_t *node, const char *target)
+const char *node_table_symlink_target (node_table_t *self, node_t *node,
+                                       const char *target)
 {
     entry_t *entry = entry_of (node);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The nodes that the kernel knows. The kernel keeps one page cache and one set of
- * attributes for each node, so two contents of one inode need two nodes: a file that is
- * replaced while it is open keeps its node, and its name gets a new one. Each node also
- * records the name under which the kernel may have cached it. Any thread. */
+/* The table of the nodes (FUSE inodes) that the kernel knows. The kernel keeps one page
+ * cache and one set of attributes for each node, so two contents of one inode need two
+ * nodes: a file that is replaced while it is open keeps its node, and its name gets a
+ * new node. Each node also records the name under which the kernel may have cached it.
+ * Any thread may call these functions. */
 #ifndef CLIENT_MOUNT_STATE_NODE_TABLE_H
 #define CLIENT_MOUNT_STATE_NODE_TABLE_H
 
@@ -12,11 +13,11 @@
 
 typedef struct node_table node_table_t;
 
-/* A point in the history, as reached through the .at of one directory. */
+/* The point in time of a node, and the directory through whose .at it was reached. */
 typedef struct node_origin {
     uint64_t version;
-    uint64_t dir_inode;   /* inode of that directory */
-    unsigned time_id; /* a short number for the version; 0: the present */
+    uint64_t dir_inode; /* the directory that contains the .at */
+    unsigned time_id;   /* a short ID for the version; 0 for the live tree */
 } node_origin_t;
 
 /* The public part of a node, which never changes. */
@@ -27,73 +28,83 @@ typedef struct node {
 
 /* The path along which the kernel may reach a node without sending a lookup. */
 typedef struct cached_path {
-    dfs_at_t at; /* points into buffer; an empty path: the kernel has cached no name */
+    /* points into buffer; the path is empty if the kernel has cached no name */
+    dfs_at_t at;
     char buffer[PATH_MAX];
 } cached_path_t;
 
-/* The kernel caches a name for at most KEEP ns. ROOT is the mounted directory. */
+/* ROOT is the mounted directory. The kernel caches a name for at most CACHE_NS. */
 node_table_t *node_table_new (const dfs_attr_t *root, uint64_t cache_ns);
 void node_table_destroy (node_table_t **self_p);
 node_t *node_table_root (node_table_t *self);
 
-/* --- references: one for each entry that the kernel gets, and for each user here ---
- */
+/* --- references: one for each entry sent to the kernel, and for each local user --- */
 
 /* The consequences of another client's rename of a file. */
 typedef struct rename_effect {
-    dfs_at_t former; /* the kernel may still have this name; path: owned, or NULL */
-    /* The kernel may trust the former name. This is set once, for the first lookup that
-     * is not a revalidation, because the kernel ignores the errors of those. */
+    /* a name that the kernel may still have; the path is owned, or NULL */
+    dfs_at_t former;
+    /* The kernel may trust the former name, so it must walk the path again. This flag
+     * is set once, for the first lookup that is not a revalidation, because the kernel
+     * ignores the errors of revalidations. */
     bool needs_retry;
 } rename_effect_t;
 
-/* Returns the node for ATTR, which the kernel is about to get under NAME. */
+/* Returns a reference to the node for ATTR, which the kernel is about to receive under
+ * NAME. */
 node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t name,
-                   rename_effect_t *renamed);
-node_t *node_table_get_history (node_table_t *self, uint64_t inode, node_origin_t origin);
-/* Returns the current node of INODE, or NULL. */
+                        rename_effect_t *renamed);
+node_t *node_table_get_history (node_table_t *self, uint64_t inode,
+                                node_origin_t origin);
+/* Returns a reference to the current node of INODE, or NULL. */
 node_t *node_table_find (node_table_t *self, uint64_t inode);
 void node_table_ref (node_table_t *self, node_t *node);
 void node_table_put (node_table_t *self, node_t *node, uint64_t count);
 
 /* --- names --- */
 
-/* The kernel is about to rename FROM to TO, or to drop it if TO is NULL. Returns true
- * if it had a node under that name. */
+/* Records that the kernel is about to rename FROM to TO, or to drop FROM if TO is NULL.
+ * Returns true if a node had the name FROM. */
 bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to);
-/* Returns false if PATH cannot vouch for NODE: the node is retired, or the kernel may
- * have cached it under several names. */
+/* Fills in PATH for NODE. Returns false if the path cannot validate NODE, because the
+ * node is retired or the kernel may have cached it under several names. */
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path);
-/* Returns the inode of NODE if it is a directory, else that of its last known parent.
- */
+/* Returns the inode of NODE if it is a directory, and otherwise the inode of its last
+ * known parent. */
 uint64_t node_table_directory (node_table_t *self, node_t *node);
-/* Later lookups of the inode get a new node. */
+/* Retires NODE, so that later lookups of its inode get a new node. */
 void node_table_retire (node_table_t *self, node_t *node);
 
 /* --- the kernel's caches --- */
 
 enum report {
     REPORT_OK,
-    REPORT_OPEN,       /* not recorded: the attributes must come from the open file */
-    REPORT_STALE_PAGES /* the content has changed in a way that the kernel cannot see in
-                          the attributes; this lasts until node_table_set_cached */
+    REPORT_OPEN, /* not recorded: the attributes must come from the open file */
+    /* The content has changed in a way that the attributes do not reveal to the kernel.
+     * This state lasts until node_table_set_cached. */
+    REPORT_STALE_PAGES
 };
-/* Records that the kernel gets ATTR. FROM_FILE: it is that of the node's open file. */
-enum report node_table_report_attr (node_table_t *self, node_t *node, const dfs_attr_t *attr,
-                          bool from_file);
+/* Records that the kernel receives ATTR. FROM_FILE is true if ATTR comes from the
+ * node's open file. */
+enum report node_table_report_attr (node_table_t *self, node_t *node,
+                                    const dfs_attr_t *attr, bool from_file);
 /* Fills in the mode, owner, size, times and version that were reported last. */
 void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr);
-/* NODE has an open file of GENERATION from now on, or none if OPEN is false. */
-void node_table_set_open (node_table_t *self, node_t *node, bool open, uint64_t generation);
+/* Records that NODE has an open file of GENERATION, or no open file if OPEN is
+ * false. */
+void node_table_set_open (node_table_t *self, node_t *node, bool open,
+                          uint64_t generation);
 /* Returns true if the kernel's pages and attributes of NODE are those of VERSION. */
 bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version);
-/* The kernel has no page older than VERSION; 0: its pages may be of any kind. */
+/* Records that the kernel has no page older than VERSION. With version 0, the content
+ * of the pages is unknown. */
 void node_table_set_cached (node_table_t *self, node_t *node, uint64_t version);
 
 /* --- symlinks, whose targets never change --- */
 
 /* Returns the stored target, valid as long as NODE is, or NULL. Stores a copy of TARGET
  * first, unless that is NULL. */
-const char *node_table_symlink_target (node_table_t *self, node_t *node, const char *target);
+const char *node_table_symlink_target (node_table_t *self, node_t *node,
+                                       const char *target);
 
 #endif

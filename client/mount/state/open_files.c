@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The table's lock protects the map and the reference counts. It is never held during a
+ * call to the cluster. */
 #include "client/mount/state/open_files.h"
 
 #include <pthread.h>
@@ -11,8 +13,8 @@
 struct open_files {
     dfs_t *dfs;
     node_table_t *nodes;
-    name_cache_t *name_cache;         /* does not hear of what is committed here */
-    atomic_ullong links_changed_at; /* monotonic: a name has gone or come */
+    name_cache_t *name_cache; /* receives no events for the commits of this mount */
+    atomic_ullong links_changed_at; /* monotonic time of the last link or unlink */
     pthread_mutex_t lock;
     map_t *files; /* by the address of their node */
 };
@@ -63,7 +65,8 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node)
     return file;
 }
 
-open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened, uint64_t validated_at)
+open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened,
+                             uint64_t validated_at)
 {
     dfs_attr_t attr;
 
@@ -95,8 +98,8 @@ void open_files_ref (open_files_t *self, open_file_t *file)
     pthread_mutex_unlock (&self->lock);
 }
 
-static int unlock (open_files_t *self, const open_file_t *file, const lock_owner_t *owner,
-                   dfs_error_t *err)
+static int unlock (open_files_t *self, const open_file_t *file,
+                   const lock_owner_t *owner, dfs_error_t *err)
 {
     dfs_lock_t all = {.type = DFS_LOCK_NONE, .owner = owner->id, .flock = owner->flock};
 
@@ -108,7 +111,8 @@ void open_files_put (open_files_t *self, open_file_t *file)
     node_t *node = file->node;
     size_t n;
 
-    /* As long as it is open, that is asked how it is. */
+    /* A cached name needs no invalidation for each write, because the open file
+     * supplies the attributes until it is closed. */
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
     pthread_mutex_lock (&self->lock);
@@ -117,7 +121,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
         node_table_set_open (self->nodes, node, false, 0);
         map_remove (self->files, (uintptr_t)node);
     }
-    if (last && file->written) /* its pages may hold bytes that were never committed */
+    if (last && file->written) /* the pages may hold uncommitted bytes */
         node_table_set_cached (self->nodes, node, 0);
     pthread_mutex_unlock (&self->lock);
     if (!last)
@@ -150,7 +154,8 @@ static int revalidate (open_file_t *file, dfs_error_t *err)
     return rc;
 }
 
-int open_files_refresh (open_files_t *self, open_file_t *file, uint64_t age, dfs_error_t *err)
+int open_files_refresh (open_files_t *self, open_file_t *file, uint64_t age,
+                        dfs_error_t *err)
 {
     uint64_t validated_at = file->validated_at;
 
@@ -182,7 +187,7 @@ void open_files_mark_dirty (open_file_t *file, handle_t *handle)
 
 int open_files_commit (open_file_t *file, dfs_error_t *err)
 {
-    file->dirty_since = 0; /* before: who writes meanwhile says so again */
+    file->dirty_since = 0; /* cleared first, so that a concurrent write sets it again */
     bool rewriting = atomic_exchange (&file->rewriting, false);
     int rc = dfs_file_sync (file->file, NULL, err);
     if (rc < 0 && rc != DFS_ESTALE) {
@@ -190,12 +195,13 @@ int open_files_commit (open_file_t *file, dfs_error_t *err)
             file->rewriting = true;
         open_files_mark_dirty (file, NULL);
     } else if (lock_owners_any_abandoned (&file->owners))
-        open_files_mark_dirty (file, NULL); /* the writeback thread is their last resort */
+        /* so that writeback eventually releases the locks */
+        open_files_mark_dirty (file, NULL);
     return rc;
 }
 
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
-                         dfs_error_t *err)
+                              dfs_error_t *err)
 {
     size_t n;
     lock_owner_t *owners = lock_owners_take_abandoned (&file->owners, &n);

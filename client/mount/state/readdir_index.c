@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The names are stored in blocks of a fixed count, so a number identifies its block. */
 #include "client/mount/state/readdir_index.h"
 
 #include <stdbool.h>
@@ -11,12 +12,12 @@
 #include "common/units.h"
 
 #define BLOCK_NAMES 1024
-#define MEMORY_MAX  (256 * KIB) /* of full blocks; later ones go to the file */
+#define MEMORY_MAX  (256 * KIB) /* for full blocks; further blocks go to the file */
 
 /* Up to BLOCK_NAMES names, each with its NUL. */
 typedef struct block {
-    char *names;  /* NULL: they are in the file … */
-    off_t offset; /* … at this offset */
+    char *names;  /* NULL if the block is in the file */
+    off_t offset; /* the position in the file */
     size_t len, cap;
 } block_t;
 
@@ -25,12 +26,12 @@ struct readdir_index {
     size_t n_blocks, cap_blocks;
     uint64_t count;
     size_t memory;
-    FILE *file; /* NULL: none yet */
+    FILE *file; /* NULL until a block overflows */
     off_t file_size;
-    char *loaded; /* a block from the file … */
+    char *loaded; /* the block that was last read from the file */
     size_t loaded_block;
-    uint64_t cursor;  /* the number that was read last … */
-    size_t cursor_at; /* … and its position in its block */
+    uint64_t cursor;  /* the number that was read last */
+    size_t cursor_at; /* the position of that name in its block */
 };
 
 readdir_index_t *readdir_index_new (void)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The names that an open directory has returned so far, numbered from 0 in the order of
- * the listing. The kernel continues a listing at any earlier number, and the cluster
- * continues it after a name. The names of a large directory overflow into a temporary
- * file, so that memory stays bounded. One thread at a time. */
+/* Numbers the names that an open directory has returned so far, from 0 in listing
+ * order. The kernel can resume a listing at any earlier number, whereas the cluster
+ * resumes it after a name. The names of a large directory overflow into a temporary
+ * file, so that memory stays bounded. One thread at a time may use an index. */
 #ifndef CLIENT_MOUNT_STATE_READDIR_INDEX_H
 #define CLIENT_MOUNT_STATE_READDIR_INDEX_H
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each calling thread has at most one record, which follows its lookups. */
 #include "client/mount/state/walk_retry.h"
 
 #include <pthread.h>
@@ -18,10 +19,10 @@ typedef struct walk {
     pid_t thread;
     const node_t *node; /* only compared: it may have been freed */
     uint64_t name;      /* hash of the last name */
-    unsigned paths;     /* that may follow, including the current one */
+    unsigned paths;     /* paths that remain, including the current one */
     bool last;          /* that name was the last of its path */
     bool repeated;      /* the kernel looks a name up twice if its node has changed */
-    bool idle;          /* since the last purge */
+    bool idle;          /* unused since the last purge */
 } walk_t;
 
 struct walk_retry {
@@ -74,7 +75,8 @@ static void purge (walk_retry_t *self)
     self->purge_at = clock_mono () + PURGE_INTERVAL;
 }
 
-void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node, unsigned paths)
+void walk_retry_begin (walk_retry_t *self, pid_t thread, const node_t *node,
+                       unsigned paths)
 {
     walk_t *walk = memory_zalloc (sizeof *walk);
 
