@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpLogout: records in the user's catalog entry that a web session has ended, so that
- * no gateway can use its token again. A record stays until the token expires. */
+/* Applies OpLogout, on the storage thread. The user's catalog entry records that a web
+ * session has ended, so that no gateway can use its token again. The record stays until
+ * the token expires. */
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "common/units.h"
@@ -22,7 +23,7 @@ int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
         if (old->logouts[i]->expires >= op->time / SEC)
             list[n++] = old->logouts[i];
     list[n++] = (Dfs__OpLogout *)(uintptr_t)request;
-    if (n > LOGOUTS_MAX) { /* the oldest logout now ends all sessions up to its own */
+    if (n > LOGOUTS_MAX) { /* replace the oldest logout by a cutoff time */
         for (size_t i = 1; i < n; i++)
             first = list[i]->expires < list[first]->expires ? i : first;
         if (list[first]->expires > user.logged_out_until)

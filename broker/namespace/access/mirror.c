@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Stores the primary of a mirror in the directory's acl row. Row 0 counts the mirrors,
+ * so that a cluster without mirrors skips the check of the ancestors. */
 #include "broker/namespace/access/mirror.h"
 
 #include "broker/namespace/access/walk.h"
@@ -15,7 +17,7 @@ static int read_acl (op_t *op, uint64_t dir, Dfs__RecAcl **out, dfs_error_t *err
                        &dfs__rec_acl__descriptor, op->scratch, out, err);
 }
 
-/* One directory more, or less, has its home elsewhere. */
+/* Adds BY to the number of mirror directories in the cluster. */
 static int count_mirrors (op_t *op, int by, dfs_error_t *err)
 {
     Dfs__RecAcl none = DFS__REC_ACL__INIT, *all;
@@ -54,11 +56,12 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
     return rc < 0 || !is ? rc : mirror_enable_remote_links (op, err);
 }
 
-/* The directory that the change is in, or, of a directory, that itself. */
+/* Finds the directory that a change of WHERE affects: WHERE itself if it is a
+ * directory, else its parent. Sets *DIR to 0 if there is nothing to check. */
 static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use use,
                         uint64_t *dir, dfs_error_t *err)
 {
-    dfs_error_t why = {0}; /* what is wrong with the path is told by who does it */
+    dfs_error_t why = {0}; /* the operation itself reports a bad path */
     place_t at = {0};
     Dfs__RecInode *rec;
 

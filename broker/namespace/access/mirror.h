@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Directories whose files come from another cluster: they are changed there, and here
- * only by who brings them. */
+/* Keeps mirrors read-only. A mirror is a directory whose files come from another
+ * cluster, its primary. Users make their changes on the primary, and only the user who
+ * copies the files from there may change the mirror. The functions run on the storage
+ * thread. */
 #ifndef BROKER_NAMESPACE_ACCESS_MIRROR_H
 #define BROKER_NAMESPACE_ACCESS_MIRROR_H
 
 #include "broker/namespace/access/permissions.h"
 
-/* ACL says that its directory comes from HOME, brought by the user of OP; "": it is
- * changed here. For administrators. */
+/* Marks the directory of ACL as a mirror of the primary HOME, which only the user of OP
+ * may change. An empty HOME makes the directory writable again. The caller writes ACL.
+ * Returns DFS_EPERM unless the user is an administrator. */
 int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_t *err);
-/* Clients are told from now on that names may lead to other clusters. */
+/* Records permanently that names may lead to other clusters. The brokers report this
+ * flag to clients. */
 int mirror_enable_remote_links (op_t *op, dfs_error_t *err);
-/* DFS_EROFS when WHERE would be changed and comes from elsewhere. */
+/* Returns DFS_EROFS if USE would change WHERE, and WHERE lies in a mirror that the user
+ * of OP may not change. */
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
                            dfs_error_t *err);
 

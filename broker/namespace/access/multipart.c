@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Derives the permissions for multipart uploads from RecInode.by of each upload's
+ * directory. No acl row is involved. */
 #include "broker/namespace/access/multipart.h"
 
 #include <string.h>
@@ -16,14 +18,15 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base)
            memcmp (path->data, PATH_PARTS, path->len) == 0;
 }
 
-/* 1, 0 when there is none, negative. */
+/* Looks up the inode of PATH_PARTS. Returns 1, 0 if it does not exist, or a negative
+ * code. */
 static int find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
 {
     const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
     view_t all = *view;
     place_t at;
 
-    all.asker = 0; /* the way there is nobody's secret */
+    all.asker = 0; /* this lookup needs no permission */
     int rc = walk_existing (&all, arena, &where, 0, &at, NULL);
     view->broken |= all.broken && !view->at;
     if (rc < 0)

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* PATH_PARTS is nobody's directory: a program with a key of access may begin an upload
- * in parts there, and has that one to itself. */
+/* Grants the implicit permissions for S3 multipart uploads. Each upload is a directory
+ * in PATH_PARTS, which belongs to no user. An access key may start an upload there, and
+ * no other key gains a permission on that upload. The functions change nothing, and run
+ * on the thread that owns the view. */
 #ifndef BROKER_NAMESPACE_ACCESS_MULTIPART_H
 #define BROKER_NAMESPACE_ACCESS_MULTIPART_H
 
 #include "broker/namespace/records/dentry.h"
 
-/* It is the path of that directory itself, which anybody may make. */
+/* Returns true if PATH is PATH_PARTS itself, which any user may create. */
 bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base);
-/* Raises *RIGHT to what PROGRAM may in directory DIR because of that. */
+/* Raises *RIGHT to the implicit permission of the access key PROGRAM on DIR: add on
+ * PATH_PARTS itself, and write within the key's own uploads. */
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
                           int *right, dfs_error_t *err);
-/* AT is an upload that USER may clear away: their own, or one that nobody has touched
- * for a week. 1, 0, negative. */
+/* Returns 1 if AT is a multipart upload that USER may remove, else 0 or a negative
+ * code. A user may remove their own uploads, and any upload that has not changed for a
+ * week. */
 int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
                           const place_t *at, uint64_t now, dfs_error_t *err);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Computes permissions by walking from a directory up to the root. Two results that
+ * need a scan of the table `acl` are cached for each user in view->ways. */
 #include "broker/namespace/access/permissions.h"
 
 #include <stdlib.h>
@@ -16,8 +18,8 @@
 #include "msgs/path.h"
 
 #define RECENT_NS       (24ULL * 3600 * SEC)
-#define LINKS_CHECKED   1000 /* of a file */
-#define CACHED_DIRS_MAX 512  /* more are not kept */
+#define LINKS_CHECKED   1000 /* directories checked for one hard-linked file */
+#define CACHED_DIRS_MAX 512  /* a longer list is not cached */
 
 enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
 
@@ -30,8 +32,8 @@ static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **o
                        arena, out, err);
 }
 
-/* What ACL says of USER itself; of a program, of whose it is. What everyone may, a
- * gateway may not. */
+/* Returns the permission that ACL itself grants to USER, or to the owner of a program
+ * key. A gateway gets no permission, not even those that are granted to everyone. */
 static int granted_by (const catalog_t *catalog, const Dfs__RecAcl *acl, uint32_t user)
 {
     int right = 0;
@@ -67,7 +69,7 @@ static int to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *
     return rc < 0 ? rc : resolve (view, dir, err);
 }
 
-/* DIR is ABOVE, or below it: 1, 0, negative. */
+/* Returns 1 if DIR is ABOVE or lies below ABOVE, else 0 or a negative code. */
 static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
                      dfs_error_t *err)
 {
@@ -138,7 +140,7 @@ bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int ri
            granted_by (view->catalog, acl, user) >= right;
 }
 
-/* --- what leads to something --- */
+/* --- the directories that a user can see --- */
 
 static int by_number (const void *a, const void *b)
 {
@@ -152,7 +154,7 @@ bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir)
     return n > 0 && bsearch (&dir, dirs, n, sizeof *dirs, by_number);
 }
 
-/* DIR and those above it come to LIST. */
+/* Appends DIR and all its ancestors to *LIST. */
 static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t **list,
                           size_t *n, size_t *cap, dfs_error_t *err)
 {
@@ -220,14 +222,14 @@ static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
     return rc;
 }
 
-/* What VIEW keeps for USER, or NULL: of now alone. */
+/* Returns the cache slot of USER, or NULL if VIEW has no cache or shows the history. */
 static ways_t *cache_of (const view_t *view, uint32_t user)
 {
     return view->ways && !view->at ? &view->ways[user % WAYS_KEPT] : NULL;
 }
 
-/* Each look at a directory that nobody may read asks for them, and they take a look at
- * all that is shared with anybody. */
+/* The result is cached, because every lookup of a directory that the user may not read
+ * needs it, and computing it scans the permissions of all directories. */
 int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
                               uint64_t **out, size_t *n, dfs_error_t *err)
 {
@@ -249,10 +251,10 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
     return rc;
 }
 
-/* --- a path --- */
+/* --- checking a path --- */
 
-/* The directory whose right counts for what the walk found: that of the name, or, of a
- * directory where ITSELF, its own. */
+/* Finds the directory whose permissions govern AT. This is the directory that contains
+ * the name, or AT itself if AT is the root, or is a directory and ITSELF is true. */
 static int governing_dir (view_t *view, arena_t *arena, const place_t *at, bool itself,
                           uint64_t *dir, dfs_error_t *err)
 {
@@ -262,12 +264,13 @@ static int governing_dir (view_t *view, arena_t *arena, const place_t *at, bool 
     *dir = directory && (itself || at->inode == ROOT_INODE) ? at->inode : at->parent;
     if (*dir || !at->inode)
         return 0;
-    int rc = inode_read (view, arena, at->inode, &rec, err); /* by its number */
+    int rc = inode_read (view, arena, at->inode, &rec, err); /* addressed by inode */
     *dir = rc > 0 ? rec->parent : 0;
     return rc < 0 ? rc : 0;
 }
 
-/* USER made the inode less than a day ago. Of its owner's, a program has its own. */
+/* Returns 1 if USER created inode ID less than a day ago. A program key qualifies only
+ * for the inodes that it wrote itself, and not for the other inodes of its owner. */
 static int is_recent_own (view_t *view, arena_t *arena, uint32_t user, uint64_t id,
                           uint64_t now, dfs_error_t *err)
 {
@@ -314,7 +317,8 @@ static int find_minimum (view_t *view, arena_t *arena, uint32_t user, uint64_t d
     return rc;
 }
 
-/* Gateways ask for it once a second for each key that is used. */
+/* The result is cached, because gateways request it every second for each active
+ * key. */
 int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                              int *right, dfs_error_t *err)
 {
@@ -354,8 +358,8 @@ static int least (enum use use, const place_t *at)
     }
 }
 
-/* File ID is asked for by its number, and judged by one of its names: *RIGHT is raised
- * to the most that USER has at another. */
+/* Raises *RIGHT to the highest permission that USER has on any directory that contains
+ * a name of file ID. This applies to a file that is addressed by its inode number. */
 static int permission_by_links (view_t *view, arena_t *arena, uint32_t user,
                                 uint64_t id, int *right, dfs_error_t *err)
 {
@@ -379,7 +383,7 @@ static int permission_by_links (view_t *view, arena_t *arena, uint32_t user,
     return 0;
 }
 
-/* What the walk found may be used so by USER: 1, 0, negative. */
+/* Returns 1 if USER may use AT as USE says, else 0 or a negative code. */
 static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *at,
                    enum use use, uint64_t now, dfs_error_t *err)
 {
@@ -392,7 +396,7 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
 
     if (use == USE_SET_QUOTA && at->inode == ROOT_INODE)
         return 0;
-    /* What a directory said that is gone is not asked any more. */
+    /* The permissions of a directory that no longer exists are not consulted. */
     if ((use == USE_HISTORY || use == USE_RESTORE_FROM) && at->rest_len > 0)
         return 0;
     int rc = governing_dir (view, arena, at, itself, &dir, err);
@@ -419,7 +423,8 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     return rc < 0 ? rc : permissions_dirs_contain (visible, n, at->inode);
 }
 
-/* It tells of nothing but the user. */
+/* Returns DFS_EPERM with a message that depends only on the user, and not on the
+ * path. */
 static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
 {
     uint64_t *visible;
@@ -449,17 +454,18 @@ int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
     asked.asker = user;
     int rc = walk (&asked, arena, where, flags | WALK_PARENTS, &at, err);
     if (rc == 0 && flags & WALK_LIFT && at.inode &&
-        at.type == DFS__FILE_TYPE__FILE_DIRECTORY) { /* its bytes are in there */
+        at.type == DFS__FILE_TYPE__FILE_DIRECTORY) { /* the object's data is in there */
         const where_t bytes = {at.inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)};
         rc = walk (&asked, arena, &bytes, WALK_PARENTS, &at, err);
     }
     view->broken |= asked.broken && !view->at;
-    if (rc == DFS_EELSEWHERE || rc == DFS_EAGAIN) /* it is decided there, or later */
+    /* The other cluster decides, or a later attempt does. */
+    if (rc == DFS_EELSEWHERE || rc == DFS_EAGAIN)
         return rc;
-    if (rc < 0 && !at.parent && !at.inode) /* no path, or its base is gone */
+    if (rc < 0 && !at.parent && !at.inode) /* an invalid path, or a deleted base */
         return rc;
     rc = allows (view, arena, user, &at, use, now, err);
-    /* What is wrong otherwise is told by who does it. */
+    /* The operation itself reports any other fault of the path. */
     return rc > 0 ? 0 : rc < 0 ? rc : deny (view, arena, user, err);
 }
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Checks the permission that each operation needs, before the operation is applied. */
+/* Checks the permission that each operation needs, on the storage thread, before the
+ * operation is applied. An operation needs an administrator unless need_of says
+ * otherwise. */
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
@@ -10,15 +12,15 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/history_view.h"
 
-/* One path, or two, and what is done with each. */
+/* The one or two paths of an operation, and the use of each. */
 typedef struct need {
     enum use use;
     where_t where;
     enum use other;
     where_t to;
-    unsigned flags; /* enum walk_flags, for the first */
+    unsigned flags; /* enum walk_flags for WHERE */
     unsigned to_flags;
-    uint64_t at; /* the first is a path of then */
+    uint64_t at; /* the log index at which WHERE is resolved; 0: now */
 } need_t;
 
 #define AT(msg, what)                                                                  \
@@ -37,7 +39,8 @@ typedef struct need {
         }                                                                              \
     }
 
-/* The name of an object may be that of a file or directory already, which make way. */
+/* Returns the walk flags for the path of an S3 object. A file or directory may already
+ * have the object's name, and is then rearranged to admit the object. */
 static unsigned object_flags (bool is_object)
 {
     return is_object ? WALK_LIFT : 0;
@@ -48,7 +51,7 @@ static enum use use_for_create (bool is_object)
     return is_object ? USE_ADD : USE_ENSURE;
 }
 
-/* An operation without a row here is an error of the build. */
+/* The build fails if an operation has no case in this switch. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
 static need_t need_of (const Dfs__Op *op)
@@ -96,7 +99,7 @@ static need_t need_of (const Dfs__Op *op)
         need.to_flags = object_flags (op->clone->object);
         need.at = op->clone->at;
         return need;
-    case DFS__OP__OP_LINK: /* by its other name it can be changed */
+    case DFS__OP__OP_LINK: /* the new name would allow changes to the file */
         return FROM_TO (op->link, USE_CHANGE, USE_ENSURE);
     case DFS__OP__OP_RESTORE:
         need = AT (op->restore, USE_RESTORE_FROM);
@@ -120,12 +123,12 @@ static need_t need_of (const Dfs__Op *op)
         need = AT (op->quota_set, USE_SET_QUOTA);
         need.flags = WALK_FOLLOW;
         return need;
-    case DFS__OP__OP_KEY_EDIT: /* everybody's own */
+    case DFS__OP__OP_KEY_EDIT: /* every user manages their own keys and logouts */
     case DFS__OP__OP_LOGOUT:
-    case DFS__OP__OP_STAGE: /* of the session itself */
+    case DFS__OP__OP_STAGE: /* these affect only the session itself */
     case DFS__OP__OP_UPLOAD_DROP:
     case DFS__OP__OP_RELEASE:
-    case DFS__OP__OP_JOIN: /* its session is good for nothing else */
+    case DFS__OP__OP_JOIN: /* an invitation's session can do nothing else */
         need.use = USE_NOTHING;
         return need;
     case DFS__OP__OP_SNAPSHOT:
@@ -180,7 +183,9 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         return rc;
     if (principal_is_admin (op->view->catalog, op->user))
         return 0;
-    /* A gateway has seen what it names: it hashed that, or read it for who asks. */
+    /* A user who may not read everything must prove possession of the content. A
+     * gateway is exempt, because it has hashed the content itself or read it for the
+     * user. */
     op->proves = !principal_is_gateway (op->view->catalog, op->asker) &&
                  !permissions_everywhere (op->view, op->scratch, op->asker,
                                           DFS__RIGHT__RIGHT_READ);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may read everything, and when somebody lost a right: what a broker knows of
- * rights without a look at the tables. */
+/* Reports facts about permissions: which users may read everything, when a user last
+ * lost a permission, and the settings of a directory. The rest of the broker keeps the
+ * first two, so that it can decide without reading the tables. The functions change
+ * nothing, and run on the thread that owns the namespace or the view. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,7 +42,8 @@ static int by_id (const void *id, const void *user)
     return a < b ? -1 : a > b;
 }
 
-/* The place of user ID in OUT, or NULL. */
+/* Returns the element of OUT that belongs to user ID, or NULL. USERS is sorted by
+ * ID. */
 static bool *flag_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
 {
     Dfs__User *const *at = n ? bsearch (&id, users, n, sizeof *users, by_id) : NULL;
@@ -48,7 +51,8 @@ static bool *flag_of (uint32_t id, Dfs__User *const *users, size_t n, bool *out)
     return at ? &out[at - users] : NULL;
 }
 
-/* Marks in OUT those for whom SHARE is; true: for everyone. */
+/* Sets the flags in OUT of the user or the group members to whom SHARE applies. Returns
+ * true if SHARE applies to everyone. */
 static bool mark_readers (const Dfs__Share *share, Dfs__User *const *users, size_t n,
                           bool *out)
 {
@@ -85,7 +89,7 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
     for (size_t i = 0; i < n; i++)
         out[i] = principal_is_admin (&self->catalog, users[i]->id) ||
                  (open && !users[i]->gateway && (everyone || out[i]));
-    for (size_t i = 0; i < n; i++) { /* programs: with their owner */
+    for (size_t i = 0; i < n; i++) { /* a program key depends on its owner */
         const bool *owner =
             users[i]->owner ? flag_of (users[i]->owner, users, n, out) : NULL;
         if (users[i]->owner)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Creates and removes program keys, which are rows of the table `user`, and serves the
+ * gateways' requests for access keys and settings. */
 #include "broker/namespace/access/program_keys.h"
 
 #include <string.h>
@@ -21,8 +23,9 @@
 enum {
     KEYS_PER_OWNER = 1024,
     ACCESS_LEN = 20,
-    PURGE_THRESHOLD = USERS_MAX / 2, /* then keys that were removed are forgotten... */
-    PURGE_BATCH = 2,                 /* ...so many for each that is removed */
+    /* Removed keys are purged when the catalog has more rows than this. */
+    PURGE_THRESHOLD = USERS_MAX / 2,
+    PURGE_BATCH = 2, /* keys purged for each key that is removed */
 };
 
 static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
@@ -35,8 +38,9 @@ static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
     return catalog_write (op, T_USER, user.id, &user.base, err);
 }
 
-/* Removed keys go on naming what was done with them, but each takes the place of a
- * user. The last of all users stays: numbers are not given again. */
+/* Deletes a few rows of removed keys if the catalog is large. Such a row still names
+ * the author of earlier changes, but counts toward USERS_MAX. The row with the highest
+ * ID is never deleted, so that no ID is reused. */
 static int purge_removed (op_t *op, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -65,7 +69,7 @@ int program_keys_remove_all (op_t *op, uint32_t owner, dfs_error_t *err)
     return rc;
 }
 
-/* --- making and removing them --- */
+/* --- creating and removing keys --- */
 
 static int check_owner (const op_t *op, const Dfs__OpKeyEdit *request,
                         const Dfs__User **owner, dfs_error_t *err)
@@ -99,7 +103,8 @@ static int check_limits (const catalog_t *catalog, uint32_t owner, dfs_error_t *
     return catalog->n_users < USERS_MAX ? 0 : fail (err, DFS_ETOOBIG, "too many users");
 }
 
-/* The way in: a public key, or the id of a key of access. */
+/* Checks that REQUEST has exactly one valid and unused credential: a public key, or an
+ * access key ID. */
 static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *request,
                              dfs_error_t *err)
 {
@@ -118,7 +123,8 @@ static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *req
     return 0;
 }
 
-/* The directory that it reaches; its owner may look into it. */
+/* Resolves the directory to which the key is restricted, and checks that OWNER has at
+ * least the key's permission there. */
 static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
                      uint64_t *dir, dfs_error_t *err)
 {
@@ -201,7 +207,7 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload (op, err);
 }
 
-/* --- telling of them --- */
+/* --- requests of gateways --- */
 
 static const Dfs__User *find_access_key (const catalog_t *catalog, const char *id)
 {
@@ -211,15 +217,15 @@ static const Dfs__User *find_access_key (const catalog_t *catalog, const char *i
     return NULL;
 }
 
-/* ASKER may speak for whoever comes to it: a gateway, or an administrator, as whom
- * older clusters run theirs. */
+/* Returns true if ASKER may act on behalf of other users. Gateways may do so, and so
+ * may administrators, because older clusters run their gateways as an administrator. */
 static bool may_impersonate (const catalog_t *catalog, uint32_t asker)
 {
     return principal_is_gateway (catalog, asker) || principal_is_admin (catalog, asker);
 }
 
-/* PROGRAM (may be NULL) has a key of access that is good, and ASKER may find its
- * secret: the owner, and gateways. */
+/* Returns true if PROGRAM, which may be NULL, is a valid access key whose secret ASKER
+ * may read. The key's owner, gateways and administrators may read the secret. */
 static bool may_read_secret (const catalog_t *catalog, const Dfs__User *program,
                              uint32_t asker)
 {
@@ -229,8 +235,9 @@ static bool may_read_secret (const catalog_t *catalog, const Dfs__User *program,
            (owner->id == asker || may_impersonate (catalog, asker));
 }
 
-/* WHO may come in by themselves, and so through a gateway. That they did is what the
- * broker has seen that let the gateway speak for them. */
+/* Returns true if WHO is a user who may authenticate, and who may therefore also use a
+ * gateway. The broker that accepted the gateway's session for this user has already
+ * verified the login. */
 static bool is_active_user (const catalog_t *catalog, uint32_t who)
 {
     const Dfs__User *user = catalog_user (catalog, who);

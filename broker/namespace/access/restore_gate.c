@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Decides from the directory totals and the table `link` whether an inode belongs to
+ * the tree that is being restored. */
 #include "broker/namespace/access/restore_gate.h"
 
 #include "broker/namespace/records/dirstat.h"
@@ -11,7 +13,8 @@ int restore_gate_refuse (dfs_error_t *err)
     return fail (err, DFS_EAGAIN, "a restore is in progress");
 }
 
-/* Looks at the current state, whatever view->at is. ABOVE: the tree may lie in ID. */
+/* Refuses inode ID if it lies in the blocked tree or, with ABOVE, if it contains that
+ * tree. The check uses the current state, regardless of view->at. */
 static int check (view_t *view, arena_t *arena, uint64_t id, bool above,
                   dfs_error_t *err)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Applies the operations on users, groups and invitations, and lists the users. Each
+ * operation writes a modified copy of a catalog entry and then reloads that entry. */
 #include "broker/namespace/access/users.h"
 
 #include <stdio.h>
@@ -16,11 +18,12 @@
 
 enum {
     LABEL_MAX = 63,
-    PAGE_BYTES = 900 * 1024, /* of one answer */
-    USAGE_BYTES = 80,        /* packed, at most, with what the others cost besides */
+    PAGE_BYTES = 900 * 1024, /* the size limit of one reply */
+    USAGE_BYTES = 80,        /* a bound for a packed usage row and a user's framing */
 };
-#define INVITATION_RETENTION_NS                                                        \
-    (30ULL * 24 * 3600 * SEC) /* so long it tells who used it */
+/* A used or expired invitation is retained this long, so that an error can say when it
+ * expired or which machine used it. */
+#define INVITATION_RETENTION_NS (30ULL * 24 * 3600 * SEC)
 
 static bool same_key (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {
@@ -35,7 +38,7 @@ static Dfs__UserKey *key_of (const Dfs__User *user, const ProtobufCBinaryData *k
     return NULL;
 }
 
-/* A key lets in as one user. */
+/* Each public key must identify only one user. */
 int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
                      dfs_error_t *err)
 {
@@ -64,7 +67,7 @@ static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
            end + INVITATION_RETENTION_NS < now;
 }
 
-/* USER gets KEY as well; invitations that nobody asks about any more go. */
+/* Adds KEY to USER in memory, and drops the invitations whose retention has ended. */
 static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
 {
     Dfs__UserKey **keys = arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
@@ -95,7 +98,7 @@ int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload_user (op, user->id, err);
 }
 
-/* --- what administrators do --- */
+/* --- administration of users and groups --- */
 
 static bool can_authenticate (const Dfs__User *user)
 {
@@ -105,7 +108,8 @@ static bool can_authenticate (const Dfs__User *user)
     return user->has_key;
 }
 
-/* Somebody else than USER can let people in. */
+/* Returns DFS_EINUSE if USER is an administrator, and no other active administrator has
+ * a key with which to authenticate. */
 static int check_last_admin (const catalog_t *catalog, const Dfs__User *user,
                              dfs_error_t *err)
 {
@@ -120,7 +124,8 @@ static int check_last_admin (const catalog_t *catalog, const Dfs__User *user,
                : fail (err, DFS_EINUSE, "%s is the last administrator", user->name);
 }
 
-/* The key that came with REQUEST; *KEY stays NULL without one. */
+/* Builds the key or invitation that REQUEST contains. Leaves *KEY unchanged if the
+ * request has no key. */
 static int key_from_request (op_t *op, const Dfs__OpUserEdit *request,
                              Dfs__UserKey **key, dfs_error_t *err)
 {
@@ -174,7 +179,7 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     return users_write (op, &user, err);
 }
 
-/* USER, a copy of OLD, without the keys of the machine LABEL. */
+/* Removes the keys of the machine LABEL from USER, which is a copy of OLD. */
 static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
                            const char *label, dfs_error_t *err)
 {
@@ -244,13 +249,15 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     }
     if (rc == 0)
         rc = users_write (op, &user, err);
-    /* Their programs went, too. */
+    /* A removal has also changed the user's program keys, so reload the entire
+     * catalog. */
     return rc < 0 || request->step != DFS__USER_STEP__USER_REMOVE
                ? rc
                : catalog_reload (op, err);
 }
 
-/* GROUP without or with the user MEMBER. */
+/* Adds the user MEMBER to GROUP, or removes that user. The array must have space for
+ * one more member. */
 static void set_member (Dfs__User *group, uint32_t member, bool remove)
 {
     size_t n = 0;
@@ -306,7 +313,7 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
     return rc < 0 ? rc : users_write (op, &group, err);
 }
 
-/* --- what they do who were invited --- */
+/* --- joining with an invitation --- */
 
 static const char *format_date (uint64_t time_ns, char text[64])
 {
@@ -328,7 +335,7 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
     if (!invitation || invitation->kind != DFS__KEY_KIND__KEY_INVITATION ||
         old->disabled)
         return fail (err, DFS_EPERM, "this invitation was taken back");
-    if (key_of (old, &request->key)) /* asked for twice */
+    if (key_of (old, &request->key)) /* a repeated request */
         return 0;
     if (invitation->used_ns)
         return fail (err, DFS_EEXIST, "this invitation was used on %s by %s",
@@ -358,9 +365,9 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
     return rc < 0 ? rc : users_write (op, &user, err);
 }
 
-/* --- who there is --- */
+/* --- listing users --- */
 
-/* What belongs to USER, if anything does or may. */
+/* Adds the usage of USER to OUT, if the user has any files or a quota. */
 static int add_usage (namespace_t *self, uint32_t user, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err)
 {
@@ -378,8 +385,8 @@ static int add_usage (namespace_t *self, uint32_t user, arena_t *arena,
     return usage_describe (&usage, arena, &row->below, err);
 }
 
-/* Of USER, a copy, only what another cluster needs to let them in: no machines, no
- * times. */
+/* Reduces the keys of USER, which is a copy, to the public keys that another cluster
+ * needs to authenticate the user. Invitations, machine names and times are omitted. */
 static int strip_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
 {
     Dfs__UserKey **keys = arena_alloc (arena, (user->n_keys + 1) * sizeof *keys);
@@ -427,7 +434,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
             user.has_key = 0;
             user.n_keys = 0;
         }
-        if (!admin && user.owner != asker) { /* of a program its name alone */
+        if (!admin && user.owner != asker) { /* hide the details of others' keys */
             user.has_dir = user.has_most = 0;
             user.access = NULL;
         }
@@ -436,7 +443,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
             rc = dir_path_get (self, arena, user.dir, &path, err);
         if (rc < 0)
             return rc;
-        /* The catalog may change before the answer is sent. */
+        /* Copy the record, because the catalog may change before the reply is sent. */
         size_t len = dfs__user__get_packed_size (&user);
         uint8_t *packed = arena_alloc (arena, len + 1);
         if (!packed)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Users as the log has them: who there is, and by which keys they come in. Brokers let
- * in whom these records name; the records of those who are removed stay, since files
- * and the past go on naming them. */
+/* Manages users, groups and their public keys, on the storage thread. The brokers
+ * authenticate clients against these records. The record of a removed user stays,
+ * because files and the history still refer to it. */
 #ifndef BROKER_NAMESPACE_ACCESS_USERS_H
 #define BROKER_NAMESPACE_ACCESS_USERS_H
 
@@ -9,13 +9,14 @@
 
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err);
-/* What it is told of somebody of another cluster. */
+/* Creates or updates a remote user, whose keys are replaced by those in REQUEST. */
 int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
-/* Writes USER, a new one or a changed copy. */
+/* Writes USER, which is a new record or a modified copy, and updates the catalog. */
 int users_write (op_t *op, const Dfs__User *user, dfs_error_t *err);
-enum { USER_KEYS_MAX = 64 }; /* of each */
+enum { USER_KEYS_MAX = 64 }; /* keys of one user */
 int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err);
-/* DFS_EEXIST: somebody has that public key already. */
+/* Checks that KEY is a valid public key. Returns DFS_EEXIST if a user already has
+ * it. */
 int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
                      dfs_error_t *err);
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* People of other clusters who come in here, called "anna@b". Their own cluster says
- * who there is, and by which keys; what they may do here is said here. */
+/* Maintains remote users, on the storage thread. A remote user belongs to another
+ * cluster and has a name such as "anna@b". That cluster determines which of its users
+ * exist and which keys they have. This cluster determines their permissions here. */
 #include <string.h>
 
 #include "broker/namespace/access/users.h"
@@ -23,7 +24,8 @@ static Dfs__UserKey *find_key (Dfs__UserKey *const *keys, size_t n,
     return NULL;
 }
 
-/* One that they have for the first time is marked with their cluster. */
+/* Builds the record of a new key of the remote user NAME. Its label is the name of the
+ * user's cluster. */
 static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *bytes,
                      Dfs__UserKey **out, dfs_error_t *err)
 {
@@ -42,7 +44,8 @@ static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *byte
     return 0;
 }
 
-/* USER gets the keys that are asked for, and loses all others. */
+/* Gives USER exactly the keys in REQUEST. A key that OLD already has keeps its
+ * record. */
 static int set_keys (op_t *op, const Dfs__OpUserEdit *request, const Dfs__User *old,
                      Dfs__User *user, dfs_error_t *err)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Counts the bytes in holes. The number of extents that one log entry reads for this
+ * purpose is bounded. */
 #include "broker/namespace/content/holes.h"
 
 #include "broker/namespace/content/extent.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Maintains RecInode.hole_bytes, from which a mount computes st_blocks. The count may
- * be too low but never too high: archivers skip a file that claims to have no blocks.
- */
+ * be too low but never too high, because archivers skip a file that claims to have no
+ * blocks. The functions run on the storage thread. */
 #ifndef BROKER_NAMESPACE_CONTENT_HOLES_H
 #define BROKER_NAMESPACE_CONTENT_HOLES_H
 

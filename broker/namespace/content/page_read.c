@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is below a page: its parts, leaves and extents. */
+/* Reads the tree of extent pages of a file: its branches, leaves and extents. The
+ * functions change nothing, and run on the thread that owns the view. A missing or
+ * malformed page marks the view as broken. */
 #include <string.h>
 
 #include "broker/namespace/content/extent.h"
@@ -45,8 +47,8 @@ branch_t page_whole (uint64_t id, const Dfs__RecPage *page)
     return self;
 }
 
-/* The extents of a leaf that reach into [SKIP, SKIP + LENGTH) of it: the first and the
- * last are cut to that. */
+/* Returns in OUT the extents of the leaf PAGE that overlap its bytes [SKIP, SKIP +
+ * LENGTH). The first and the last extent are trimmed to that range. */
 static int cut_leaf (arena_t *arena, Dfs__RecPage *page, uint64_t skip, uint64_t length,
                      leaf_t *out, dfs_error_t *err)
 {
@@ -118,11 +120,12 @@ typedef struct gather {
     size_t max;
     Dfs__RecExtent **out;
     size_t n;
-    uint64_t offset; /* of the first in OUT */
+    uint64_t offset; /* the file offset of the first extent in OUT */
     dfs_error_t *err;
 } gather_t;
 
-/* OFFSET and NUMBER: of the first extent of PART. */
+/* Collects the requested extents below PART. OFFSET and NUMBER are the file offset and
+ * the number of the first extent of PART. */
 static int gather (gather_t *g, const branch_t *part, uint64_t offset, uint64_t number)
 {
     Dfs__RecPage *page;

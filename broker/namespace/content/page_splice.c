@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Descends into the pages that the edits touch, builds a list of the resulting pieces
+ * for each level, and writes new pages for these lists from the leaves up. */
 #include <string.h>
 
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page_splice.h"
 
 enum {
-    /* Children of an index page made here. Each write makes a page for each level, and
-     * takes a reference on each child of it: few children are cheap to write, many to
-     * read. */
+    /* The maximum number of children of an index page that a splice creates. Each write
+     * creates a page on each level and takes a reference on each of its children. Fewer
+     * children make writes cheaper, and more children make reads cheaper. */
     SPLICE_CHILDREN = 16,
-    SPLICE_JOIN = 4, /* a leaf of so few extents is joined with those beside it */
+    /* A leaf with at most this many extents is merged with adjacent new extents. */
+    SPLICE_JOIN = 4,
 };
 
-/* A piece of the new tree: a page below, or extents that are in none yet. */
+/* A piece of the new tree: either a page, or a run of extents that has no page yet. */
 typedef struct piece {
-    branch_t page; /* page 0: extents */
-    bool created;  /* here, with its reference */
-    size_t whole;  /* of a leaf that was read: all extents of the page */
+    branch_t page; /* page.page is 0 for a run of extents */
+    bool created;  /* this splice created the page, and owns its reference */
+    size_t whole;  /* for a leaf that was cut: the number of extents in the page */
     Dfs__RecExtent **extents;
     size_t n;
 } piece_t;
@@ -57,10 +60,10 @@ static int push (const splice_t *s, pieces_t *to, const piece_t *piece)
     return 0;
 }
 
-/* --- which edits concern bytes [start, end) of the file --- */
+/* --- finding the edits that affect bytes [start, end) of the file --- */
 
-/* The first edit that ends behind START. What is added at the end of the file belongs
- * to the last bytes. */
+/* Returns the first edit that ends after START. An edit that appends to the file is
+ * treated as affecting the last bytes of the file (see affects). */
 static const edit_t *first_edit (const splice_t *s, uint64_t start)
 {
     size_t low = 0, high = s->n;
@@ -81,14 +84,15 @@ static bool affects (const splice_t *s, const edit_t *e, uint64_t end)
 
 /* --- leaves --- */
 
-/* Extent I of a leaf begins at OFFSET in the file. */
+/* A position in a leaf: extent I begins at OFFSET in the file. */
 typedef struct cursor {
     const leaf_t *leaf;
     size_t i;
     uint64_t offset;
 } cursor_t;
 
-/* Bytes [from, to) of the leaf PART, which begins at START, stay. */
+/* Appends to OUT the bytes [FROM, TO) of the file, which the edits leave unchanged.
+ * They lie in the leaf PART, which begins at the file offset START. */
 static int keep (const splice_t *s, cursor_t *c, const branch_t *part, uint64_t start,
                  uint64_t from, uint64_t to, pieces_t *out)
 {
@@ -117,7 +121,8 @@ static int keep (const splice_t *s, cursor_t *c, const branch_t *part, uint64_t 
     return push (s, out, &piece);
 }
 
-/* What the edits leave of the leaf PART, and put between that. */
+/* Applies the edits to the leaf PART, which begins at the file offset START. Appends
+ * the remaining parts of the leaf, and the new extents between them, to OUT. */
 static int edit_leaf (const splice_t *s, const branch_t *part, uint64_t start,
                       pieces_t *out)
 {
@@ -138,7 +143,7 @@ static int edit_leaf (const splice_t *s, const branch_t *part, uint64_t start,
     return rc < 0 ? rc : keep (s, &c, part, start, at, end, out);
 }
 
-/* The extents of PIECE are at hand. */
+/* Reads the extents of PIECE, unless they are already in memory. */
 static int load (const splice_t *s, piece_t *piece)
 {
     leaf_t leaf;
@@ -150,8 +155,8 @@ static int load (const splice_t *s, piece_t *piece)
     return rc;
 }
 
-/* Leaves that were cut, and of which more than half is hidden by now, are written again
- * without that: else its chunks would be kept for little. */
+/* Marks a leaf that was cut for rewriting if fewer than half of its extents are still
+ * in use. Otherwise a small remainder would keep all chunks of the leaf referenced. */
 static int rewrite_sparse_leaves (const splice_t *s, const pieces_t *list)
 {
     int rc = 0;
@@ -172,8 +177,9 @@ static int rewrite_sparse_leaves (const splice_t *s, const pieces_t *list)
     return rc;
 }
 
-/* Whether a leaf is so small beside N extents that it is written again with them. Sizes
- * fall like the digits of a binary counter, as those of appends do. */
+/* Returns true if PIECE is small enough to be merged with N adjacent extents. As with
+ * appends, the sizes of the leaves then decrease like the digits of a binary
+ * counter. */
 static bool should_join (const piece_t *piece, size_t n)
 {
     size_t count = piece->page.page ? piece->page.count : piece->n;
@@ -181,7 +187,8 @@ static bool should_join (const piece_t *piece, size_t n)
            (!piece->page.page || count <= (n > SPLICE_JOIN ? n : SPLICE_JOIN));
 }
 
-/* B behind A, as one run of extents in A; holes that meet are one. */
+/* Appends the extents of B to A, which becomes a run without a page. Two holes that
+ * meet are merged. */
 static int join (const splice_t *s, piece_t *a, const piece_t *b)
 {
     Dfs__RecExtent **all =
@@ -203,8 +210,7 @@ static int join (const splice_t *s, piece_t *a, const piece_t *b)
     return 0;
 }
 
-/* Joins extents that are in no page with each other and with small leaves beside them.
- */
+/* Merges the runs of extents in LIST with each other and with small adjacent leaves. */
 static int join_all (const splice_t *s, const pieces_t *list, pieces_t *out)
 {
     int rc = 0;
@@ -231,7 +237,7 @@ static int join_all (const splice_t *s, const pieces_t *list, pieces_t *out)
     return rc;
 }
 
-/* Extents that are in no page get leaves. */
+/* Copies LIST to OUT, and writes leaves for the runs of extents that have no page. */
 static int write_leaves (const splice_t *s, const pieces_t *list, pieces_t *out)
 {
     int rc = 0;
@@ -266,8 +272,8 @@ static int finish_leaves (const splice_t *s, pieces_t *list)
 
 /* --- index pages --- */
 
-/* N pages below get an index page of LEVEL. Those that were there before have another
- * owner, too. */
+/* Creates an index page of LEVEL for the N pages in BELOW, and appends it to OUT. A
+ * page that existed before the splice gets a further reference for each use. */
 static int add_index (const splice_t *s, uint32_t level, const piece_t *below, size_t n,
                       pieces_t *out)
 {
@@ -278,7 +284,7 @@ static int add_index (const splice_t *s, uint32_t level, const piece_t *below, s
         children[i] = below[i].page;
         for (size_t k = 0; k < n && !below[i].created; k++) {
             bool same = below[k].page.page == below[i].page.page;
-            if (same && k < i) /* counted with the first */
+            if (same && k < i) /* already counted at its first use */
                 break;
             times += same;
         }
@@ -290,7 +296,8 @@ static int add_index (const splice_t *s, uint32_t level, const piece_t *below, s
     return rc < 0 ? rc : push (s, out, &index);
 }
 
-/* As many index pages of LEVEL as the pages BELOW take, about alike. */
+/* Distributes the pages in BELOW evenly over as few index pages of LEVEL as
+ * possible. */
 static int add_indexes (const splice_t *s, uint32_t level, const pieces_t *below,
                         pieces_t *out)
 {
@@ -303,7 +310,8 @@ static int add_indexes (const splice_t *s, uint32_t level, const pieces_t *below
     return rc;
 }
 
-/* The pages below the index page ID, which begins at START, as the edits leave them. */
+/* Applies the edits to the children of the index page PAGE, which begins at the file
+ * offset START, and appends the resulting children to OUT. */
 static int edit_index (const splice_t *s, const Dfs__RecPage *page, uint64_t start,
                        pieces_t *out)
 {
@@ -316,7 +324,7 @@ static int edit_index (const splice_t *s, const Dfs__RecPage *page, uint64_t sta
             rc = push (s, out, &child);
         else if (e->from + (e->n > 0) <= start && e->to >= end &&
                  !affects (s, e + 1, end))
-            ; /* all of it goes, and nothing comes */
+            ; /* the edit removes the entire child, and inserts nothing here */
         else if (page->level == 1)
             rc = edit_leaf (s, &child.page, start, out);
         else {
@@ -334,7 +342,8 @@ static int edit_index (const splice_t *s, const Dfs__RecPage *page, uint64_t sta
     return rc < 0 || page->level > 1 ? rc : finish_leaves (s, out);
 }
 
-/* A lone leaf is the root itself, unless a part of it is hidden. */
+/* Returns 1 if TOP is a single page that can be the root, else 0 or a negative code. A
+ * leaf of which only a part is in use needs an index page above it. */
 static int is_root (const splice_t *s, const pieces_t *top, uint32_t level)
 {
     Dfs__RecPage *page;
@@ -353,7 +362,7 @@ int page_splice (op_t *op, uint32_t policy, uint64_t root, uint64_t size,
     s.n = n;
     s.err = err;
     pieces_t top = {0};
-    uint32_t level = 1; /* of the index page over TOP */
+    uint32_t level = 1; /* the level of the index page above TOP */
     Dfs__RecPage *page;
     *out = (branch_t){0};
     int rc = root ? page_read (op->view, op->scratch, root, &page, err) : 0;

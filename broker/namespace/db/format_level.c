@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the checks against the format level in force. The level is atomic, so any
+ * thread may call namespace_level. */
 #include "broker/namespace/db/format_level.h"
 
 #include "broker/namespace/db/tables.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* From which level on a table or a counter exists: [T_NAME] = 2, [C_NAME] = 2. Those of
- * release 1 are not named. New counters stand behind all others, and begin at 0. The
- * rows of operations and fields are in msgs/level_rows.c. */
+/* Lists the format level that introduced each table and counter, in the form [T_NAME] =
+ * 2 or [C_NAME] = 2. The tables and counters of release 1 are omitted. A new counter
+ * must follow all others in enum counter, and starts at 0. msgs/level_rows.c has the
+ * corresponding rows for operations and fields. */
 
 #include "broker/namespace/db/format_level.h"
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Matches a stored text against the rows of a table in order, with a backtracking
+ * wildcard match. */
 #include "broker/namespace/db/reword.h"
 
 #include <stdio.h>

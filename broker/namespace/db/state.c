@@ -40,7 +40,8 @@ int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *
                          out, err);
     if (rc <= 0)
         return rc;
-    rc = level_check_supported ((*out)->format, (*out)->needs, "the metadata on this disk", err);
+    rc = level_check_supported ((*out)->format, (*out)->needs,
+                                "the metadata on this disk", err);
     if (rc < 0)
         return rc;
     if ((*out)->hash.len != 16 ||

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reading at a moment: from which one on nothing is missing. */
+/* Implements the views of earlier points in time and the table `whole`, and translates
+ * a time or a snapshot name into a log index. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -26,7 +27,8 @@ int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
     return 0;
 }
 
-/* A row for policy 0 is of all: the raise to level 2 made it. */
+/* Returns the index in the row of POLICY, or 0 if there is no row. The row of policy 0
+ * applies to all policies. The upgrade to format level 2 creates that row. */
 static uint64_t read_complete_from (view_t *view, uint32_t policy)
 {
     uint8_t key[4];
@@ -91,7 +93,7 @@ bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)
            snapshot_covers (view, arena, view->at, policy);
 }
 
-/* --- which moment is meant --- */
+/* --- resolving a requested point in time --- */
 
 static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *index,
                       dfs_error_t *err)

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Bugs of the past that tests plant, to see that the model finds them. In
- * the broker PLANTED_HISTORY is false. */
+/* Defines the bugs that tests can inject into the history code, to verify that the
+ * model test detects them. In the broker, PLANTED_HISTORY is always false. */
 #ifndef BROKER_NAMESPACE_HISTORY_PLANTED_H
 #define BROKER_NAMESPACE_HISTORY_PLANTED_H
 
 enum planted_history {
     HISTORY_BUG_NONE,
-    HISTORY_BUG_RETAINS_TOO_FEW,  /* a snapshot does not keep a record that only it sees
-                                   */
-    HISTORY_BUG_RETAINS_TOO_MANY, /* what a removed snapshot kept stays */
-    HISTORY_BUG_SILENT_PRUNE,     /* nobody is told that something was pruned */
-    HISTORY_BUG_SHORT_INDEX,      /* the moment of a snapshot is kept in 32 bits */
+    HISTORY_BUG_RETAINS_TOO_FEW,  /* snapshots retain no expired records */
+    HISTORY_BUG_RETAINS_TOO_MANY, /* a removed snapshot's records stay */
+    HISTORY_BUG_SILENT_PRUNE,     /* pruning is not recorded in `whole` */
+    HISTORY_BUG_SHORT_INDEX,      /* a snapshot's index is cut to 32 bits */
     HISTORY_BUGS,
 };
 

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the table `moment`. Each entry that adds a row also thins out a few old
+ * rows, so the table needs no job. */
 #include "broker/namespace/history/time_index.h"
 
 #include "broker/namespace/db/tables.h"
 #include "common/units.h"
 
 enum {
-    MINUTE = 60, /* in seconds, as the keys are */
+    MINUTE = 60, /* in seconds, like the keys */
     WEEK = 7 * 24 * 3600,
-    THIN_BATCH = 4, /* rows looked at by an entry that makes one */
+    THIN_BATCH = 4, /* old rows examined for each new row */
 };
 
-/* 1 with the first row from SECOND on, 0, negative. */
+/* Finds the first row at or after SECOND. Returns 1, 0 or a negative code. */
 static int row_from (view_t *view, uint64_t second, uint64_t *found, uint64_t *index,
                      dfs_error_t *err)
 {
@@ -27,7 +29,7 @@ static int row_from (view_t *view, uint64_t second, uint64_t *found, uint64_t *i
     return 1;
 }
 
-/* 1 with the last row before SECOND, 0, negative. */
+/* Finds the last row before SECOND. Returns 1, 0 or a negative code. */
 static int row_before (view_t *view, uint64_t second, uint64_t *found, uint64_t *index,
                        dfs_error_t *err)
 {
@@ -41,8 +43,8 @@ static int row_before (view_t *view, uint64_t second, uint64_t *found, uint64_t 
     return 1;
 }
 
-/* Of each minute that is older than a week the first row stays. C_THINNED is where it
- * goes on. */
+/* Deletes rows that are more than a week old, except for the first row of each minute.
+ * The counter C_THINNED holds the second at which the next call continues. */
 static int thin (op_t *op, uint64_t second, dfs_error_t *err)
 {
     uint64_t *at = &op->ns->counters[C_THINNED];
@@ -81,8 +83,9 @@ int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t 
     int rc = row_before (view, second + 1, &at, index, err);
     if (rc > 0)
         rc = row_before (view, UINT64_MAX, &last, &any, err);
-    /* Where only minutes are known it is not later than what was asked for, also when
-     * that is the second of a row. */
+    /* After a week, only the first row of each minute remains. The index of the row
+     * itself is then the result, because it is never later than the requested time.
+     * This also applies if the request names exactly the second of the row. */
     if (rc <= 0 || second + WEEK < last)
         return rc;
     rc = row_from (view, second + 1, &at, &next, err);
@@ -97,7 +100,7 @@ uint64_t time_index_time (view_t *view, uint64_t index)
     if (row_from (view, 0, &low, &first, NULL) <= 0 || first > index ||
         row_before (view, UINT64_MAX, &high, &first, NULL) <= 0)
         return 0;
-    while (low < high) { /* rows rise in both */
+    while (low < high) { /* both the seconds and the indexes ascend */
         uint64_t mid = high - (high - low) / 2;
         if (row_before (view, mid + 1, &second, &first, NULL) <= 0)
             return 0;

@@ -1,20 +1,26 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which log index a time means: the table `moment` has the first entry of each second
- * that had one, and of each minute where that is more than a week ago. */
+/* Maps between log times and log indexes. The table `moment` holds the index of the
+ * first entry of each second in which there was an entry. For times more than a week
+ * ago, it holds only the first entry of each minute. The storage thread adds the rows,
+ * and lookups run on the thread that owns the view. */
 #ifndef BROKER_NAMESPACE_HISTORY_TIME_INDEX_H
 #define BROKER_NAMESPACE_HISTORY_TIME_INDEX_H
 
 #include "broker/namespace/db/state.h"
 
-/* Notes the entry that is applied; the one before was of log time BEFORE. */
+/* Records the entry that OP applies, if it is the first one in its second. BEFORE is
+ * the log time of the previous entry. */
 int time_index_add (op_t *op, uint64_t before, dfs_error_t *err);
-/* The last index of log time TIME_NS or before, up to APPLIED. 1 with *INDEX, 0 when
- * nobody knows, negative. */
+/* Finds the last log index, up to APPLIED, whose log time is in or before the second of
+ * TIME_NS. Returns 1 and sets *INDEX, 0 if the time precedes all rows, or a negative
+ * code. */
 int time_index_find (view_t *view, uint64_t time_ns, uint64_t applied, uint64_t *index,
                      dfs_error_t *err);
-/* Log time of INDEX to the second, or to the minute; 0: not known. */
+/* Returns the log time of INDEX, rounded down to a second or, for an old entry, to the
+ * first entry of its minute. Returns 0 if the time is unknown. */
 uint64_t time_index_time (view_t *view, uint64_t index);
-/* Log time of the first entry of which it is known, and its INDEX; 0: of none. */
+/* Returns the earliest log time in the table and sets *INDEX to its log index. Returns
+ * 0 if the table is empty. */
 uint64_t time_index_first (view_t *view, uint64_t *index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Checks, sets and reports quotas. The checks return immediately if the counter
+ * C_QUOTAS shows that the cluster has no quotas. */
 #include "broker/namespace/quota/quota.h"
 
 #include <stdio.h>
@@ -16,7 +18,7 @@
 
 enum { QUOTAS_LISTED = 64, QUOTAS_SCANNED = 4096 };
 
-/* Files, directories and others. */
+/* Returns the number of inodes of all types in the totals N. */
 static uint64_t entries (const uint64_t n[])
 {
     return n[D_FILES] + n[D_DIRECTORIES] + n[D_OTHERS];
@@ -139,7 +141,8 @@ int quota_check_new_for (op_t *op, const place_t *at, const sums_t *growth,
 
     if (!op->ns->counters[C_QUOTAS])
         return 0;
-    for (size_t i = 0; i < at->rest_len; i++) /* each but the last is a directory */
+    /* Each component after the missing parent adds one directory. */
+    for (size_t i = 0; i < at->rest_len; i++)
         by.n[D_DIRECTORIES] += at->rest[i] != '/' && (i == 0 || at->rest[i - 1] == '/');
     int rc = quota_subtract_replaced (op, at, &by, err);
     if (rc == 0)
@@ -197,7 +200,7 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
     return dirstat_write (op, at.inode, &row, err);
 }
 
-/* --- telling of them --- */
+/* --- reporting quotas --- */
 
 static void describe_usage (const dirstat_t *row, Dfs__Below *out)
 {
@@ -272,9 +275,10 @@ int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out
     return usage_describe (&usage, arena, &quota->below, err);
 }
 
-/* --- those that are nearly used up --- */
+/* --- warnings about quotas that are nearly used up --- */
 
-/* Percent of LIMIT that USED is, from 90 on; else 0. */
+/* Returns USED as a percentage of LIMIT, or 0 if that is below 90 or there is no
+ * limit. */
 static unsigned percent_if_nearly_full (uint64_t limit, uint64_t used)
 {
     double part = limit ? (double)used / (double)limit : 0;
@@ -282,7 +286,8 @@ static unsigned percent_if_nearly_full (uint64_t limit, uint64_t used)
     return part < 0.9 ? 0 : part > 99 ? 9900 : (unsigned)(part * 100);
 }
 
-/* "/photos has used 93 % of its quota of 2.00 TiB"; false: it has not. */
+/* Formats a warning such as "/photos has used 93 % of its quota of 2.00 TiB". Returns
+ * false if neither quota is nearly used up. */
 static bool format_warning (const char *name, uint64_t bytes, uint64_t quota_bytes,
                             uint64_t files, uint64_t quota_files,
                             char out[NAMESPACE_QUOTA_TEXT])

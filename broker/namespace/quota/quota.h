@@ -1,44 +1,52 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* How much may lie below a directory. A quota stands beside what is there, in dirstat,
- * and an operation that would go beyond it is refused before it changes anything. */
+/* Enforces the quotas of directories and users. Each quota is stored next to the totals
+ * that it limits, in the table `dirstat` or `usage`. An operation that would exceed a
+ * quota is refused before it changes anything. The checks run on the storage thread,
+ * and the reports on the thread that owns the view. */
 #ifndef BROKER_NAMESPACE_QUOTA_QUOTA_H
 #define BROKER_NAMESPACE_QUOTA_QUOTA_H
 
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
 
-/* Whether BY more than USED is too much; less is not, wherever it ends. */
+/* Returns true if adding BY to USED would exceed LIMIT (0: no limit). A BY that is zero
+ * or negative never exceeds the limit, even if USED is already above it. */
 bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by);
 uint64_t quota_left (uint64_t limit, uint64_t used);
 int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err);
-/* DFS_EQUOTA when BY more is too much below DIR, or above it up to the first directory
- * that FROM is below, too, where it was until now (0: nowhere). */
+/* Returns DFS_EQUOTA if a growth of BY would exceed the quota of DIR or of an ancestor.
+ * For a move, FROM is the source directory, and otherwise 0. The quotas of directories
+ * that also contain FROM do not apply, because their totals do not change. */
 int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
                  dfs_error_t *err);
 /* Returns DFS_EQUOTA if a growth of BY would exceed the quota of USER. */
 int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err);
-/* As quota_check, but only for the quota of DIR itself. */
+/* Works like quota_check, but checks only the quota of DIR itself. */
 int quota_check_dir_only (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
-/* As quota_check, for something new that is GROWTH, at AT in place of what is there,
- * with the directories that are missing on the way. */
+/* Checks the directory quotas and the user's quota for a new inode of the size GROWTH
+ * at AT. The directory quotas allow for the inode that is replaced, and for missing
+ * parent directories that will be created. */
 int quota_check_new (op_t *op, const place_t *at, const sums_t *growth,
                      dfs_error_t *err);
-/* As quota_check_new, for a file that will belong to the user OWNER. */
+/* Works like quota_check_new, for a file that will belong to the user OWNER. */
 int quota_check_new_for (op_t *op, const place_t *at, const sums_t *growth,
                          uint32_t owner, dfs_error_t *err);
-/* Less below AT->parent when the name AT goes to something else: for quota_check. */
+/* Subtracts from *BY the amounts that replacing the name AT frees below AT->parent.
+ * Call this before quota_check. */
 int quota_subtract_replaced (op_t *op, const place_t *at, sums_t *by, dfs_error_t *err);
-/* As quota_check, where file REC gets SIZE. */
+/* Checks the directory quotas and the owner's quota for resizing file REC to SIZE. */
 int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
                       dfs_error_t *err);
 
-/* Those that hold at directory DIR, the nearest first, from ARENA. */
+/* Lists in OUT the quotas of DIR and its ancestors, the nearest first. The list is
+ * allocated from ARENA. */
 int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
                 Dfs__Attr *out, dfs_error_t *err);
-/* Adds that of USER, if there is one, as inode 0. */
+/* Appends the quota of USER, if there is one, with the inode number 0 to the list that
+ * quota_list has created. */
 int quota_list_user (view_t *view, uint32_t user, arena_t *arena, Dfs__Attr *out,
                      dfs_error_t *err);
-/* What lies below DIR, as clients are told. */
+/* Returns the totals and the quota of DIR as a message for clients, from ARENA. */
 int quota_dir_usage (view_t *view, uint64_t dir, arena_t *arena, Dfs__Below **out,
                      dfs_error_t *err);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Hides the usage of directories that a user may not read. */
+/* Hides the usage of directories that a user may not read. It changes only the reply,
+ * on the thread that owns the view. */
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/quota/quota.h"
 
@@ -25,7 +26,8 @@ int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
         uint64_t files = b->files + b->directories + b->others;
         uint64_t bytes_left = quota_left (b->quota_bytes, b->bytes);
         uint64_t files_left = quota_left (b->quota_files, files);
-        b->bytes = b->has_quota_bytes && bytes_left == 0; /* a quota of 0 is none */
+        /* A limit of 0 means no quota, so an exhausted quota is shown as 1 of 1. */
+        b->bytes = b->has_quota_bytes && bytes_left == 0;
         b->quota_bytes = b->bytes ? 1 : bytes_left;
         b->files = b->has_quota_files && files_left == 0;
         b->quota_files = b->files ? 1 : files_left;

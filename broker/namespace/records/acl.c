@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the access to the table `acl`, and keeps the number of private directories
+ * in row 0 up to date. */
 #include "broker/namespace/records/acl.h"
 
 #include "broker/namespace/db/tables.h"

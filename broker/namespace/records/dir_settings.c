@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the table `successor`, and moves the settings of a directory between the
+ * tables `acl` and `dirstat` when the directory is deleted or restored. */
 #include "broker/namespace/records/dir_settings.h"
 
 #include "broker/namespace/db/tables.h"
@@ -46,7 +48,8 @@ static int write_lineage (op_t *op, uint64_t dir, lineage_t row, dfs_error_t *er
                : table_del (op, T_SUCCESSOR, key, len, err);
 }
 
-/* A successor exists when it is named, and so has none itself: there are no cycles. */
+/* The loop ends because the chain has no cycles. A directory exists at the time when it
+ * becomes a successor, so it does not yet have a successor itself. */
 int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
 {
     for (;;) {
@@ -78,7 +81,7 @@ int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
-/* Returns 1 if there is a current or a past record of inode ID. */
+/* Returns 1 if inode ID has a current record or a history record. */
 static int has_records (view_t *view, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -170,7 +173,7 @@ int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error
     message_tell (&acl, quota_files, row->n[D_QUOTA_FILES]);
     if (rc >= 0)
         rc = acl_write (op, dir, &acl, err);
-    op->records = records; /* like the dirstat row that it replaces */
+    op->records = records; /* not counted, like the dirstat row that it replaces */
     return rc;
 }
 

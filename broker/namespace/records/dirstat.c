@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the table `dirstat`. Each row names its parent, so an update of the
+ * ancestors reads an inode only for a directory that has no row. */
 #include "broker/namespace/records/dirstat.h"
 
 #include <string.h>
@@ -100,20 +102,20 @@ int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
     return dir != 0;
 }
 
-/* How many quotas ROW is. */
+/* Returns 1 if ROW has a quota, else 0, for use in the counter C_QUOTAS. */
 static uint64_t has_quota (const dirstat_t *row)
 {
     return row->n[D_QUOTA_BYTES] || row->n[D_QUOTA_FILES];
 }
 
-/* ROW instead of OLD, which was there if EXISTED. */
+/* Replaces the row OLD of DIR by ROW. EXISTED says whether OLD was stored. */
 static int replace (op_t *op, uint64_t dir, bool existed, const dirstat_t *old,
                     const dirstat_t *row, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX], value[8 * (size_t)D_COUNT], *p = value;
     size_t len = key_id (key, dir);
     sums_t sums = below (row);
-    /* The top of a tree without a name has one always: it ends the way up. */
+    /* The top of a tree without a name always has a row, which ends the walk upward. */
     bool top = dir != ROOT_INODE && row->n[D_PARENT] == 0;
     unsigned records = op->records;
     int rc = 0;
@@ -133,7 +135,8 @@ static int replace (op_t *op, uint64_t dir, bool existed, const dirstat_t *old,
         rc = table_store (op, T_DIRSTAT, key, len, value, sizeof value,
                           existed ? PUT_ANY : PUT_NEW, err);
     }
-    op->records = records; /* bounds are of what an entry asks for, at any depth */
+    /* These rows do not count, so the limit of an entry is independent of the depth. */
+    op->records = records;
     return rc;
 }
 
@@ -145,7 +148,7 @@ int dirstat_write (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *er
     return rc < 0 ? rc : replace (op, dir, rc > 0, &old, row, err);
 }
 
-/* BY more in the row of DIR; *DIR is then the one above. */
+/* Adds BY to the row of *DIR, and replaces *DIR by its parent. */
 static int change_one (op_t *op, uint64_t *dir, const sums_t *by, dfs_error_t *err)
 {
     dirstat_t old, row;

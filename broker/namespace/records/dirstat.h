@@ -1,26 +1,28 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What lies below each directory, kept with the tree, and its quota. A change adds its
- * difference to every directory above; one with nothing below it and no quota has no
- * row. doc/design/0035-sizes-of-directories.md says what counts where. */
+/* Maintains the totals of the tree below each directory, and stores the directory's
+ * quota. Each change adds its difference to all ancestors in the same log entry. An
+ * empty directory without a quota has no row. Changes run on the storage thread, and
+ * lookups on the thread that owns the view. doc/design/0035-sizes-of-directories.md has
+ * the accounting rules. */
 #ifndef BROKER_NAMESPACE_RECORDS_DIRSTAT_H
 #define BROKER_NAMESPACE_RECORDS_DIRSTAT_H
 
 #include "broker/namespace/db/state.h"
 
 enum dirstat_field {
-    D_BYTES, /* of files */
+    D_BYTES, /* the total size of the regular files */
     D_CHUNKS,
     D_FILES,
     D_DIRECTORIES,
     D_OTHERS, /* symlinks, devices, sockets and pipes */
     D_SUMS,
-    D_PARENT = D_SUMS, /* 0: the root, or the top of a tree without a name */
-    D_QUOTA_BYTES,     /* 0: none */
+    D_PARENT = D_SUMS, /* 0 for the root and for the top of a tree without a name */
+    D_QUOTA_BYTES,     /* 0: no quota */
     D_QUOTA_FILES,
     D_COUNT,
 };
 
-/* What is counted; as a difference it wraps. */
+/* A set of totals, or a difference of totals, in which negative values wrap around. */
 typedef struct sums {
     uint64_t n[D_SUMS];
 } sums_t;
@@ -28,37 +30,41 @@ typedef struct dirstat {
     uint64_t n[D_COUNT];
 } dirstat_t;
 
-/* What REC itself adds to the directories above it. */
+/* Returns the amounts that the inode REC itself adds to the totals of its ancestors. */
 sums_t sums_of (const Dfs__RecInode *rec);
 void sums_add (sums_t *to, const sums_t *by);
 void sums_subtract (sums_t *from, const sums_t *by);
 
-/* The row of DIR: 1, 0 (there is none: zeros), negative. */
+/* Reads the row of DIR. Returns 1, 0 with a row of zeros, or a negative code. */
 int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err);
-/* As dirstat_read, and never without the parent. 0 or negative. */
+/* Works like dirstat_read, but fills in the parent even if DIR has no row. Returns 0 or
+ * a negative code. */
 int dirstat_read_with_parent (view_t *view, arena_t *arena, uint64_t dir,
                               dirstat_t *out, dfs_error_t *err);
-/* Returns 1 if the existing directory DIR is TOP or lies below it, else 0 or negative.
- */
+/* Returns 1 if the existing directory DIR is TOP or lies below TOP, else 0 or a
+ * negative code. */
 int dirstat_is_within (view_t *view, arena_t *arena, uint64_t dir, uint64_t top,
                        dfs_error_t *err);
-/* Writes ROW; one that says nothing goes. */
+/* Writes the row of DIR. A row without totals and without a quota is deleted instead,
+ * unless DIR is the top of a tree without a name. */
 int dirstat_write (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error_t *err);
-/* BY more below DIR (0: nowhere) and all above it. */
+/* Adds BY to the totals of DIR and of all its ancestors. Does nothing if DIR is 0. */
 int dirstat_change (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err);
-/* Directory DIR, with what is below it, hangs in TO and no longer in FROM; 0: in none.
- */
+/* Moves the totals of DIR and its tree from the parent FROM to the parent TO. A value
+ * of 0 means that DIR had, or will have, no parent. */
 int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_t *err);
-/* DIR is removed, and was in PARENT. */
+/* Deletes the row of the removed directory DIR, and subtracts DIR from the totals of
+ * its former PARENT. */
 int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err);
 
-/* --- counting what was there before level 2 --- */
+/* --- counting the names that existed before format level 2 --- */
 
-/* A job does it. */
+/* Starts the job that counts the existing names. */
 int dirstat_backfill_start (op_t *op, dfs_error_t *err);
-/* Goes on with it; 1 at the end. */
+/* Runs one step of JOB. Returns 1 if the job has ended, else 0 or a negative code. */
 int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
-/* Name KEY, made by entry SINCE, is not counted yet. 1, 0, negative. */
+/* Returns 1 if the job has yet to count the name with the dentry key KEY, which the
+ * entry with index SINCE created. Otherwise returns 0 or a negative code. */
 int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t since,
                               dfs_error_t *err);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Counts what was there before level 2: a job goes through all names in their order.
- * What it has not come to does not count yet, whatever becomes of it meanwhile, and
- * names that are made meanwhile count at once. */
+/* Adds the names that existed before format level 2 to the directory totals. A job on
+ * the storage thread walks through the table `dentry` in key order. An old name that
+ * the job has not reached is not counted, even if its file changes in the meantime. A
+ * name that is created during the job is counted immediately. */
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
@@ -11,11 +12,12 @@
 #include "broker/namespace/records/job.h"
 
 enum {
-    STEP_NAMES = 4096, /* looked at by one entry */
-    NAME_RECORDS = 3,  /* that counting one writes, but for rows of dirstat */
+    STEP_NAMES = 4096, /* names that one entry examines */
+    NAME_RECORDS = 3,  /* records written for one name, apart from dirstat rows */
 };
 
-/* Trees that are being removed hang nowhere; at level 1 their records do not say so. */
+/* Gives each tree that a job is removing a row without a parent. Such a tree is
+ * detached, but its records from format level 1 do not show that. */
 static int detach_deleted_trees (op_t *op, dfs_error_t *err)
 {
     static const dirstat_t top;
@@ -49,7 +51,7 @@ int dirstat_backfill_start (op_t *op, dfs_error_t *err)
     job.kind = DFS__JOB_KIND__JOB_COUNT;
     op->ns->counters[C_COUNTING] = op->ns->counters[C_NEXT_JOB];
     rc = job_add (op, &job, err);
-    op->result->has_job = 0; /* nobody waits for it */
+    op->result->has_job = 0; /* no client waits for this job */
     return rc;
 }
 
@@ -75,7 +77,8 @@ int dirstat_backfill_pending (op_t *op, const void *key, size_t len, uint64_t si
     return since <= job->index && ahead_of_job;
 }
 
-/* What names of the directory at hand add: told to those above it at once. */
+/* The totals of the names in the current directory. They are added to the directory and
+ * its ancestors in one update. */
 typedef struct dir_batch {
     uint64_t dir;
     sums_t sums;
@@ -125,7 +128,7 @@ int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     op->untold = true;
     for (int i = 0; i < STEP_NAMES && op->records + NAME_RECORDS <= op->limit; i++) {
         MDB_val k, v;
-        key[len] = 0; /* behind the last one */
+        key[len] = 0; /* the smallest key after the previous name */
         rc = table_seek (op->view, T_DENTRY, key, len + 1, &k, &v, err);
         if (rc <= 0)
             break;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the table `link`, and moves the size of a file between the totals of
+ * directories when its parent changes. */
 #include "broker/namespace/records/hardlinks.h"
 
 #include <string.h>
@@ -15,7 +17,8 @@ void hardlinks_set_parent (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
     rec->parent = has_parent ? dir : 0;
 }
 
-/* The file counts in DIR from now on. */
+/* Makes DIR the parent of REC, and moves the file's totals from its old parent to
+ * DIR. */
 static int account_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *err)
 {
     const sums_t sums = sums_of (rec);
@@ -30,7 +33,7 @@ static int account_in (op_t *op, Dfs__RecInode *rec, uint64_t dir, dfs_error_t *
     return rc < 0 ? rc : dirstat_change (op, dir, &sums, err);
 }
 
-/* BY more names of file ID in DIR; *LEFT of them then. */
+/* Adds BY to the number of names that file ID has in DIR. *LEFT gets the new number. */
 static int adjust_count (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *left,
                          dfs_error_t *err)
 {
@@ -51,7 +54,7 @@ static int adjust_count (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *
     return table_store (op, T_LINK, key, n, value, sizeof value, PUT_ANY, err);
 }
 
-/* A directory in which file ID has a name, 0 when none is known. */
+/* Sets *DIR to a directory in which file ID has a name, or to 0 if `link` has none. */
 static int find_any_dir (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -93,7 +96,7 @@ int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
         rc = adjust_count (op, id, dir, -1, &left, err);
     if (rc == 0 && (rec->nlink == 2 || (dir == rec->parent && left == 0)))
         rc = find_any_dir (op, id, &other, err);
-    if (rc == 0 && rec->nlink == 2 && other) /* one name is left, and REC says where */
+    if (rc == 0 && rec->nlink == 2 && other) /* REC->parent locates the last name */
         rc = adjust_count (op, id, other, -1, &left, err);
     return rc < 0 ? rc : account_in (op, rec, other, err);
 }

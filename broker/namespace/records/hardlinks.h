@@ -1,30 +1,34 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* In which directory a file counts, its parent: that of its only name, or of one of its
- * names. `link` has the directories of a file with several. REC is changed in memory:
- * the caller writes it. */
+/* Tracks the parent of a file, which is the directory in whose totals the file is
+ * counted. The parent is one of the directories that contain a name of the file. For a
+ * file with several names, the table `link` lists all these directories. The functions
+ * change REC only in memory, and the caller writes it. Changes run on the storage
+ * thread, and hardlinks_within on the thread that owns the view. */
 #ifndef BROKER_NAMESPACE_RECORDS_HARDLINKS_H
 #define BROKER_NAMESPACE_RECORDS_HARDLINKS_H
 
 #include "broker/namespace/db/state.h"
 
-/* REC, which is new, is in DIR (0: nowhere). At level 1 only directories say so. */
+/* Sets the parent in REC to DIR (0: none), without updating any totals. At format level
+ * 1, only a directory records its parent. */
 void hardlinks_set_parent (const op_t *op, Dfs__RecInode *rec, uint64_t dir);
-/* A name of file ID in DIR comes to REC->nlink others. */
+/* Accounts for a new name of file ID in DIR. REC->nlink does not include it yet. */
 int hardlinks_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                    dfs_error_t *err);
-/* One of REC->nlink names went from DIR (0: of a tree without a name). */
+/* Accounts for the removal of a name of file ID from DIR, which is 0 in a tree without
+ * a name. REC->nlink still includes the removed name. */
 int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                       dfs_error_t *err);
-/* A name went from FROM to TO. */
+/* Accounts for the move of a name of file ID from directory FROM to directory TO. */
 int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from,
                     uint64_t to, dfs_error_t *err);
-/* A name in DIR, of before level 2, is counted from now on. */
+/* Accounts for a name of file ID in DIR that was created before format level 2. */
 int hardlinks_backfill (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                         dfs_error_t *err);
 
 enum hardlinks_which { HARDLINKS_ANY, HARDLINKS_ALL };
 /* Returns 1 if any or all of the names of file ID lie below the directory TOP, else 0
- * or negative. A file in more than 1,000 directories counts as partly inside. */
+ * or a negative code. A file in more than 1,000 directories counts as partly inside. */
 int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
                       const Dfs__RecInode *rec, uint64_t top,
                       enum hardlinks_which which, dfs_error_t *err);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names as they were: those of now and those of the past, side by side. */
+/* Merges the keys of the tables `dentry` and `past_dentry`, with one seek in each table
+ * for every step. */
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
@@ -10,10 +11,12 @@
 #include "broker/namespace/records/inode.h"
 #include "msgs/path.h"
 
-enum { PAST_TAIL = 9 }; /* behind the name in a key of past_dentry: 0, ~index */
+/* A key of `past_dentry` has a zero byte and ~index after the name. */
+enum { PAST_TAIL = 9 };
 
-/* 1 with the first record of TABLE from the place of NAMES on, and the length of its
- * (directory, name); 0, negative. */
+/* Finds the first row of TABLE at or after the position of NAMES. *LEN gets the length
+ * of the directory and the name in its key. Returns 1, 0 at the end of the directory,
+ * or a negative code. */
 static int seek_name (view_t *view, enum table table, const history_names_t *names,
                       MDB_val *k, size_t *len, dfs_error_t *err)
 {
@@ -35,7 +38,7 @@ static bool is_before (const MDB_val *a, size_t a_len, const MDB_val *b, size_t 
     return order < 0 || (order == 0 && a_len < b_len);
 }
 
-/* Behind all that the past has of the name. */
+/* Moves the position past the current name and all its history records. */
 static void skip_name (history_names_t *names)
 {
     memset (names->key + names->len, 0, 1);

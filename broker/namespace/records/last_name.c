@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Where a path was last. */
+/* Searches the tables `dentry` and `past_dentry` for each component of a path. A deep
+ * search backtracks through the directories that had the same name earlier. */
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
@@ -7,7 +8,7 @@
 #include "broker/namespace/records/last_name.h"
 #include "msgs/path.h"
 
-enum { OLD_DIRS_MAX = 1000 }; /* of names on the way to a path that is not there */
+enum { OLD_DIRS_MAX = 1000 }; /* former directories that one deep search may examine */
 
 int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
                       const void *name, size_t len, last_name_t *out, dfs_error_t *err)
@@ -39,12 +40,13 @@ int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t 
 typedef struct search {
     const view_t *view;
     arena_t *arena;
-    const char *end; /* of the path */
-    unsigned budget; /* so many holders of names may still be looked through */
+    const char *end; /* the end of the path */
+    unsigned budget; /* former directories that may still be examined */
     dfs_error_t *err;
 } path_search_t;
 
-/* The path from P on, below DIR at AT. 1, 0, negative. */
+/* Resolves the rest of the path, which starts at P, below DIR as of log index AT.
+ * Returns 1, 0 or a negative code. */
 static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *p,
                        last_name_t *out)
 {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Where a path was last, and what became of it. */
+/* Finds the directory entry that a path has now or had most recently, and the log entry
+ * that removed the path. The functions change nothing, and run on the thread that owns
+ * the view. */
 #ifndef BROKER_NAMESPACE_RECORDS_LAST_NAME_H
 #define BROKER_NAMESPACE_RECORDS_LAST_NAME_H
 
@@ -10,19 +12,21 @@ typedef struct last {
     const char *name;
     size_t name_len;
     Dfs__RecDentry *dentry;
-    uint64_t end; /* log index of the entry that took the path away; 0: it is there */
-    Dfs__RecDentry *ended; /* which of its names that took: its own, or one above */
-    uint64_t at;           /* the last one at which it was there; 0: now */
+    uint64_t end; /* the log index at which the path was removed; 0: it exists */
+    Dfs__RecDentry *ended; /* the removed dentry: the path's own or an ancestor's */
+    uint64_t at;           /* a log index at which the path still existed; 0: now */
 } last_name_t;
 
-/* The name as it was at AT (0: now), or when it was there last before: 1, 0, negative.
- */
+/* Finds NAME in DIR as of log index AT (0: now). If the name did not exist then, finds
+ * its last earlier record. Returns 1, 0 or a negative code. */
 int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t dir,
                       const void *name, size_t len, last_name_t *out, dfs_error_t *err);
-/* What WHERE names, or named last by log index AT (0: now). A directory that was
- * replaced, by a restore for one, may have had it: with DEEP those that had its name
- * before are looked through as well, the last one first. Only for who may read
- * everything. DFS_ENOENT: nothing is known of it. */
+/* Finds the entry that the path WHERE named at log index AT (0: now), or most recently
+ * before. Returns DFS_ENOENT if there is no record of the path.
+ *
+ * The path may have been in a directory that was replaced, for example by a restore. If
+ * DEEP is true, the search includes the directories that had the same name earlier, the
+ * latest one first. Use DEEP only for a user who may read everything. */
 int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
                        uint64_t at, bool deep, last_name_t *out, dfs_error_t *err);
 

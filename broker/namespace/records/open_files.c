@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the tables `held` and `lock`. A row in `held` exists for as long as the
+ * session has a lock on the inode or owns the inode as an orphan. */
 #include "broker/namespace/records/open_files.h"
 
 #include <string.h>
@@ -10,8 +12,8 @@
 
 enum {
     RELEASE_MAX = 1024, /* inodes in one entry */
-    DROP_RECORDS = 8,   /* that letting go of one writes, but for its pages */
-    LOCKS_MAX = 1024,   /* of a session on one inode */
+    DROP_RECORDS = 8,   /* records written to release one inode, apart from its pages */
+    LOCKS_MAX = 1024,   /* locks of one session on one inode */
 };
 
 static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error_t *err)
@@ -22,7 +24,7 @@ static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error
     return table_fetch (op->view, table, key, key_pair (key, a, b), &value, &len, err);
 }
 
-/* SESSION holds something of inode ID. */
+/* Records that SESSION holds inode ID, unless that row already exists. */
 static int add_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -64,7 +66,8 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
     return table_del (op, T_HELD, key, key_pair (key, session, id), err);
 }
 
-/* SESSION holds nothing of ID any more; with LOCKS it may still be an orphan. */
+/* Releases the locks of SESSION on inode ID. If the inode is an orphan of SESSION, also
+ * deletes the inode, unless LOCKS restricts the release to locks. */
 static int release_inode (op_t *op, uint64_t session, uint64_t id, bool locks,
                           dfs_error_t *err)
 {
@@ -139,8 +142,8 @@ static int read_locks (op_t *op, uint64_t id, uint64_t session, Dfs__RecLocks **
                        &dfs__rec_locks__descriptor, op->scratch, out, err);
 }
 
-/* A lock of another owner that does not go together with WANTED; 1 with OUT, 0,
- * negative. */
+/* Finds a lock of another owner on inode ID that conflicts with WANTED. Returns 1 and
+ * sets *OUT, 0 if there is no conflict, or a negative code. */
 static int find_conflict (op_t *op, uint64_t id, const Dfs__Lock *wanted,
                           Dfs__Lock **out, dfs_error_t *err)
 {
@@ -183,7 +186,8 @@ static int add_range (op_t *op, const Dfs__Lock *lock, uint64_t from, uint64_t t
     return 0;
 }
 
-/* OUT is like OLD but for the bytes of SET, which has another state now. */
+/* Computes in OUT the locks that result from applying SET to OLD. Within its range, SET
+ * replaces the locks of the same owner and kind (flock or byte range). */
 static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
                      Dfs__RecLocks *out, dfs_error_t *err)
 {
@@ -197,7 +201,7 @@ static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
         uint64_t start = lock->offset, end = end_of (lock);
         bool own = lock->owner == set->owner && lock->flock == set->flock;
         if (own && lock->type == set->type && start <= to && end >= from) {
-            from = start < from ? start : from; /* one lock with it */
+            from = start < from ? start : from; /* merge the two locks */
             to = end > to ? end : to;
         } else if (!own || !overlaps (lock, set))
             rc = add_range (op, lock, start, end, out, err);

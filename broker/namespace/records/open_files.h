@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What sessions hold of inodes: files that are open without a name (orphans), and
- * locks. All of it goes with the session. */
+/* Tracks the inodes that sessions hold: locked files, and orphans, which are open files
+ * that have lost their last name. The end of a session releases all its locks and
+ * orphans. The functions run on the storage thread. */
 #ifndef BROKER_NAMESPACE_RECORDS_OPEN_FILES_H
 #define BROKER_NAMESPACE_RECORDS_OPEN_FILES_H
 
 #include "broker/namespace/db/state.h"
 
-/* File ID, whose record is REC, lost its last name and stays for op's session. */
+/* Makes file ID, which has lost its last name, an orphan of the session of OP. Updates
+ * and writes its record REC. */
 int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
-/* It gets a name again: REC, in memory, belongs to nobody any more. */
+/* Ends the orphan state of file ID, which gets a name again. Changes REC only in
+ * memory. Does nothing if the file is not an orphan. */
 int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
-/* Lets go of what SESSION holds (LOCKS: of its locks alone), as far as the entry's
- * limit allows; 1 when there is more. */
+/* Releases the locks and orphans of SESSION, or only its locks if LOCKS is true.
+ * Returns 1 if the record limit of the entry stopped the release early, else 0 or a
+ * negative code. */
 int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err);
 
 int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err);

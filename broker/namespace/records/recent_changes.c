@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Keeps the last ROWS changes in a ring buffer. The rows of each directory form a
+ * linked list from the newest to the oldest. */
 #include "broker/namespace/records/recent_changes.h"
 
 #include <stdlib.h>
@@ -10,21 +12,21 @@
 #include "msgs/transport/envelope.h"
 
 #define ROWS          16384
-#define ALWAYS_LISTED 512 /* fewer are told in any case */
-#define ROW_BYTES     32  /* packed, without its name */
+#define ALWAYS_LISTED 512 /* up to this many names never force a full listing */
+#define ROW_BYTES     32  /* the packed size of a row without its name */
 
 typedef struct row {
     uint64_t index, dir, inode;
-    uint64_t before; /* number of the row before it of this directory; 0: none */
+    uint64_t before; /* the number of the directory's previous row; 0: none */
     size_t len;
     char *name;
 } row_t;
 
 struct changed {
-    row_t *rows;    /* row N is at N modulo ROWS; the first has the number 1 */
-    uint64_t count; /* number of the last one */
-    uint64_t from;  /* all that entries after this index changed is there */
-    map_t *last;    /* rows, by their directories */
+    row_t *rows;    /* row N is at N modulo ROWS; numbers start at 1 */
+    uint64_t count; /* the number of the newest row */
+    uint64_t from;  /* the ring has all changes after this log index */
+    map_t *last;    /* the newest row of each directory */
 };
 
 recent_changes_t *recent_changes_new (uint64_t index)
@@ -51,7 +53,7 @@ void recent_changes_destroy (recent_changes_t **self_p)
     *self_p = NULL;
 }
 
-/* ROW makes room for the next one. */
+/* Frees the slot ROW for reuse. */
 static void evict (recent_changes_t *self, row_t *row)
 {
     if (!row->name)
@@ -75,14 +77,14 @@ void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
     before = map_get (self->last, dir);
     *row =
         (row_t){.index = op->ns->applied + 1, .dir = dir, .inode = inode, .len = len};
-    if (before) /* by its place: it is one of the last ROWS */
+    if (before) /* BEFORE is in the ring, so its slot determines its number */
         row->before = number - (uint64_t)(row - before + ROWS) % ROWS;
     row->name = memory_zalloc (len);
     memcpy (row->name, name, len);
     map_put (self->last, dir, row);
 }
 
-/* The last row of DIR, or NULL; then the one before ROW. */
+/* Returns the newest row of DIR, or NULL. */
 static const row_t *newest_row (const recent_changes_t *self, uint64_t dir)
 {
     return map_get (self->last, dir);
@@ -95,7 +97,8 @@ static const row_t *before (const recent_changes_t *self, const row_t *row)
     return present ? &self->rows[row->before % ROWS] : NULL;
 }
 
-/* Ends when they do not fit into ROOM. */
+/* Counts the changes in DIR after log index AFTER, and their size in *BYTES. Stops as
+ * soon as the size exceeds ROOM. */
 static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t after,
                            size_t room, size_t *bytes)
 {
@@ -110,8 +113,8 @@ static size_t count_after (const recent_changes_t *self, uint64_t dir, uint64_t 
     return n;
 }
 
-/* N names are so many of those in DIR that a listing of all takes no longer than to
- * look at each. */
+/* Returns true if N names are such a large part of DIR that a full listing takes no
+ * longer than a lookup of each name. */
 static bool listing_is_cheaper (view_t *view, uint64_t dir, size_t n)
 {
     dirstat_t below;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which names entries have changed lately: who keeps a copy of a directory need not
- * list all of it. In memory alone, and no part of the state. Owned by who applies
- * entries. */
+/* Remembers the names that recent log entries have changed, so that a client that keeps
+ * a copy of a directory need not list the entire directory again. The record exists
+ * only in memory and is not part of the replicated state. The storage thread owns
+ * it. */
 #ifndef BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
 #define BROKER_NAMESPACE_RECORDS_RECENT_CHANGES_H
 
@@ -9,13 +10,12 @@
 
 typedef struct changed recent_changes_t;
 
-/* Knows of entries after INDEX. */
+/* Creates an empty record, which will cover the entries after INDEX. */
 recent_changes_t *recent_changes_new (uint64_t index);
 void recent_changes_destroy (recent_changes_t **self_p);
 
-/* NAME in directory DIR leads to INODE from now on, or no longer, or to a file that OP
- * changes.
- */
+/* Records that OP adds or removes NAME in DIR, or changes the file with that name.
+ * INODE is the inode to which the name refers or referred. */
 void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
                          uint64_t inode);
 

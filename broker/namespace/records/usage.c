@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the table `usage`, which has a row of four numbers for each user. */
 #include "broker/namespace/records/usage.h"
 
 #include "broker/namespace/db/principal.h"
@@ -50,7 +51,7 @@ static int write_row (op_t *op, uint32_t user, const usage_t *usage, dfs_error_t
     put64 (put64 (p, usage->quota_bytes), usage->quota_files);
     int rc =
         table_store (op, T_USAGE, key, sizeof key, value, sizeof value, PUT_ANY, err);
-    op->records = records; /* nobody asked for it */
+    op->records = records; /* this row does not count toward the entry's limit */
     return rc;
 }
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the extended attributes. A change works on a copy of the list, because
+ * another record may share the original. */
 #include "broker/namespace/records/xattrs.h"
 
 #include <string.h>
@@ -14,7 +16,8 @@ static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
     return order ? order : (a->len > b->len) - (a->len < b->len);
 }
 
-/* Where NAME is in REC, or would be; *EXISTS says which. */
+/* Returns the position at which NAME is in REC, or at which it would be inserted.
+ * *EXISTS distinguishes the two cases. */
 static size_t find (const Dfs__RecInode *rec, const ProtobufCBinaryData *name,
                     bool *exists)
 {
@@ -66,7 +69,7 @@ static size_t bytes_of (const Dfs__RecInode *rec)
     return bytes;
 }
 
-/* A list of its own in REC, with room for N more. */
+/* Gives REC its own copy of the list, with space for N more attributes. */
 static int copy_list (op_t *op, Dfs__RecInode *rec, size_t n, dfs_error_t *err)
 {
     size_t size = (rec->n_xattrs + n) * sizeof *rec->xattrs;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Is every record there? Pages that the kernel has not written, because their disk was
- * gone, are older ones: sound by themselves, and wrong. So the records of each store
- * are counted and summed, and LMDB counts its pages. */
+/* Verifies a location table that was not closed cleanly. If the disk disappeared before
+ * the kernel wrote some pages, the file still has older versions of those pages, which
+ * are well formed but stale. The check therefore recounts and rehashes the records of
+ * each store, and has LMDB account for all pages.
+ *
+ * The check only reads. It runs in a short-lived child process (see locations_open.c),
+ * whose exit frees its resources. */
 #include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -28,12 +32,13 @@ void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *cop
 typedef struct check {
     kv_t *kv;
     MDB_txn *txn;
-    locations_t found; /* its tables, without their tallies */
-    tally_t *now;      /* counted: of each store */
+    locations_t found; /* the stores as the table records them */
+    tally_t *now;      /* the recomputed tallies, one for each store */
     tally_t *coming;
 } check_t;
 
-/* Where the copies of NUMBER count; NULL: they are dead. *KNOWN: it is one. */
+/* Returns the tally for the replicas with store NUMBER, or NULL if the number is dead
+ * or unknown. Sets *KNOWN to false if the table does not have that number. */
 static tally_t *tally_of (check_t *self, uint32_t number, bool *known)
 {
     *known = true;
@@ -86,7 +91,8 @@ static bool same_tally (const tally_t *a, const tally_t *b)
     return a->copies == b->copies && a->bytes == b->bytes && a->sum == b->sum;
 }
 
-/* A compacting copy reads every page, and finds those that nobody uses. */
+/* A compacting copy reads every page, and fails if a page is neither in use nor
+ * free. */
 static bool pages_are_valid (check_t *self)
 {
     int fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
