@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the tables tell of chunks on their way out: the lists that they are in, and what
- * an entry did to them. Plain structs, in which the core hears it, too. */
+/* Declares the rows of the chunk lists, and the effects that a log entry has on
+ * reclaim. The namespace produces both on the storage thread, and the core consumes
+ * them. They are plain structs without pointers, so the core can use them without
+ * access to the tables. */
 #ifndef BROKER_NAMESPACE_RECLAIM_ROWS_H
 #define BROKER_NAMESPACE_RECLAIM_ROWS_H
 
@@ -9,37 +11,40 @@
 
 #include "msgs/copykey.h"
 
-/* Lists of chunks; the first three are those of reclaim. */
+/* The lists of chunks that can be read in pages. The first three belong to reclaim. The
+ * rows of the last two have only a key. */
 enum chunk_list {
-    LIST_FREE,      /* chunks that nothing refers to, longest first */
-    LIST_CONDEMNED, /* whose grace has begun, oldest condemnation first */
-    LIST_DROPS,     /* copies whose workers have not confirmed that they are gone */
-    LIST_CHUNKS,    /* that files refer to; of these, only the key */
-    LIST_COPIES,    /* on one worker; likewise */
+    LIST_FREE,      /* unreferenced chunks, oldest first */
+    LIST_CONDEMNED, /* chunks marked for deletion, oldest mark first */
+    LIST_DROPS,     /* replica deletions that no worker has confirmed yet */
+    LIST_CHUNKS,    /* chunks that files refer to */
+    LIST_COPIES,    /* the replicas on one worker */
 };
 
 typedef struct reclaim_row {
     copykey_t key;
-    uint64_t index;   /* since when it is in the list */
-    uint64_t time_ns; /* log time then; 0 for drops */
-    uint32_t worker;  /* drops */
-    uint64_t limit;   /* drops: births before that */
-    bool trim;        /* drops: other copies are enough; else the chunk is condemned */
+    uint64_t index;   /* log index at which the row was added */
+    uint64_t time_ns; /* log time of that index; 0 in LIST_DROPS */
+    uint32_t worker;  /* LIST_DROPS: the worker that has the replica */
+    uint64_t limit;   /* LIST_DROPS: applies to replicas born before this index */
+    /* LIST_DROPS: true for a surplus replica, false if the chunk is marked for
+     * deletion */
+    bool trim;
 } reclaim_row_t;
 
 enum reclaim_effect_kind {
-    EFFECT_CONDEMNED, /* key: at the entry's index */
-    EFFECT_LIFTED,    /* key: not condemned any more */
-    EFFECT_DROP,      /* key, worker, limit, trim: counts as gone */
-    EFFECT_DROPPED,   /* key, worker: confirmed */
-    EFFECT_FORGOTTEN, /* key: has no record any more */
-    EFFECT_HOLD,      /* reclaim was held or resumed */
+    EFFECT_CONDEMNED, /* the entry marked the chunk `key` for deletion */
+    EFFECT_LIFTED,    /* the chunk `key` is no longer marked for deletion */
+    EFFECT_DROP,      /* a replica counts as deleted; sets worker, limit, trim */
+    EFFECT_DROPPED,   /* `worker` has confirmed the deletion of its replica */
+    EFFECT_FORGOTTEN, /* the record of the chunk `key` was removed */
+    EFFECT_HOLD,      /* reclaim was paused or resumed */
 };
 
 typedef struct reclaim_effect {
     int kind;
     copykey_t key;
-    uint64_t index; /* of the entry */
+    uint64_t index; /* log index of the entry */
     uint32_t worker;
     uint64_t limit;
     bool trim;

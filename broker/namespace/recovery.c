@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A namespace that goes on in a log of its own, after the one that it came from was
- * lost (doc/format/backup.md). */
+/* Prepares a restored namespace to continue with a new metadata log, after the original
+ * log was lost (doc/format/backup.md). The function runs on the thread that owns the
+ * namespace. The applied index and the incarnation must both increase. */
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
 
-/* Nothing more than this differs from what the old log had made. */
+/* Stores the new incarnation and pauses reclaim. No other record may differ from the
+ * state that the old log produced. */
 static int write_changes (op_t *op, uint32_t incarnation, char *why, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;

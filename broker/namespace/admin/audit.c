@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Formats, stores and lists the rows of the table `audit`. Writing a row also deletes a
+ * few expired rows, so expiry needs no log entries of its own. */
 #include "broker/namespace/admin/audit.h"
 
 #include <stdarg.h>
@@ -104,8 +106,8 @@ static void append_quota (char *out, const Dfs__OpQuotaSet *quota)
         append (out, " --files %llu", (unsigned long long)quota->files);
 }
 
-/* OUT stays empty for what is no change of these. The text is stored and hashed, so it
- * must never change: see reword.h. */
+/* Writes the audit text of WHAT to OUT, which stays empty for an operation that is not
+ * audited. The text is stored and hashed, so it must never change: see reword.h. */
 static void describe (const op_t *op, const Dfs__Op *what, char *out)
 {
     const Dfs__Member *m;
@@ -179,7 +181,7 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
     }
 }
 
-/* Rows that are older than a year go, a few at a time. */
+/* Deletes up to EXPIRE_BATCH rows that are older than a year. */
 static int expire_old (op_t *op, dfs_error_t *err)
 {
     for (int i = 0; i < EXPIRE_BATCH; i++) {

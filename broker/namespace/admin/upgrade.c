@@ -22,7 +22,7 @@ int op_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
     uint32_t before = namespace_level (ns);
 
     if (request->level <= before)
-        return DFS_OK; /* asked for twice */
+        return DFS_OK; /* a repeated request changes nothing */
     int known = format_level_enter (op, request->level, request->needs, err);
     if (known < 0)
         return known;

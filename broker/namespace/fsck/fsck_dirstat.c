@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Adds up each directory from the names in it, below before above, and compares that
- * with its row of dirstat. What a job still counts is not compared, nor a tree without
- * a name.
- */
+/* Checks the tables `dirstat`, `link`, `quota` and `usage`. A depth-first walk from the
+ * root adds up the totals of each directory, and compares them with the directory's
+ * `dirstat` row. The check runs on the thread of the offline fsck and changes nothing.
+ *
+ * The check is skipped while the backfill job is still counting existing files. The
+ * totals of nameless trees are not compared. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,7 @@
 #include "broker/namespace/records/usage.h"
 
 typedef struct level {
-    uint8_t name[KEY_MAX]; /* of dentry: the last one that was looked at */
+    uint8_t name[KEY_MAX]; /* dentry key of the name that was visited last */
     size_t len;
     sums_t sums;
 } level_t;
@@ -39,7 +41,7 @@ static void descend (count_t *c, uint64_t dir)
     level->sums = (sums_t){{0}};
 }
 
-/* The row of DIR against what was found. */
+/* Compares the `dirstat` row of DIR with the totals that the walk has FOUND. */
 static void compare (fsck_t *f, uint64_t dir, const sums_t *found)
 {
     static const char *const names[D_SUMS] = {"bytes", "chunks", "files", "directories",
@@ -58,7 +60,8 @@ static void compare (fsck_t *f, uint64_t dir, const sums_t *found)
                         dir, row.n[i], names[i], found->n[i]);
 }
 
-/* File ID has a name in DIR: what it adds there. */
+/* Returns the amounts that one name of file ID adds to the totals of DIR. A file with
+ * several names counts once, in its recorded parent. */
 static sums_t file_sums (fsck_t *f, uint64_t id, uint64_t dir)
 {
     static const sums_t nothing;
@@ -67,7 +70,7 @@ static sums_t file_sums (fsck_t *f, uint64_t id, uint64_t dir)
 
     arena_reset (f->scratch);
     if (inode_read (&f->view, f->scratch, id, &rec, NULL) <= 0)
-        return nothing; /* is told of elsewhere */
+        return nothing; /* another check reports the missing inode */
     if (rec->nlink <= 1) {
         if (rec->parent != dir)
             fsck_fault (f,
@@ -83,7 +86,8 @@ static sums_t file_sums (fsck_t *f, uint64_t id, uint64_t dir)
     return sums_of (rec);
 }
 
-/* The next name, or up. */
+/* Visits the next name of the innermost directory, or checks and leaves that directory
+ * if it has no more names. */
 static int step (count_t *c)
 {
     fsck_t *f = c->f;
@@ -128,7 +132,7 @@ static void check_row (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         return;
     }
     f->counted[C_QUOTAS] += row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES];
-    /* Trees without a name are those that a job has. */
+    /* The walk misses nameless trees, which exist only while a job owns them. */
     if (!tally_get (f->map, TALLY_DIRSTAT, key, 8) && !f->counters[C_JOBS])
         fsck_fault (f, "dirstat %" PRIu64 ": the directory does not exist",
                     get64 (key));

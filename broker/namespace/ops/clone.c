@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpClone: a file with the content of another, or of one that was. */
+/* Implements OpClone, which copies a file or one of its old versions without moving
+ * data. The copy shares the extent pages of the source. Cloning an old version onto its
+ * own file rolls that file back. The functions run on the storage thread. */
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/history/history_view.h"
@@ -12,7 +14,7 @@
 #include "broker/namespace/retention/retention.h"
 #include "msgs/transport/envelope.h"
 
-/* Finds what is copied, through VIEW. */
+/* Looks up the source file in VIEW, and checks the expected version. */
 static int find_source (op_t *op, view_t *view, const Dfs__OpClone *clone,
                         place_t *from, Dfs__RecInode **rec, dfs_error_t *err)
 {
@@ -27,12 +29,13 @@ static int find_source (op_t *op, view_t *view, const Dfs__OpClone *clone,
                                    clone->expected_version, err);
 }
 
-/* TO has the content of FROM, of which a reference on the pages was taken. */
+/* Copies the content fields, the modification time and the extended attributes of FROM
+ * to TO. The caller must have taken a reference to the extent pages. */
 static void copy_content (Dfs__RecInode *to, const Dfs__RecInode *from)
 {
     set_field (to, size, from->size);
     set_field (to, extents, from->extents);
-    to->has_chunks = from->has_chunks; /* none: it was written in ranges */
+    to->has_chunks = from->has_chunks; /* absent after a write in place */
     to->chunks = from->chunks;
     message_tell (to, hole_bytes, from->hole_bytes);
     to->has_root = from->root != 0;

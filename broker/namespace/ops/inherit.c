@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the rules in inherit.h. The functions that take an op_t check the format
+ * level themselves. */
 #include "broker/namespace/ops/inherit.h"
 
 #include <sys/stat.h>

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The rules for the mode, owner, group and links of a file that is created or replaced.
- * Every operation, and so every interface, gets them from here. Below format level 3
- * only OpMake inherits the group, and no rule for replacement applies.
+/* Defines the rules for the mode, owner, group and links of a file that is created or
+ * replaced. All operations use these functions, so every interface follows the same
+ * rules. The functions run on the storage thread and change records only in memory.
+ * Below format level 3, only OpMake inherits the group, and no rule for replacement
+ * applies.
  *
  * - A new inode belongs to the user who creates it. In a set-group-ID directory it gets
  *   that directory's group, and a new directory gets the bit as well.
@@ -16,7 +18,7 @@
 /* Sets the mode of REC in memory. For a directory, SETUID says that the bit 04000 is
  * the set-user-ID bit and not the marker DIR_IMPLICIT. */
 void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid);
-/* Gives the new record REC the group of DIR, if that directory has the bit. */
+/* Gives the new record REC the group of DIR, if DIR has the set-group-ID bit. */
 void inherit_group (const Dfs__RecInode *dir, Dfs__RecInode *rec);
 /* Applies the rules to the new record REC, which gets the name AT. */
 int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec,

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpMake: a name and an inode without content. */
+/* Implements OpMake, which creates an empty file, a directory, a symlink or a special
+ * file. The operation runs on the storage thread, and does all checks before it changes
+ * a record. */
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
@@ -24,7 +26,7 @@ static int check_kind (const Dfs__OpMake *make, dfs_error_t *err)
     return symlink ? check_symlink_target (&make->target, err) : 0;
 }
 
-/* A symlink into another cluster: "NAME:/PATH". */
+/* Checks that the target of a remote link has the form "NAME:/PATH". */
 static int check_remote_link (const Dfs__OpMake *make, dfs_error_t *err)
 {
     const uint8_t *target = make->target.data;
@@ -40,7 +42,8 @@ static int check_remote_link (const Dfs__OpMake *make, dfs_error_t *err)
     return 0;
 }
 
-/* What is at AT will do, or not. */
+/* Handles a name AT that already exists. The operation succeeds with the existing inode
+ * if that inode has the requested type and the request is not exclusive. */
 static int open_existing (op_t *op, const Dfs__OpMake *make, const place_t *at,
                           dfs_error_t *err)
 {
@@ -90,7 +93,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
         set_field (&rec, size, make->target.len);
         rec.has_elsewhere = rec.elsewhere = make->elsewhere;
     } else if (make->type == DFS__FILE_TYPE__FILE_REGULAR) {
-        tree_t tree; /* so that an append goes on with it */
+        tree_t tree; /* a later append continues this tree hash */
         tree_start (&tree, op->ns->digest, NULL, 0);
         set_field (&rec, chunks, 0);
         rc = tree_finish (&tree, op->scratch, &rec, err);

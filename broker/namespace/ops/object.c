@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names of objects (msgs/path.h). Each operation finds where its object is, or belongs,
- * and makes or removes what that takes, in its one entry: however many gateways work
- * beside each other, an object is there all the time. */
+/* Maps the keys of S3-style objects to files and directories, as msgs/path.h describes.
+ * The functions run on the storage thread.
+ *
+ * Each operation resolves its key, and creates or removes the necessary directories,
+ * within one log entry. An object therefore never disappears temporarily, however many
+ * gateways work in parallel. */
 #include <string.h>
 
 #include "broker/namespace/access/walk.h"
@@ -13,8 +16,8 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "msgs/path.h"
 
-/* Parts WHERE at its "//": *KEY is the rest, from the directory on, which must be
- * there. */
+/* Splits the object path WHERE at its "//". The directory before the separator must
+ * exist. *KEY gets the rest of the path, relative to that directory. */
 static int split_path (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
 {
     const char *path = where->path, *at = memmem (path, where->len, "//", 2);
@@ -31,7 +34,7 @@ static int split_path (op_t *op, const where_t *where, where_t *key, dfs_error_t
     return rc;
 }
 
-/* What is, or would be, below the directory as KEY says. */
+/* Resolves KEY to the place that it has, or would have once its parents exist. */
 static int walk_key (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
 {
     int rc = walk (op->view, op->scratch, key, WALK_PARENTS | WALK_LIFT, out, err);
@@ -40,7 +43,8 @@ static int walk_key (op_t *op, const where_t *key, place_t *out, dfs_error_t *er
     return rc;
 }
 
-/* The same for the file with the bytes of KEY. */
+/* Works like walk_key, but finds the file that holds the object's data. If KEY names a
+ * directory, that file is OBJECT_PLAIN in the directory. */
 static int find_data_file (op_t *op, const where_t *key, place_t *out, dfs_error_t *err)
 {
     int rc = walk_key (op, key, out, err);
@@ -60,7 +64,8 @@ int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
     return rc < 0 ? rc : find_data_file (op, &key, out, err);
 }
 
-/* Parts WHERE, the object `a/`: KEY is that of what has its bytes. */
+/* Works like split_path for the folder object `a/`. *KEY gets the path of the file
+ * OBJECT_SLASH, which holds the folder object's data. */
 static int split_folder_path (op_t *op, const where_t *where, where_t *key,
                               dfs_error_t *err)
 {
@@ -111,7 +116,7 @@ int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
 }
 
 /* Returns 1 if the directory AT, whose record is REC, has permissions, a quota, a
- * policy of its own or an access key. Else 0 or a negative code. */
+ * policy of its own or an access key. Otherwise returns 0 or a negative code. */
 static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
                          dfs_error_t *err)
 {
@@ -212,7 +217,8 @@ int object_prune (op_t *op, const where_t *where, dfs_error_t *err)
     return rc < 0 ? rc : prune (op, key, err);
 }
 
-/* Notes in directory ID whether it is only PASSING; MADE: by this entry. */
+/* Marks directory ID as implicit if PASSING is set, or else as explicit. MADE means
+ * that this entry created the directory, so the change needs no history record. */
 static int set_implicit (op_t *op, uint64_t id, bool passing, bool made,
                          dfs_error_t *err)
 {
@@ -268,7 +274,8 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         data_file.inode && data_file.type != DFS__FILE_TYPE__FILE_DIRECTORY;
     const bool level3 = namespace_level (op->ns) >= 3;
     const int empty = level3 ? dentry_none (op->view, dir, err) : 0;
-    const bool passing = inode_is_implicit (rec) && !empty; /* an empty one is a key */
+    /* An empty directory counts as a folder object, even if it is marked implicit. */
+    const bool passing = inode_is_implicit (rec) && !empty;
     if (empty < 0)
         return empty;
     if (!has_data && passing)
@@ -281,7 +288,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         rc = dentry_none (op->view, dir, err);
     if (rc < 0 || passing)
         return rc;
-    const bool stays = rc == 0; /* for the other objects */
+    const bool stays = rc == 0; /* other objects still need the directory */
     key.len -= strlen ("/" OBJECT_SLASH);
     if (stays && !level3)
         return set_implicit (op, dir, true, false, err);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpWrite: ranges of a file become others, and its end moves, in one entry. */
+/* Implements OpWrite, which overwrites ranges of a file and changes its size
+ * atomically, in one log entry. The operation runs on the storage thread. It first
+ * plans and checks a list of edits without changing a record, and then splices the
+ * edits into the file's extent pages. */
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/holes.h"
@@ -14,7 +17,7 @@ typedef struct plan {
     const Dfs__OpWrite *write;
     uint64_t inode;
     Dfs__RecInode *rec;
-    uint64_t end; /* of the file, as far as it is planned */
+    uint64_t end; /* size of the file after the edits planned so far */
     edit_t *edits;
     size_t n;
 } write_plan_t;
@@ -44,8 +47,8 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
 }
 
-/* The extents of all ranges are checked as if they followed each other: so each content
- * counts once. */
+/* Validates the ranges, and converts their extents into *PACKED. The extents of all
+ * ranges are checked as one contiguous list, so that each content counts only once. */
 static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
                          Dfs__RecExtent ***packed, dfs_error_t *err)
 {
@@ -93,8 +96,9 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
     return rc < 0 ? rc : extents_pack (op, list, n, packed, err);
 }
 
-/* Bytes [from, to) give way to EXTENTS, before which the end of the file may have to
- * move up: a hole fills the gap. */
+/* Plans an edit that replaces the LENGTH bytes at FROM with the N EXTENTS, or with a
+ * hole if N is 0. If FROM is beyond the planned end of the file, a hole fills the
+ * gap. */
 static int add_edit (op_t *op, write_plan_t *plan, uint64_t from, uint64_t length,
                      Dfs__RecExtent **extents, size_t n, dfs_error_t *err)
 {
@@ -165,7 +169,7 @@ static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
 }
 
 /* Gives the record the planned extents. The record that moves to the history keeps its
- * own reference on the old ones. */
+ * own reference to the old extents. */
 static int apply_edits (op_t *op, const write_plan_t *plan, dfs_error_t *err)
 {
     Dfs__RecInode *rec = plan->rec;

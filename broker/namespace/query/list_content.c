@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the files of a listing hold. */
+/* Scans the extents of the files in a listing, to count their lost chunks or to report
+ * their contents. The functions run on the reader thread. A scan is bounded, so a page
+ * can end in the middle of a file. */
 #include <string.h>
 
 #include "broker/namespace/content/extent.h"
@@ -9,7 +11,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/inode.h"
 
-/* No page has more: extents that are looked at, and those of the last piece. */
+/* The most contents in one page: the limit on visited extents, plus the last batch. */
 #define CONTENTS_MAX (LIST_VISITED + LIST_EXTENTS)
 
 static int add_content (lister_t *l, const Dfs__RecExtent *e)
@@ -44,7 +46,7 @@ int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
 
     *lost = 0;
     *ended = false;
-    if (rc < 0) /* of a name that is kept longer nobody knows what it held */
+    if (rc < 0) /* the history can retain a name longer than its inode */
         return rc == DFS_EPRUNED ? 0 : rc;
     root = rec->root;
     all = root ? rec->extents : 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names that were removed and are not there again, by pages. A tree that went at once
- * is one of them; directories that are still there are gone through. */
+/* Walks the current and former names of a directory in byte order. A recursive listing
+ * enters only the directories that still exist. */
 #include "broker/namespace/query/list_deleted.h"
 
 #include <assert.h>
@@ -19,20 +19,20 @@
 enum {
     REPLY_ENTRIES = 1000,
     REPLY_BYTES = 800 * 1024,
-    SCAN_MAX = 50000, /* names, in one page */
+    SCAN_MAX = 50000, /* names examined for one page */
     SCRATCH = 1024 * 1024,
     DEPTH = PATH_MAX_LEN / 2 + 2,
 };
 
 typedef struct dir_cursor {
     history_names_t names;
-    size_t prefix; /* length of the path to it, with the slash behind */
+    size_t prefix; /* length of the directory's path, including the final slash */
 } dir_cursor_t;
 
 typedef struct removed {
     view_t *view;
-    arena_t *scratch; /* of a name at a time */
-    arena_t *arena;   /* of the answer */
+    arena_t *scratch; /* holds the records of one name at a time */
+    arena_t *arena;   /* holds the reply */
     const Dfs__List *asked;
     Dfs__Listing *out;
     dir_cursor_t *levels;
@@ -53,7 +53,8 @@ static void descend (deleted_lister_t *r, uint64_t dir, size_t prefix)
     history_names_init (&level->names, dir, "", 0);
 }
 
-/* An entry for the path at hand, LEN long, which DENTRY led to until entry END. */
+/* Adds an entry for the first LEN bytes of r->path. DENTRY is the name's last record,
+ * which log index END deleted. */
 static int add_entry (deleted_lister_t *r, size_t len, const Dfs__RecDentry *dentry,
                       uint64_t end)
 {
@@ -65,7 +66,7 @@ static int add_entry (deleted_lister_t *r, size_t len, const Dfs__RecDentry *den
     dfs__list_entry__init (entry);
     then.at = end - 1;
     int rc = inode_read (&then, r->scratch, dentry->inode, &rec, r->err);
-    if (rc <= 0) /* the name is kept longer than what it led to: nothing comes back */
+    if (rc <= 0) /* the inode was pruned, so the name cannot be restored */
         return rc;
     rc = attributes_new (&then, r->arena, dentry->inode, rec, false, &entry->attr,
                          r->err);
@@ -85,7 +86,8 @@ static int add_entry (deleted_lister_t *r, size_t len, const Dfs__RecDentry *den
     return 0;
 }
 
-/* The name that NAMES are at, which is not there now. */
+/* Adds an entry for the name at the iterator, which no longer exists, unless the name
+ * was moved. LEN is the length of its path. */
 static int visit_deleted (deleted_lister_t *r, size_t len)
 {
     const history_names_t *names = &current_level (r)->names;
@@ -104,7 +106,8 @@ static int visit_deleted (deleted_lister_t *r, size_t len)
     return dentry->has_to_name ? 0 : add_entry (r, len, dentry, end);
 }
 
-/* The next name. 1: the page ends, 0: there are more. */
+/* Visits the next name, or leaves a finished directory. Returns 1 if the page is full,
+ * 0 to continue, or a negative code. */
 static int step (deleted_lister_t *r)
 {
     dir_cursor_t *level = current_level (r);
@@ -142,7 +145,8 @@ static int step (deleted_lister_t *r)
     return r->out->cursor.data ? 1 : refuse (r->err, DFS_ENOMEM);
 }
 
-/* Goes to the name that the last page ended with: "a/b" is done, "a/b/" begun. */
+/* Positions the walk at the request's cursor. The cursor "a/b" continues after the name
+ * b, and "a/b/" continues with the first name in the directory b. */
 static int seek_cursor (deleted_lister_t *r, uint64_t dir)
 {
     const char *p = (const char *)r->asked->cursor.data;

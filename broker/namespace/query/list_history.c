@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Listings of a moment: the names that there were. */
+/* Iterates over the names that a directory had at a point in time, for listings on the
+ * reader thread. Names that did not exist at that time count toward the page's limit of
+ * visited records. */
 #include <string.h>
 
 #include "broker/namespace/query/list_private.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/history_names.h"
 
-/* Names that were not there then: the page ends behind so many. By keys it cannot. */
+/* Ends the page after too many skipped names, and makes the last skipped name the
+ * cursor. A listing in key order cannot end this way. */
 static int end_page (lister_t *l)
 {
     size_t prefix = l->levels[l->depth - 1].prefix, n = l->then.len - 8;

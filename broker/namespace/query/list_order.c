@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The order of listings. Names stand in the tables as byte strings, and so do listings
- * of one directory after the other. By keys a directory counts as its name and a slash,
- * which is how its paths sort among those of files: it comes behind "NAME-x" and
- * "NAME.x". */
+/* Determines the order of the names in a listing. The functions run on the reader
+ * thread.
+ *
+ * The tables sort names as byte strings, and a normal listing uses that order in each
+ * directory. In key order (List.keys), a directory sorts as its name followed by a
+ * slash, so that complete paths are sorted. The directory "NAME" then comes after
+ * "NAME-x" and "NAME.x". */
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
@@ -15,7 +18,8 @@ static const level_t *current_level (const lister_t *l)
     return &l->levels[l->depth - 1];
 }
 
-/* What names at hand must begin with: only those of the listed directory itself. */
+/* Returns the length of the prefix that names must begin with. The prefix applies only
+ * to the listed directory, and not to its subdirectories. */
 static size_t prefix_len (const lister_t *l)
 {
     return l->depth == 1 ? l->asked->prefix.len : 0;
@@ -33,7 +37,9 @@ static int is_wanted (lister_t *l, const MDB_val *k)
     return k->mv_size >= n && memcmp (k->mv_data, key, n) == 0;
 }
 
-/* The record that the cursor went to with RC: 1 when it is a name of this directory. */
+/* Interprets the result RC of a move of the LMDB cursor to the key K. Returns 1 if K is
+ * a name in the current directory with the required prefix, 0 if not, or a negative
+ * code. */
 static int check_cursor (lister_t *l, int rc, const MDB_val *k)
 {
     if (rc == 0 || rc == MDB_NOTFOUND)
@@ -42,7 +48,7 @@ static int check_cursor (lister_t *l, int rc, const MDB_val *k)
     return kv_fail (l->err, rc, "dentry");
 }
 
-/* Behind the name that was found last. */
+/* Moves to the next name in byte order. */
 static int next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     if (!l->view->at)
@@ -51,7 +57,8 @@ static int next (lister_t *l, MDB_val *k, MDB_val *v)
     return rc == 1 ? is_wanted (l, k) : rc;
 }
 
-/* The first name behind AFTER as a byte string; INCLUSIVE: or that itself. */
+/* Moves to the first name after AFTER in byte order. With INCLUSIVE, AFTER itself
+ * qualifies too. */
 static int seek (lister_t *l, const char *after, size_t len, bool inclusive, MDB_val *k,
                  MDB_val *v)
 {
@@ -68,7 +75,8 @@ static int seek (lister_t *l, const char *after, size_t len, bool inclusive, MDB
     return check_cursor (l, rc, k);
 }
 
-/* 1 when the name is there, and a directory. */
+/* Returns 1 if NAME exists and is a directory. Otherwise returns 0 or a negative
+ * code. */
 static int is_directory (lister_t *l, const void *name, size_t len)
 {
     Dfs__RecDentry *dentry;
@@ -78,7 +86,7 @@ static int is_directory (lister_t *l, const void *name, size_t len)
     return rc <= 0 ? rc : dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY;
 }
 
-/* A name as it sorts by keys. */
+/* The sort key of a name in key order. The key of a directory ends in a slash. */
 typedef struct key {
     char text[NAME_MAX_LEN + 1];
     size_t len;
@@ -98,8 +106,9 @@ static int make_sort_key (lister_t *l, const void *name, size_t len, key_name_t 
     return rc;
 }
 
-/* The lowest key among NAMES that begin with the one at K, which is behind all that was
- * listed: "a-b" before the directory "a". */
+/* Finds the lowest sort key among the name at K and the names that begin with it. For
+ * example, "a-b" precedes the directory "a". K must follow all names that were already
+ * listed. */
 static int lowest_key (lister_t *l, MDB_val *k, MDB_val *v, key_name_t *out)
 {
     for (;;) {
@@ -115,8 +124,9 @@ static int lowest_key (lister_t *l, MDB_val *k, MDB_val *v, key_name_t *out)
     }
 }
 
-/* The longest directory whose name AFTER begins with, and whose key is behind it: it
- * was passed by when names of its beginning came first. 1, 0, negative. */
+/* Finds the longest directory name that is a prefix of AFTER and whose sort key follows
+ * AFTER. The listing has skipped that directory, because longer names with the same
+ * prefix sort before it. Returns 1, 0 if there is none, or a negative code. */
 static int find_skipped_dir (lister_t *l, const char *after, size_t len,
                              key_name_t *out)
 {
@@ -138,7 +148,7 @@ static bool is_before (const key_name_t *a, const key_name_t *b)
     return order < 0 || (order == 0 && a->len < b->len);
 }
 
-/* As seek, by keys. */
+/* Works like seek, but in key order. */
 static int seek_key (lister_t *l, const char *after, size_t len, bool inclusive,
                      MDB_val *k, MDB_val *v)
 {
@@ -163,7 +173,7 @@ static int seek_after (lister_t *l, const char *after, size_t len, MDB_val *k,
     size_t both = prefix < len ? prefix : len;
     int order = prefix ? memcmp (after, prefix_of (l), both) : 1;
     bool inclusive = len == 0 || order < 0 || (order == 0 && len < prefix);
-    if (inclusive) { /* nothing before the first that is wanted */
+    if (inclusive) { /* start at the first name with the prefix */
         after = prefix_of (l);
         len = prefix;
     }
@@ -195,7 +205,8 @@ int list_next (lister_t *l, MDB_val *k, MDB_val *v)
 
 int list_ascend (lister_t *l, MDB_val *k, MDB_val *v)
 {
-    size_t slash = l->asked->keys ? 0 : 1; /* by keys it belongs to the name */
+    /* in key order, the name includes the slash */
+    size_t slash = l->asked->keys ? 0 : 1;
     while (l->depth > 1) {
         size_t end = current_level (l)->prefix - slash;
         l->depth--;
@@ -207,8 +218,8 @@ int list_ascend (lister_t *l, MDB_val *k, MDB_val *v)
     return 0;
 }
 
-/* Goes down towards the cursor as far as there are directories; what is left of it is
- * the name to go on behind. */
+/* Descends along the cursor's path for as long as its components are directories. The
+ * listing continues after the first component that is not entered. */
 int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
 {
     bool keys = l->asked->keys;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the files of listings share: one page at a time, made by one thread. */
+/* Declares the state and the functions that the files of a listing share. A lister_t
+ * builds one page of a listing on the reader thread, from one view of committed data.
+ * The entries, the bytes and the visited records of a page are all bounded. */
 #ifndef BROKER_NAMESPACE_QUERY_LIST_PRIVATE_H
 #define BROKER_NAMESPACE_QUERY_LIST_PRIVATE_H
 
@@ -14,76 +16,80 @@ enum {
     LIST_BYTES = 900 * 1024,
     LIST_VISITED = 50000,
     LIST_EXTENTS = 512,
-    LIST_ENTRY = 16 * 1024, /* more than any entry needs */
-    CONTENT_BYTES = 13,     /* packed, at most */
+    LIST_ENTRY = 16 * 1024, /* exceeds the size of any entry */
+    CONTENT_BYTES = 13,     /* the largest packed size of one reported content */
     LIST_DEPTH = PATH_MAX_LEN / 2 + 2,
-    LIST_FULL = 2, /* the page ends before the next name is found */
+    LIST_FULL = 2, /* result: the page ended before the next name was found */
 };
 
 typedef struct level {
     uint64_t dir;
-    size_t prefix; /* length of the path to it, with the slash behind */
-    bool hidden;   /* who asks may see what leads to something of theirs, and no more */
+    size_t prefix; /* length of the directory's path, including the final slash */
+    bool hidden;   /* unreadable: show only subdirectories that lead to readable ones */
 } level_t;
 
 typedef struct lister {
-    bool restricted;        /* who asks may not see everything: */
-    uint64_t *visible_dirs; /* directories that lead to something that they may read */
+    bool restricted;        /* the user may not read the whole namespace */
+    uint64_t *visible_dirs; /* if restricted: directories that lead to readable ones */
     size_t n_visible_dirs;
     const namespace_reader_t *reader;
     uint32_t asker;
     view_t *view;
-    arena_t *scratch; /* of a record at a time */
-    arena_t *arena;   /* of the answer */
+    arena_t *scratch; /* holds one record at a time */
+    arena_t *arena;   /* holds the reply */
     const Dfs__List *asked;
     MDB_cursor *cursor;
-    history_names_t then; /* at a moment: the name found last */
+    history_names_t then; /* at a point in time: the name found last */
     level_t *levels;
     size_t depth; /* levels in use */
-    /* At hand, relative; by keys a directory's ends in a slash. */
+    /* The relative path of the current name. In key order, the path of a directory ends
+     * in a slash. */
     char path[PATH_MAX_LEN + NAME_MAX_LEN + 2];
     size_t len;
-    char last[PATH_MAX_LEN + 1]; /* looked at last: the cursor */
+    char last[PATH_MAX_LEN + 1]; /* the path visited last; the next cursor */
     size_t last_len;
     Dfs__Listing *out;
-    size_t rows_capacity;   /* bytes that its rows may take before they must move */
-    size_t n_listed, limit; /* entries or rows */
+    size_t rows_capacity;   /* allocated size of out->rows, in bytes */
+    size_t n_listed, limit; /* both count entries or rows */
     size_t bytes;
     size_t visited;
-    uint64_t part; /* of the file looked at next: extents that need no look any more */
+    uint64_t part; /* extents of the next file that earlier pages have scanned */
     uint64_t part_lost;
     dfs_error_t *err;
 } lister_t;
 
-/* list.c: whether who asks may read directory DIR. A failure breaks the view. */
+/* Returns true if the user may read directory DIR. A failure marks the view as broken
+ * (list.c). */
 bool list_may_read (lister_t *l, uint64_t dir);
 
-/* --- list_order.c: which name comes next. Each returns 1 with the record of the name,
- * 0 at the end, LIST_FULL, or a negative code. --- */
+/* --- list_order.c: these functions find the next name. Each returns 1 with the name's
+ * dentry in K and V, 0 at the end, LIST_FULL, or a negative code. --- */
 
-/* The first of the page: behind the cursor that was sent. */
+/* Finds the first name of the page, which follows the request's cursor. */
 int list_begin (lister_t *l, MDB_val *k, MDB_val *v);
-/* Goes down into directory DIR, whose path is at hand: its first name. */
+/* Enters directory DIR, whose path is l->path, and finds its first name. */
 int list_descend (lister_t *l, uint64_t dir, MDB_val *k, MDB_val *v);
-/* Behind the path at hand, in the same directory. */
+/* Finds the name that follows l->path in the same directory. */
 int list_next (lister_t *l, MDB_val *k, MDB_val *v);
-/* Behind the directory that is done, or those above it. */
+/* Leaves the finished directory, and finds the next name in the nearest ancestor that
+ * has more names. */
 int list_ascend (lister_t *l, MDB_val *k, MDB_val *v);
 
-/* --- list_history.c: the same of the names at the view's moment, whatever they begin
- * with.
- * --- */
+/* --- list_history.c: these functions find names at the view's point in time. They
+ * return the same results, but ignore the requested prefix. --- */
 
-/* From KEY of dentry on; !INCLUSIVE: behind it. */
+/* Finds the first name after the dentry key KEY. With INCLUSIVE, KEY itself qualifies
+ * too. */
 int list_history_seek (lister_t *l, const void *key, size_t len, bool inclusive,
                        MDB_val *k, MDB_val *v);
-/* Behind the one found last. */
+/* Finds the name after the name that was found last. */
 int list_history_next (lister_t *l, MDB_val *k, MDB_val *v);
 
 /* --- list_content.c --- */
 
-/* Counts extents of the file INODE whose chunk is lost, or says what they hold; *ENDED
- * when the page ends in the middle of it. */
+/* Counts into *LOST the extents of file INODE whose chunks are lost, and adds the
+ * file's contents to the page if the request asks for them. Sets *ENDED if the page
+ * ends before the scan is complete. */
 int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended);
 
 #endif

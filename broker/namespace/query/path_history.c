@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What became of a path: versions of its file, also under the names that it had before,
- * and then of those that were there before it. */
+/* Reports the history of a path. The reply has the versions of the path's file,
+ * including those under the file's earlier names, and the versions of the files that
+ * had the path before. The rows are sorted newest first.
+ *
+ * The query runs on the reader thread and sees committed data. A user who may not read
+ * the whole namespace gets only the events under the requested name. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,21 +24,24 @@ enum {
     ROWS_MAX = 10000,
 };
 
-/* The versions of inode ID that began from LOW on and before HIGH are in the answer. */
+/* The reply already covers the versions of inode ID that began at or after log index
+ * LOW and before HIGH. */
 typedef struct reported {
     uint64_t id, low, high;
 } reported_t;
 
 typedef struct gather {
     view_t *view;
-    arena_t *scratch; /* of a record at a time */
-    arena_t *arena;   /* of the answer */
+    arena_t *scratch; /* holds one record at a time */
+    arena_t *arena;   /* holds the reply */
     Dfs__HistoryReply *out;
     size_t cap;
-    reported_t *reported; /* a restored file leads to what its name leads to as well */
+    /* Prevents duplicate rows. The origin of a restored file and the earlier holders of
+     * its name can lead to the same versions. */
+    reported_t *reported;
     size_t n_reported, cap_reported;
     dfs_error_t *err;
-    bool restricted; /* ASKER may not read everything */
+    bool restricted; /* the user `asker` may not read the whole namespace */
     uint32_t asker;
 } history_gather_t;
 
@@ -68,7 +75,7 @@ static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index
     arena_reset (g->scratch);
     if (g->restricted)
         rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
-    if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* nor what is called so there */
+    if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* do not reveal the other name */
         if (what == DFS__HISTORY_WHAT__HISTORY_MOVED_TO)
             add_row (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
         return 0;
@@ -86,7 +93,9 @@ static bool is_merge (const Dfs__RecInode *rec)
     return rec->layout == rec->since;
 }
 
-/* A merge is no event. It stands in for the write once that record has been pruned. */
+/* Returns true if the version REC gets a row. A merge of extents gets none, unless the
+ * record of the preceding write has been pruned. The merge then stands in for that
+ * write. */
 static bool is_event (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec)
 {
     uint8_t key[KEY_MAX];
@@ -111,8 +120,9 @@ static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
         set_field (row, size, rec->size);
 }
 
-/* The record of inode ID that ended last by *UNTIL, which goes before it. 1, 0,
- * negative. */
+/* Reads the newest history record of inode ID that ended at or before *UNTIL, and moves
+ * *UNTIL before that record's end. Returns 1, 0 if there is none, or a negative
+ * code. */
 static int read_older (history_gather_t *g, uint64_t id, uint64_t *until,
                        Dfs__RecInode **out)
 {
@@ -156,9 +166,10 @@ static int add_reported (history_gather_t *g, const reported_t *reported)
     return 0;
 }
 
-/* Versions of inode *ID that began from FROM on and before *TO (0: until now). When its
- * first one was restored, *ID is what it was then, and *TO the moment behind; else 0.
- */
+/* Adds rows for the versions of inode *ID that began at or after log index FROM and
+ * before *TO (0: no limit). If the inode's first version was restored from another
+ * inode, sets *ID to that inode and *TO to the index after the restore point. Otherwise
+ * sets *ID to 0. */
 static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
                                uint64_t *to)
 {
@@ -177,7 +188,7 @@ static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
         if (!reported && rec->since < own.high && is_event (g, *id, rec))
             add_version (g, rec);
         own.low = reported ? reported->low : rec->since;
-        origin = reported ? 0 : rec->origin; /* that one was followed, too */
+        origin = reported ? 0 : rec->origin; /* an earlier visit followed it */
         at = rec->origin_at;
         until = reported ? reported->low : until;
         if (rec->since == from && rec->restored == from)
@@ -188,7 +199,7 @@ static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
         rc = add_reported (g, &own) < 0 ? g->err->code : rc;
     if (rc < 0)
         return rc;
-    if (rc > 0) /* there are older ones, of another time */
+    if (rc > 0) /* the loop stopped before the inode's first version */
         origin = 0;
     if (origin && g->out->n_rows > before)
         g->out->rows[g->out->n_rows - 1]->what = DFS__HISTORY_WHAT__HISTORY_RESTORED;
@@ -197,7 +208,8 @@ static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
     return 0;
 }
 
-/* The same, and of those that it was restored from. */
+/* Works like add_inode_versions, and continues with the inodes that ID was restored
+ * from. */
 static int add_versions (history_gather_t *g, uint64_t id, uint64_t from, uint64_t to)
 {
     int rc = 0;
@@ -208,14 +220,15 @@ static int add_versions (history_gather_t *g, uint64_t id, uint64_t from, uint64
     return rc;
 }
 
-/* How the record *LAST of a name ended, or a directory above it. */
+/* Adds a row for the removal, replacement or move that ended the name LAST or one of
+ * its ancestors. A name that still exists gets no row. */
 static int add_end (history_gather_t *g, const last_name_t *last)
 {
     const Dfs__RecDentry *d = last->ended;
     const ProtobufCBinaryData name = {last->name_len, (uint8_t *)(uintptr_t)last->name};
     if (last->end == 0)
         return 0;
-    if (d->has_to_name && d != last->dentry) /* it went with that */
+    if (d->has_to_name && d != last->dentry) /* the name moved with an ancestor */
         return add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_TO, last->end,
                           d->until_by, last->dir, &name);
     if (d->has_to_name)
@@ -228,7 +241,9 @@ static int add_end (history_gather_t *g, const last_name_t *last)
     return 0;
 }
 
-/* From the holder *LAST of a name back to where it was made, whatever it was called. */
+/* Adds the versions of the file that LAST names, and follows the file's renames back to
+ * its creation. With BY_NAME, the search stops at the move that gave the file this
+ * name. */
 static int follow_renames (history_gather_t *g, arena_t *names, last_name_t last,
                            bool by_name)
 {
@@ -271,7 +286,7 @@ static int gather (history_gather_t *g, arena_t *names, const Dfs__History *aske
             rc = follow_renames (g, names, last, asked->name);
         if (rc < 0 || g->out->n_rows == g->cap)
             return rc;
-        /* who had the name before */
+        /* Continue with the previous holder of the name. */
         uint8_t key[KEY_MAX];
         const void *value;
         size_t len;
@@ -279,7 +294,7 @@ static int gather (history_gather_t *g, arena_t *names, const Dfs__History *aske
                         key_dentry (key, last.dir, last.name, last.name_len), since,
                         &value, &len, &last.end, g->err);
         if (rc == 0 && !g->restricted &&
-            since > 1) { /* in another directory of that name */
+            since > 1) { /* try earlier directories with the same path */
             rc = last_name_of_path (g->view, names, WHERE (asked), since - 1, true,
                                     &last, g->err);
             if (rc == 0)
@@ -311,7 +326,7 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
                                       : asked->limit;
     g.out = *out = arena_alloc (arena, sizeof **out);
     Dfs__History own = *asked;
-    /* Other names of the file may be where who asks sees nothing. */
+    /* The file's other names may be in directories that the user may not read. */
     if (!permissions_everywhere (&snapshot.view, reader_scratch (self),
                                  reader_asker (self), DFS__RIGHT__RIGHT_READ)) {
         own.has_name = own.name = g.restricted = true;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Drives a restore through its passes. A small restore takes one log entry. A larger
- * one is a job, and only one of those runs at a time.
+ * restore is a job, and only one such job runs at a time.
  *
- * The client sends the entries of the passes that change nothing; if it disappears, the
- * leader cancels the job. Once the check pass has succeeded the restore is decided, and
- * the leader completes it even without the client. */
+ * The client sends the entries of the passes that change nothing. If the client
+ * disappears, the leader cancels the job. Once the check pass has succeeded, the
+ * restore is decided, and the leader completes it even without the client. */
 #include "broker/namespace/restore/restore.h"
 
 #include <string.h>
@@ -32,7 +32,7 @@ enum {
     STEP_MAX = 4096, /* leaves room for one change of policy within ENTRY_RECORDS */
     NAME_BUDGET = 32 * 1024 * 1024,
 };
-#define ABANDONED_NS        (30 * SEC) /* other clients' changes wait meanwhile */
+#define ABANDONED_NS        (30 * SEC) /* short, because other clients' changes wait */
 #define LEVEL2_ABANDONED_NS (600 * SEC)
 
 enum {
@@ -151,9 +151,9 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
     return rc < 0 ? rc : 1;
 }
 
-/* Runs the passes that modify the tree, after the decision if TO is not NULL. Returns 1
- * at their end, 0 if the entry is full, or a negative code, which breaks the namespace.
- */
+/* Runs the passes that modify the tree. PATH and TO are set only in the entry that
+ * decides the restore. Returns 1 at the end of the passes, 0 if the entry is full, or a
+ * negative code, which marks the namespace as broken. */
 static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -185,7 +185,8 @@ static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *
 
 /* --- the job --- */
 
-/* Tells walks and pruning about the running job ID, or 0. A dry run blocks no walk. */
+/* Sets the counters through which path walks and pruning learn of the running job ID.
+ * An ID of 0 clears them. A dry run blocks no walk. */
 static void publish (restore_t *r, uint64_t id)
 {
     uint64_t *counters = r->op->ns->counters;
@@ -220,7 +221,7 @@ static int suspend (restore_t *r, dfs_error_t *err)
         id ? table_write (op, T_JOB, key, key_id (key, id), &r->job->base, PUT_ANY, err)
            : job_add (op, r->job, err);
     id = id ? id : op->result->job;
-    op->result->has_job = r->state->index != 0; /* the leader has work now */
+    op->result->has_job = r->state->index != 0; /* the leader steps a decided job */
     op->result->job = id;
     set_field (op->result, goes_on,
                r->state->index ? r->state->index | RESTORE_DECIDED : id);
@@ -234,9 +235,9 @@ static int release (restore_t *r, dfs_error_t *err)
     return restore_links_release (r->op, r->state->key, err);
 }
 
-/* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if it continues,
- * or the code of WHY. A refusal goes into the result, because the entry may have
- * written records. */
+/* Ends the client's entry. OUTCOME is 1 at the end of the restore, 0 if the restore
+ * continues, or the code of WHY. A refusal goes into the result, because the entry may
+ * have written records. */
 static int finish_entry (restore_t *r, int outcome, const dfs_error_t *why,
                          dfs_error_t *err)
 {
@@ -291,7 +292,8 @@ int restore_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 
 /* --- the first entry --- */
 
-/* The inodes of a tree that is still being removed cannot come back yet. */
+/* Returns DFS_EAGAIN if another job conflicts with a restore to log index AT. For
+ * example, the inodes of a tree that is still being removed cannot come back yet. */
 static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -319,7 +321,7 @@ static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
 }
 
 /* Finds the source of a restore that names no point in time. A directory needs the find
- * pass. It may still exist if all of its files were deleted. */
+ * pass. The directory may still exist if all of its files were deleted. */
 static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *from,
                          dfs_error_t *err)
 {
@@ -375,7 +377,8 @@ static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
     job->at = op->ns->applied;
     state->pass = (Dfs__RestorePass)CHECK;
     state->user = op->user;
-    state->key = op->index | RESTORE_DECIDED; /* in `copied`, it is no inode number */
+    /* The flag keeps this key of the table `copied` distinct from inode numbers. */
+    state->key = op->index | RESTORE_DECIDED;
     state->n_sums = 2;
     state->report = message_new (op->scratch, restore_report);
     message_tell (state, dry_run, request->dry_run);
@@ -417,8 +420,8 @@ static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err
     Dfs__RecJob *job;
 
     if (decided && counters[C_RESTORE_INDEX] != (request->job & ~RESTORE_DECIDED)) {
-        set_field (op->result, version,
-                   request->job & ~RESTORE_DECIDED); /* the leader has finished it */
+        /* The leader has already finished the job. */
+        set_field (op->result, version, request->job & ~RESTORE_DECIDED);
         return 0;
     }
     int rc = table_read (op->view, T_JOB, key,
@@ -429,7 +432,7 @@ static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err
                       : fail (err, DFS_ESTALE,
                               "the restore was cancelled after a long pause; nothing "
                               "was restored");
-    if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* it began before the upgrade */
+    if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* begun before the upgrade */
         return restore_level2 (op, request, err);
     if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
         return fail (err, DFS_EINVAL, "the restore belongs to another client");

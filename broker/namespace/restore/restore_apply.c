@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The two passes of a restore that modify the tree. The remove pass deletes every name
- * that does not belong there. The add pass then brings back the missing names, and
- * updates the others. A deleted inode comes back under its old number, so its settings,
- * access keys and mounts work again; an inode that still exists elsewhere is copied.
+/* Implements the two passes of a restore that modify the tree, on the storage thread.
+ * The remove pass deletes every name that does not belong in the tree. The add pass
+ * then brings back the missing names, and updates the others. A deleted inode comes
+ * back under its old number, so its settings, access keys and mounts work again. An
+ * inode that still exists elsewhere is copied.
  *
- * op->index is the index of the restore's first change in all of its entries, so the
- * history shows one atomic change. Neither pass replaces a record twice. */
+ * In all entries of a restore, op->index is the index of the restore's first change, so
+ * the history shows one atomic change. Neither pass replaces a record twice. */
 #include <string.h>
 
 #include "broker/namespace/access/walk.h"
@@ -48,7 +49,8 @@ static int visit_to_remove (restore_t *r, pair_t *pair, dfs_error_t *err)
                      : remove_name (r, pair, pair->have.id, false, err);
 }
 
-/* A directory that contains a mirror is not empty, and stays. */
+/* Removes DIR if it is flagged for removal and empty. A directory that contains a
+ * mirror is not empty, and stays. */
 static int leave_to_remove (restore_t *r, uint64_t dir, unsigned flags,
                             dfs_error_t *err)
 {
@@ -63,8 +65,8 @@ const pass_t restore_remove_pass = {visit_to_remove, leave_to_remove};
 
 /* --- the add pass: records --- */
 
-/* Changes the record of pair->have, in memory, into a new one with the source's content
- * and attributes. Its owner, policy and links stay. */
+/* Gives the record of pair->have, in memory, the source's content and attributes. Its
+ * owner, policy and links stay. */
 static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -140,8 +142,9 @@ static int add_copy (restore_t *r, const pair_t *pair, uint32_t policy, uint64_t
     return rc < 0 ? rc : add_inode (r, *id, &rec, pair->dir, err);
 }
 
-/* Reads the latest record of inode ID into *LATEST, or NULL. Returns 1 if the inode was
- * deleted and can come back. One that was deleted after the restore's index cannot. */
+/* Reads the latest record of inode ID into *LATEST, or sets it to NULL. Returns 1 if
+ * the inode was deleted and can come back. An inode that was deleted after the
+ * restore's index cannot come back. */
 static int can_revive (restore_t *r, uint64_t id, Dfs__RecInode **latest, uint64_t *end,
                        dfs_error_t *err)
 {
@@ -182,7 +185,8 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
     int rc = dir_settings_resolve (r->op->view, id, err);
     if (rc == 0)
         rc = can_revive (r, *id, &latest, &end, err);
-    if (rc > 0 && *id != pair->want.id) /* the successor may have a place of its own */
+    /* The successor may have its own name in the source tree. */
+    if (rc > 0 && *id != pair->want.id)
         rc = restore_is_newer (r, *id, err);
     if (rc > 0)
         rc = revive (r, pair, *id, latest, err);
@@ -264,8 +268,8 @@ static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
     return rc < 0 ? rc : add_name (r, pair, id, err);
 }
 
-/* The source of PAIR cannot be restored. If the remove pass has deleted the file,
- * because it had been renamed, the file comes back with its current content. */
+/* Handles a PAIR whose source cannot be restored. If the remove pass has deleted the
+ * file because it had been renamed, the file comes back with its current content. */
 static int keep_current (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     uint64_t end = 0;
@@ -276,7 +280,9 @@ static int keep_current (restore_t *r, pair_t *pair, dfs_error_t *err)
     return rc > 0 && end == r->op->index ? add_file (r, pair, err) : rc < 0 ? rc : 0;
 }
 
-/* The target directory stays, and gets the content of another one. */
+/* Handles a target directory that stays and gets the content of a different source
+ * directory. The target becomes private if the source was private, and becomes the
+ * source's successor if the source was deleted. */
 static int succeed_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *latest;
@@ -309,7 +315,7 @@ static int visit_to_add (restore_t *r, pair_t *pair, dfs_error_t *err)
         return keep_current (r, pair, err);
     const bool keep = pair->decision == DECISION_KEEP;
     if (!keep && id)
-        return 0; /* it is exempt, or contains a mirror */
+        return 0; /* the name is exempt, or contains a mirror */
     if (!directory)
         return keep ? update (r, pair, err) : add_file (r, pair, err);
     if (keep && id != pair->want.id)

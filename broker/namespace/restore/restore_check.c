@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The check pass of a restore. It finds every reason to refuse the restore before
- * anything changes, and fills in the report.
+/* Implements the check pass of a restore, on the storage thread. The pass finds every
+ * reason to refuse the restore before the tree changes, and fills in the report.
  *
- * state->sums has the growth in bytes and in entries: first of the whole restore, then
- * of each directory on the stack. state->owners has three numbers for each user with a
- * quota: the id, and the growth in bytes and in files. Negative growth wraps. */
+ * state->sums holds the growth in bytes and in entries: first of the whole restore,
+ * then of each directory on the stack. state->owners holds three numbers for each user
+ * with a quota: the ID, and the growth in bytes and in files. Negative growth wraps
+ * around. */
 #include <string.h>
 
 #include "broker/namespace/quota/quota.h"
@@ -18,7 +19,7 @@
 
 /* --- notes --- */
 
-/* Returns the length of job->after as far as the user may see it. */
+/* Returns the length of the prefix of job->after that the user may see. */
 static size_t visible_length (const restore_t *r)
 {
     const Dfs__RecJob *job = r->job;
@@ -83,7 +84,7 @@ static int charge_owner (restore_t *r, uint32_t user, uint64_t bytes, uint64_t f
     return 0;
 }
 
-/* The current directory and the owner of REC grow by BYTES and ENTRIES. */
+/* Adds BYTES and ENTRIES to the growth of the current directory and of REC's owner. */
 static int charge (restore_t *r, const Dfs__RecInode *rec, uint64_t bytes,
                    uint64_t entries, dfs_error_t *err)
 {
@@ -114,7 +115,8 @@ static uint64_t bytes_of (const side_t *side)
     return sums_of (side->rec).n[D_BYTES];
 }
 
-/* The removal of one hard link frees its share of the file. */
+/* Adds the growth that restoring PAIR causes. The removal of one hard link frees its
+ * share of the file. */
 static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     const side_t *want = &pair->want, *have = &pair->have;
@@ -137,7 +139,9 @@ static sums_t growth (uint64_t bytes, uint64_t entries)
     return (sums_t){.n[D_BYTES] = bytes, .n[D_FILES] = entries};
 }
 
-/* A deleted directory comes back even above its quota, which nobody could raise. */
+/* Adds the growth of the finished directory DIR to its parent, and checks the quota of
+ * DIR. A deleted directory comes back even above its quota, because no user could raise
+ * that quota. */
 static int leave (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err)
 {
     uint64_t *sums = &r->state->sums[2 * r->job->n_made];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Decides what a restore does with one name. It changes nothing. The check pass and the
- * passes that modify the tree all ask here, so that they agree. */
+/* Decides how a restore handles one name. The functions run on the storage thread and
+ * change no table. The check pass and the passes that modify the tree all use these
+ * decisions, so that they agree. */
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
@@ -50,7 +51,8 @@ int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err)
     return rc < 0 ? rc : rc == 0;
 }
 
-/* Large extended attributes count as further records: they bound an entry's memory. */
+/* Reads the inode record of SIDE. Large extended attributes count as additional
+ * records, which bounds the memory that an entry uses. */
 static int read_record (restore_t *r, view_t *view, side_t *side, dfs_error_t *err)
 {
     int rc = inode_must (view, r->arena, side->id, &side->rec, err);
@@ -88,8 +90,9 @@ static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
     return 1;
 }
 
-/* A directory that has moved since the restore point has the permissions of its new
- * place. A private one needs no check, because it stays private. */
+/* Checks that the user may read a source directory that has moved since the restore
+ * point, and so has the permissions of its new location. A private directory needs no
+ * check, because it stays private. */
 static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *latest;
@@ -124,9 +127,9 @@ static int read_source (restore_t *r, pair_t *pair, dfs_error_t *err)
     return rc < 0 ? rc : check_moved (r, pair, err);
 }
 
-/* Returns 1 if the current inode stays. That is the source's own inode, or one that has
- * taken its name since the restore point. A file is not changed through a name outside
- * the tree, unless the user has named that file. */
+/* Returns 1 if the current inode stays. The inode must be the source's own inode, or an
+ * inode that has taken the source's name since the restore point. A file that also has
+ * a name outside the tree is not changed, unless the user has named that file. */
 static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     const side_t *want = &pair->want, *have = &pair->have;
@@ -165,7 +168,8 @@ static int keep_settings (restore_t *r, pair_t *pair, dfs_error_t *err)
                : xattrs_keep_settings (r->arena, current, pair->want.rec, err);
 }
 
-/* A file keeps its current policy, so old content is counted under that one. */
+/* Returns DFS_ETOOBIG if the old content has too many extents to move to the file's
+ * current policy in one entry. A restored file keeps its current policy. */
 static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     pair_t latest = *pair;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The find pass of a restore: determines when the deletion of a tree began. Programs
- * such as rm delete one name at a time. The last run of deletions reaches back to the
- * latest write in the tree, or to the latest pause of more than GAP. */
+/* Implements the find pass of a restore, which determines when the deletion of a tree
+ * began. The pass runs on the storage thread and does not change the tree.
+ *
+ * Programs such as rm delete one name at a time. The last run of deletions reaches back
+ * to the latest write in the tree, or to the latest pause of more than GAP. */
 #include <string.h>
 
 #include "broker/namespace/history/time_index.h"
@@ -13,11 +15,12 @@
 #define GAP (60 * SEC)
 enum {
     RUNS_MAX = 256
-}; /* the walk meets deletions in any order; it keeps the latest runs */
+}; /* the walk meets deletions in any order, and keeps the latest runs */
 
-/* Three numbers of state->runs. The runs are sorted, and more than GAP apart. */
+/* One run of deletions, stored as three numbers in state->runs. The runs are sorted,
+ * and are more than GAP apart. */
 typedef struct run {
-    uint64_t index; /* of its first deletion */
+    uint64_t index; /* log index of the first deletion */
     uint64_t first_ns, last_ns;
 } deletion_run_t;
 
@@ -64,8 +67,9 @@ uint64_t restore_find_result (const restore_t *r)
     return state->deleted && at >= state->deleted ? state->deleted - 1 : at;
 }
 
-/* One recursive removal that took files with it is a complete run. An S3 delete takes
- * one file and the directories that existed only for it, so it is not. */
+/* Ends the pass after a recursive removal that deleted files, because such a removal is
+ * a complete run. An S3 delete removes one file and the implicit directories above it,
+ * so it does not end the pass. */
 static int stop_at_recursive_removal (restore_t *r, dfs_error_t *err)
 {
     Dfs__RecInode *top;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpRestore at format level 2. It builds a copy of the tree under no name, and its last
- * entry swaps the copy in. This code is frozen, because brokers of release 2 apply the
- * same log. */
+/* Implements OpRestore at format level 2, on the storage thread. The restore builds a
+ * nameless copy of the tree, and its last entry swaps the copy in. This code is frozen,
+ * because brokers of release 2 apply the same log. */
 #include "broker/namespace/restore/restore.h"
 
 #include <string.h>
@@ -24,8 +24,8 @@
 
 enum {
     STEP_MIN = 256,
-    NAME_RECORDS = 8,   /* that bringing one name back writes, at most */
-    PLACE_RECORDS = 40, /* of names above, and of the job */
+    NAME_RECORDS = 8,   /* the most records that restoring one name writes */
+    PLACE_RECORDS = 40, /* reserved for the target's parents and the job record */
 };
 
 typedef struct restore {
@@ -33,12 +33,13 @@ typedef struct restore {
     view_t then;
     place_t to;
     Dfs__RecJob *job;
-    arena_t *leaf; /* of a name at a time */
+    arena_t *leaf; /* holds the records of one name at a time */
 } restore_t;
 
 /* --- one inode --- */
 
-/* A new inode like SOURCE, whose record was REC; a directory is empty. */
+/* Creates a new inode *ID from REC, the old record of inode SOURCE. A new directory is
+ * empty. */
 static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
                        uint64_t parent, uint64_t *id, dfs_error_t *err)
 {
@@ -65,7 +66,7 @@ static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
                : dir_settings_copy (op, source, *id, err);
 }
 
-/* One more name, in DIR, for file ID, which this restore has made. */
+/* Counts another hard link in DIR for the file ID, which this restore has created. */
 static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
@@ -79,7 +80,8 @@ static int link_again (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
     return inode_amend (op, id, rec, err);
 }
 
-/* What SOURCE was, for a name in DIR of the new tree: hard links stay links. */
+/* Sets *ID to the copy of SOURCE for a name in DIR of the new tree. All hard links of
+ * one source share one copy. */
 static int restore_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
                           uint64_t dir, uint64_t *id, dfs_error_t *err)
 {
@@ -93,7 +95,8 @@ static int restore_inode (restore_t *r, uint64_t source, const Dfs__RecInode *re
     return rc < 0 || !linked ? rc : restore_links_add (r->op, root, source, *id, err);
 }
 
-/* TO, a place whose missing directories are made, is inode ID from here on. */
+/* Gives inode ID the name TO, and creates the missing parents. An existing file or tree
+ * with that name is removed. */
 static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
                          dfs_error_t *err)
 {
@@ -120,8 +123,8 @@ static int put_in_place (op_t *op, place_t *to, uint64_t id, Dfs__FileType type,
 
 /* --- a tree --- */
 
-/* The path of what was done last in JOB->after: the directory at hand ends in a slash
- * when nothing of it was. */
+/* Returns the offset of the last name in job->after, the path of the name that was
+ * restored last. The path ends in a slash if the walk has just entered a directory. */
 static size_t last_name_offset (const Dfs__RecJob *job)
 {
     size_t n = job->after.len;
@@ -144,7 +147,7 @@ static int set_after (restore_t *r, size_t keep, const void *name, size_t len,
     return 0;
 }
 
-/* A directory more in the one at hand. */
+/* Increments the number of subdirectories of DIR. */
 static int count_subdir (restore_t *r, uint64_t dir, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
@@ -155,7 +158,8 @@ static int count_subdir (restore_t *r, uint64_t dir, dfs_error_t *err)
     return inode_amend (r->op, dir, rec, err);
 }
 
-/* The next name of the directory at hand. 1: the tree is there. */
+/* Restores the next name of the innermost directory. Returns 1 when the tree is
+ * complete, 0 or a negative code. */
 static int next_name (restore_t *r, dfs_error_t *err)
 {
     Dfs__RecJob *job = r->job;
@@ -171,10 +175,10 @@ static int next_name (restore_t *r, dfs_error_t *err)
                         job->after.len - part);
     int rc = history_names_next (&r->then, r->leaf, &names, &max, &value, &len, &dentry,
                                  err);
-    op->records += (unsigned)(budget - max); /* no past makes it endless */
+    op->records += (unsigned)(budget - max); /* skipped names bound the entry too */
     if (rc < 0)
         return rc;
-    if (rc == 0) { /* up: the directory is the last thing done there */
+    if (rc == 0) { /* go up; the directory is the last name done in its parent */
         job->n_made = job->n_sources = depth - 1;
         job->after.len = part ? part - 1 : 0;
         return depth == 1;
@@ -202,7 +206,8 @@ static int next_name (restore_t *r, dfs_error_t *err)
     return count_subdir (r, dir, err);
 }
 
-/* As much of the tree as the entry takes. 1: all of it is there. */
+/* Builds as much of the tree as fits in the entry. Returns 1 when the tree is complete,
+ * 0 or a negative code. */
 static int build (restore_t *r, dfs_error_t *err)
 {
     int rc = 0;
@@ -231,7 +236,8 @@ int restore_level2_abandon (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     return restore_links_release (op, job->root, err);
 }
 
-/* What was built goes again, bit by bit; who asks is told WHY. */
+/* Fails the restore with the error WHY, and leaves the job to remove the unfinished
+ * tree in steps. */
 static int abandon (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error_t *err)
 {
     Dfs__RecJob *job = r->job;
@@ -245,7 +251,7 @@ static int abandon (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error
     return rc;
 }
 
-/* What was built fits where it goes. */
+/* Checks that the finished tree ROOT fits within the quotas of the target. */
 static int check_quota (restore_t *r, uint64_t root, dfs_error_t *err)
 {
     dirstat_t row;
@@ -257,7 +263,8 @@ static int check_quota (restore_t *r, uint64_t root, dfs_error_t *err)
     return rc < 0 ? rc : quota_check_new (r->op, &r->to, &growth, err);
 }
 
-/* Goes on with the tree under job ID (0: it has none yet), and puts it in place. */
+/* Continues to build the tree, and moves it to the target when it is complete. ID is
+ * the job, or 0 if no job exists yet. */
 static int advance (restore_t *r, uint64_t id, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -318,7 +325,7 @@ static int start_tree (restore_t *r, const Dfs__OpRestore *request, const place_
     return rc < 0 ? rc : advance (r, 0, err);
 }
 
-/* --- beginning, and going on --- */
+/* --- starting and continuing --- */
 
 /* Finds the point in time and the source inode. */
 static int find_source (restore_t *r, const Dfs__OpRestore *request, place_t *from,
@@ -380,7 +387,8 @@ static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
     return rc < 0 ? rc : put_in_place (op, &r->to, id, rec->type, err);
 }
 
-/* What the directories under way had is still kept. */
+/* Checks that the history still has all names of the source directories on the
+ * stack. */
 static int check_retained (restore_t *r, dfs_error_t *err)
 {
     int rc = 0;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Reads and writes the table `copied`. Each key begins with the key of a restore, so
+ * the rows of one restore are adjacent. */
 #include "broker/namespace/restore/restore_links.h"
 
 #include <string.h>
@@ -38,7 +40,8 @@ int restore_links_add (op_t *op, uint64_t root, uint64_t source, uint64_t id,
                         sizeof value, PUT_ANY, err);
 }
 
-/* 1 with the first row of ROOT, 0, negative. */
+/* Copies the key of the first row of ROOT to KEY. Returns 1, 0 if there is no row, or a
+ * negative code. */
 static int first_row (op_t *op, uint64_t root, uint8_t key[KEY_MAX], size_t *len,
                       dfs_error_t *err)
 {
@@ -66,7 +69,7 @@ int restore_links_release (op_t *op, uint64_t root, dfs_error_t *err)
     job.kind = DFS__JOB_KIND__JOB_COPIED;
     set_field (&job, root, root);
     rc = job_add (op, &job, err);
-    op->result->has_job = had_job; /* who asked has no interest in this one */
+    op->result->has_job = had_job; /* hide the cleanup job from the client */
     op->result->job = saved_job;
     return rc;
 }

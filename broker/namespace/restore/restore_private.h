@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state that the files of a restore share during one log entry.
+/* Declares the state that the files of a restore share during one log entry, on the
+ * storage thread.
  *
  * Each pass walks the source tree (the state at job->at) and the target tree (the
  * current state) side by side, in name order. The job record holds the position:
@@ -21,11 +22,11 @@ typedef struct restore {
     unsigned protected;         /* directories that this entry has made private */
 } restore_t;
 
-/* The flags of a level of the stack. */
+/* The flags of one directory on the stack. */
 enum dir_flags {
     DIR_TO_REMOVE = 1, /* the target directory is to be removed */
     DIR_CREATED = 2,   /* this restore has created the target directory */
-    DIR_PRIVATE = 4,   /* the source directory is private, or in a private one */
+    DIR_PRIVATE = 4,   /* the source directory or an ancestor is private */
 };
 
 /* One side of a pair. ID is 0 if that tree lacks the name. */
@@ -36,23 +37,23 @@ typedef struct side {
 } side_t;
 
 enum decision {
-    DECISION_KEEP,    /* the current inode stays, and gets the content of the source */
-    DECISION_REPLACE, /* the current inode, if any, goes; the source, if any, comes */
-    DECISION_EXEMPT,  /* another cluster owns the content, so it stays as it is */
+    DECISION_KEEP,    /* the current inode stays and gets the source's content */
+    DECISION_REPLACE, /* remove any current inode, and add any source inode */
+    DECISION_EXEMPT,  /* another cluster owns the content, so it is left alone */
     DECISION_FAIL,    /* the name cannot be restored */
 };
 
-/* A name in both trees. */
+/* One name, as it appears in the source tree (`want`) and the target tree (`have`). */
 typedef struct pair {
-    uint64_t source_dir, dir; /* the parents; 0: there is none */
+    uint64_t source_dir, dir; /* the parent in each tree, or 0 if it has none */
     const char *name;
     size_t len;
     bool top;       /* this is the path that the user named */
-    unsigned flags; /* of the parents' level */
+    unsigned flags; /* enum dir_flags of the parent directories */
     side_t want, have;
     enum decision decision;
     bool private;    /* the source is a private directory */
-    dfs_error_t why; /* of DECISION_EXEMPT and DECISION_FAIL */
+    dfs_error_t why; /* the reason for DECISION_EXEMPT or DECISION_FAIL */
 } pair_t;
 
 static inline bool side_is_directory (const side_t *side)
@@ -60,11 +61,11 @@ static inline bool side_is_directory (const side_t *side)
     return side->id && side->type == DFS__FILE_TYPE__FILE_DIRECTORY;
 }
 
-/* A pass. Its functions return 0 or a negative code. */
+/* The callbacks of one pass. They return 0 or a negative code. */
 typedef struct pass {
-    /* Handles a name, of which the records and the verdict are not filled in yet. */
+    /* Handles one name. The inode records and the decision of PAIR are not set yet. */
     int (*visit) (restore_t *r, pair_t *pair, dfs_error_t *err);
-    /* May be NULL. The walk has popped the level of the target directory DIR. */
+    /* Runs after the walk has left the target directory DIR. May be NULL. */
     int (*leave) (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err);
 } pass_t;
 
@@ -73,7 +74,7 @@ extern const pass_t restore_find_pass, restore_check_pass, restore_remove_pass,
 
 /* --- restore_walk.c --- */
 
-/* Makes room in the arrays of the job, which may be new or unpacked. */
+/* Grows the arrays of the new or unpacked job to their full capacity. */
 int restore_reserve (restore_t *r, dfs_error_t *err);
 /* Starts PASS with the top name. */
 int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err);
@@ -88,9 +89,10 @@ void restore_position (const restore_t *r, pair_t *out);
 
 /* --- restore_decide.c --- */
 
-/* Reads the records of PAIR and decides its verdict. */
+/* Reads the inode records of PAIR, and sets pair->decision. */
 int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err);
-/* For DECISION_KEEP: return true if nothing of that kind has to change. */
+/* For DECISION_KEEP: these return true if the target's content, or its attributes, need
+ * no change. */
 bool restore_same_content (const restore_t *r, const pair_t *pair);
 bool restore_same_attributes (const pair_t *pair);
 /* For DECISION_KEEP: returns 1 if the target directory has to become private. */
@@ -104,8 +106,8 @@ int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err);
 uint64_t restore_find_result (const restore_t *r);
 /* After the check pass: checks the quotas above TO, and those of the owners. */
 int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err);
-/* Creates the missing parents of TO. If PATH, the source, is also the target, they come
- * back from the history with their settings. */
+/* Creates the missing parents of TO. If the source PATH is also the target, the parents
+ * come back from the history with their settings. */
 int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The walk that all passes of a restore share. Each name that it looks at counts as a
- * record, so that an entry takes a bounded time even if it changes nothing. */
+/* Implements the walk that all passes of a restore share, on the storage thread. Each
+ * visited name counts as a record, so that an entry takes a bounded time even if it
+ * changes nothing. */
 #include <string.h>
 
 #include "broker/namespace/records/history_names.h"
@@ -9,12 +10,12 @@
 #include "msgs/path.h"
 
 enum {
-    NAME_RECORDS = 16, /* that one name writes, apart from a change of policy */
-    NOTES_MAX = 32,    /* in the result of one entry */
+    NAME_RECORDS = 16, /* records written for one name, apart from a change of policy */
+    NOTES_MAX = 32,    /* notes in the result of one entry */
     RUNS_CAPACITY = 3 * 257,
 };
 
-/* Moves the N items at *ARRAY to an array for CAPACITY of them. */
+/* Moves the N items at *ARRAY to a new array for CAPACITY items. */
 static bool reserve (arena_t *arena, uint64_t **array, size_t n, size_t capacity)
 {
     uint64_t *grown =
@@ -139,7 +140,8 @@ int restore_start (restore_t *r, const pass_t *pass, dfs_error_t *err)
     return rc < 0 ? rc : pass->visit (r, &pair, err);
 }
 
-/* Advances NAMES to the next current or past name of DIR. Returns 1, 0 or negative. */
+/* Advances NAMES to the next current or former name of DIR. Returns 1, 0 at the end, or
+ * a negative code. */
 static int next_in (restore_t *r, uint64_t dir, const pair_t *last,
                     history_names_t *names, dfs_error_t *err)
 {

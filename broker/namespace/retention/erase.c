@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The erase job walks depth first through the current and former names of a tree. The
+ * job record holds the position, so a step can end after any history record. */
 #include "broker/namespace/retention/erase.h"
 
 #include <string.h>
@@ -17,25 +19,26 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-/* Where a job is: SOURCES are the directories that it is in, AFTER the path of the name
- * at hand in each, and MADE how far that name is: */
+/* In the job record, `sources` is the stack of directories, and `after` is the path of
+ * the name that is being visited. For each directory, `made` holds the progress on the
+ * visited name: NAME_DONE, NAME_CURRENT or a log index. The dentries that ended at or
+ * before that index still have to be deleted. */
 enum {
-    NAME_DONE = 0,    /* the next one comes */
-    NAME_CURRENT = 1, /* what it was went; what it is has a past, too */
-    /* else: what it was until then is still to go */
-    DROP_RECORDS = 12, /* that one record of the past writes, at most */
+    NAME_DONE = 0,     /* the name is finished, and the next name follows */
+    NAME_CURRENT = 1,  /* the old dentries are done; the current inode follows */
+    DROP_RECORDS = 12, /* the most records that deleting one history record writes */
 };
 
-#define MINUTE (60ULL * 1000000000) /* to which old moments are known */
+#define MINUTE (60ULL * 1000000000) /* resolution of the time index for old times */
 
 typedef struct erase {
     op_t *op;
     Dfs__RecJob *job;
 } erase_t;
 
-/* --- one record --- */
+/* --- deleting history records --- */
 
-/* Nobody may take what POLICY keeps at least. */
+/* Returns true if the history lock of POLICY still protects the record REC. */
 static bool is_locked (const op_t *op, uint32_t policy, const Dfs__RecPast *rec)
 {
     const Dfs__Policy *found = catalog_policy (&op->ns->catalog, policy);
@@ -44,7 +47,8 @@ static bool is_locked (const op_t *op, uint32_t policy, const Dfs__RecPast *rec)
            rec->running_ns + found->lock_ns > op->ns->counters[C_RUNNING];
 }
 
-/* Takes ROW out of the queue that it waits in. 1: done; 0: it is locked. */
+/* Removes ROW from its expiry queue, or from the snapshot that retains it. Returns 1 if
+ * the row was removed, 0 if the record must stay, or a negative code. */
 static int dequeue (op_t *op, const past_row_t *row, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -72,7 +76,8 @@ static int dequeue (op_t *op, const past_row_t *row, dfs_error_t *err)
     return snapshot_release_record (op, row, err);
 }
 
-/* The record of KEY that ended with entry END goes, unless it is locked. */
+/* Deletes the history record of KEY that log index END replaced, unless a lock protects
+ * the record. */
 static int drop (op_t *op, enum table table, const uint8_t *key, size_t len,
                  uint64_t end, dfs_error_t *err)
 {
@@ -88,7 +93,8 @@ static int drop (op_t *op, enum table table, const uint8_t *key, size_t len,
     return rc < 0 ? rc : 0;
 }
 
-/* What inode ID was until JOB->at. 1: all of it; 0: the entry has no more room. */
+/* Deletes the old versions of inode ID that ended at or before job->at. Returns 1 when
+ * all are handled, 0 if the entry is full, or a negative code. */
 static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
@@ -104,7 +110,7 @@ static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
         rc = drop (e->op, T_PAST_INODE, key, n, end, err);
         if (rc < 0)
             return rc;
-        e->op->records++; /* one that is locked makes it no longer */
+        e->op->records++; /* a locked version counts too, to bound the step */
         until = end - 1;
     }
     return 0;
@@ -130,8 +136,9 @@ static void descend (const erase_t *e, uint64_t dir)
     job->made[job->n_made++] = NAME_DONE;
 }
 
-/* The last moment of which something may be gone: what a policy locks was replaced
- * after the one that is returned. */
+/* Sets *AT to the latest log index whose state under POLICY the erase may leave
+ * incomplete. The records that the policy's history lock protects were replaced after
+ * that index. */
 static int erase_limit (const erase_t *e, uint32_t policy, uint64_t *at,
                         dfs_error_t *err)
 {
@@ -150,7 +157,8 @@ static int erase_limit (const erase_t *e, uint32_t policy, uint64_t *at,
     return rc < 0 ? rc : 0;
 }
 
-/* Of a directory that is there and was gone through, nobody can tell what it had. */
+/* Records in the existing directory ID that its history is being erased, so that
+ * lookups at earlier points in time fail with DFS_EPRUNED. */
 static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
@@ -166,7 +174,8 @@ static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
     return inode_amend (e->op, id, rec, err);
 }
 
-/* The next name of the directory at hand, or up. 1: that was the top. */
+/* Moves to the next name of the innermost directory, or leaves that directory if it has
+ * no more names. Returns 1 at the end of the walk, 0 or a negative code. */
 static int next_name (const erase_t *e, dfs_error_t *err)
 {
     Dfs__RecJob *job = e->job;
@@ -191,7 +200,9 @@ static int next_name (const erase_t *e, dfs_error_t *err)
     return top == 0;
 }
 
-/* What the name at hand was: the newest first. */
+/* Deletes the newest old dentry of KEY that ended at or before *AT, and advances *AT.
+ * If the dentry's inode was deleted, this function deletes the inode's versions first,
+ * and enters the inode if it was a directory. */
 static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
                              uint64_t *at, dfs_error_t *err)
 {
@@ -212,7 +223,7 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
                        "a directory entry in the history is damaged", end);
     rc = inode_read (e->op->view, e->op->scratch, dentry->inode, &now, err);
     bool deleted = rc == 0;
-    if (deleted) { /* else it is elsewhere, and has its past there */
+    if (deleted) { /* an inode that still exists keeps its history */
         rc = drop_versions (e, dentry->inode, err);
         if (rc <= 0)
             return rc;
@@ -228,7 +239,8 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
     return rc < 0 ? rc : 0;
 }
 
-/* What it is now stays, without its past. */
+/* Deletes the old versions of the inode that the name KEY refers to now, and enters the
+ * inode if it is a directory. The current records stay. */
 static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
                                  uint64_t *at, dfs_error_t *err)
 {
@@ -253,7 +265,8 @@ static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
     return rc;
 }
 
-/* A bit more. 1: that is all. */
+/* Does the next unit of work. Returns 1 at the end of the walk, 0 or a negative
+ * code. */
 static int advance (const erase_t *e, dfs_error_t *err)
 {
     Dfs__RecJob *job = e->job;
@@ -261,7 +274,7 @@ static int advance (const erase_t *e, dfs_error_t *err)
     uint64_t *at = &job->made[top];
     uint8_t key[KEY_MAX];
 
-    e->op->records++; /* nothing may be written for long */
+    e->op->records++; /* bounds a step that writes nothing */
     if (*at == NAME_DONE)
         return next_name (e, err);
     size_t n = key_dentry (key, job->sources[top], job->after.data + offset,
@@ -284,7 +297,8 @@ int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
     return rc;
 }
 
-/* Something is known of the name that PLACE has. */
+/* Returns 1 if the name at PLACE exists or has history, 0 if not, or a negative
+ * code. */
 static int has_records (op_t *op, const place_t *place, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* OpErase: the past of a path goes before its time, out of snapshots as well, by a job
- * that the leader goes on with. What is locked stays. */
+/* Implements OpErase, which deletes the history at and below a path before its
+ * retention period ends, even if a snapshot retains that history. The operation creates
+ * a job, and the leader advances the job. Both run on the storage thread.
+ *
+ * An erase never deletes a current record, a record that a history lock protects, or a
+ * record that a locked snapshot sees. */
 #ifndef BROKER_NAMESPACE_RETENTION_ERASE_H
 #define BROKER_NAMESPACE_RETENTION_ERASE_H
 
 #include "broker/namespace/db/state.h"
 
 int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err);
-/* 1: that is all. */
+/* Runs one step of a JOB_ERASE. Returns 1 when the job is complete, 0 if work remains,
+ * or a negative code. */
 int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 
 #endif

@@ -1,24 +1,41 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What level 1 left: one log of all past records, whatever keeps them. */
+/* Deletes history records and releases the content that they refer to. OpPrune deletes
+ * the records whose retention period has ended, unless a snapshot needs them. The erase
+ * job and the removal of a snapshot delete their records through past_drop, too. All
+ * functions run on the storage thread.
+ *
+ * From format level 2 on, each policy has its own expiry queue in the table `due`
+ * (prune.c). Level 1 queues all records in the single table `past_log`, whatever their
+ * policy (prune_level1.c). After the upgrade, OpPrune moves those rows to `due` before
+ * it prunes any queue.
+ *
+ * Each history record has one row in `past_log`, `due` or `kept`, and the record and
+ * its row are deleted by the same log entry. OpPrune fails with DFS_EAGAIN while a
+ * restore job is running, because the restore reads the history. */
 #ifndef BROKER_NAMESPACE_RETENTION_PRUNE_H
 #define BROKER_NAMESPACE_RETENTION_PRUNE_H
 
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/history/past.h"
 
-/* Level 1: takes away what is due, from PRUNE->from on. */
+/* Applies OpPrune at level 1. Deletes the expired records from the position PRUNE->from
+ * on, until the entry is full. */
 int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err);
+/* Returns true if `past_log` has a record at or after *AT that has expired at log time
+ * NOW. The search is bounded, and *AT becomes the position at which to continue. */
 bool prune_level1_due (namespace_t *ns, uint64_t now, namespace_place_t *at);
-/* When the first was replaced; UINT64_MAX: there is none. */
+/* Returns the log time at which the oldest record in `past_log` was replaced, or
+ * UINT64_MAX if the table is empty. */
 uint64_t prune_level1_oldest (namespace_t *ns);
-/* From level 2 on: moves rows of that log to the policies that keep them, until the
- * entry is full. 1: there are more. */
+/* Moves rows from `past_log` to the expiry queues of their policies, from level 2 on.
+ * Returns 1 if the entry is full, 0 if no rows remain, or a negative code. */
 int prune_level1_migrate (op_t *op, dfs_error_t *err);
 
 /* Applies OpPrune: deletes history records whose retention period has ended. */
 int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err);
-/* Deletes the history record ROW, and releases its extent pages. The last record of a
- * deleted directory also releases its settings. */
+/* Deletes the history record ROW, and releases its extent pages. Deleting the last
+ * record of a deleted directory also releases the directory's settings. The caller
+ * removes the record's row from `past_log`, `due` or `kept`. */
 int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err);
 
 #endif

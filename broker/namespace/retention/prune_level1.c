@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Prunes and migrates the table `past_log` of format level 1. Its rows are sorted by
+ * log index and name no policy, so a scan looks up the policy of each row and skips the
+ * rows that have not expired. */
 #include "broker/namespace/retention/prune.h"
 
 #include <string.h>
@@ -8,11 +11,12 @@
 #include "broker/namespace/history/past.h"
 
 enum {
-    SCAN_MAX = 2048,  /* in one search for what is due */
-    MOVE_RECORDS = 2, /* that a row taken over writes */
+    SCAN_MAX = 2048,  /* rows examined in one search for an expired record */
+    MOVE_RECORDS = 2, /* records written to migrate one row */
 };
 
-/* The policy of the file of which ROW is, 0 when it is not known any more. */
+/* Sets *OUT to the policy of the file that the history record ROW belongs to, or to 0
+ * if the policy is no longer known. */
 static int policy_of (view_t *view, arena_t *arena, const past_row_t *row,
                       uint32_t *out, dfs_error_t *err)
 {
@@ -46,7 +50,8 @@ static int policy_of (view_t *view, arena_t *arena, const past_row_t *row,
     return 0;
 }
 
-/* 1 with the first row from AT on, and when it was replaced; 0, negative. */
+/* Reads the first row at or after AT, and the log time at which its record was
+ * replaced. Returns 1, 0 at the end of the table, or a negative code. */
 static int next_row (view_t *view, arena_t *arena, const namespace_place_t *at,
                      past_row_t *row, uint64_t *time, dfs_error_t *err)
 {
@@ -65,7 +70,8 @@ static int next_row (view_t *view, arena_t *arena, const namespace_place_t *at,
     return 1;
 }
 
-/* Whether what ROW names, replaced at TIME, is old enough at NOW. */
+/* Returns 1 if the record ROW, which was replaced at TIME, has expired at NOW.
+ * Otherwise returns 0 or a negative code. */
 static int is_due (view_t *view, const catalog_t *catalog, arena_t *arena,
                    const past_row_t *row, uint64_t time, uint64_t now, dfs_error_t *err)
 {
@@ -135,7 +141,7 @@ int prune_level1 (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
                          prune->now_ns, err);
             if (rc < 0)
                 return rc;
-            if (rc == 0) { /* nothing is written, but no past makes it endless */
+            if (rc == 0) { /* a skipped row counts too, to bound the entry */
                 op->records++;
                 skip_row (&at, &row);
                 continue;
@@ -161,7 +167,7 @@ int prune_level1_migrate (op_t *op, dfs_error_t *err)
         if (rc <= 0)
             return rc;
         rc = policy_of (op->view, op->ns->leaf, &row, &policy, err);
-        if (rc == 0) /* as if it was replaced when the level rose */
+        if (rc == 0) /* the record's retention restarts at the upgrade */
             rc = past_keep (op, &row, policy ? policy : 1, &rec, err);
         if (rc == 0)
             rc = table_del (op, T_PAST_LOG, row.key, row.len, err);

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Computes the period boundaries of snapshot schedules, and applies changes to a
+ * policy's retention settings. The classes 0 to 3 of a schedule stand for hours, days,
+ * weeks and months in UTC. A week starts on Monday. */
 #include "broker/namespace/retention/retention.h"
 
 #include <stdio.h>
@@ -12,7 +15,7 @@
 
 enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES = 4 };
 
-/* --- boundaries --- */
+/* --- snapshot schedules --- */
 
 static const Dfs__PolicyKeep none = DFS__POLICY_KEEP__INIT;
 
@@ -23,19 +26,19 @@ static uint32_t snapshots_wanted (const Dfs__PolicyKeep *keep, int class)
     return counts[class];
 }
 
-/* The number of the hour, day, week or month (of UTC) that SECOND is in. */
+/* Returns the sequence number of the hour, day, week or month that contains SECOND. */
 static uint64_t period_number (uint64_t second, int class)
 {
     static const uint64_t lengths[] = {HOUR, DAY, WEEK};
     time_t time = (time_t)second;
     struct tm tm = {0};
-    if (class < 3) /* 1970 began with a Thursday */
+    if (class < 3) /* the Unix epoch was a Thursday */
         return (second + (class == 2 ? WEEK - MONDAY : 0)) / lengths[class];
     gmtime_r (&time, &tm);
     return (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon;
 }
 
-/* The first second of the period that SECOND is in. */
+/* Returns the first second of the period that contains SECOND. */
 static uint64_t period_start (uint64_t second, int class)
 {
     static const uint64_t lengths[] = {HOUR, DAY, WEEK};
@@ -82,7 +85,7 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
             if (snapshot_find (&self->view, self->leaf, out->name, &index, NULL) != 0 ||
                 time_index_find (&self->view, second * SEC - 1, self->applied, &index,
                                  NULL) <= 0)
-                continue; /* it is there, or the cluster was not there yet */
+                continue; /* the snapshot exists, or the cluster is newer */
             out->policy = policy->id;
             out->time_ns = second * SEC;
             out->index = index;
@@ -91,7 +94,7 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
     }
 }
 
-/* --- what is said of a policy's past --- */
+/* --- retention settings --- */
 
 int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Creates, removes and lists the rows of the table `snapshot`. snapshot_retain.c
+ * manages the history records that the snapshots retain. */
 #include "broker/namespace/retention/snapshot.h"
 
 #include <ctype.h>
@@ -19,13 +21,13 @@
 #include "msgs/path.h"
 
 enum {
-    SNAPSHOT_PAGE = 2000, /* rows in one answer */
+    SNAPSHOT_PAGE = 2000, /* rows in one reply */
 };
 
-#define READER_NS     (3600ULL * 1000000000) /* that one lasts: readers ask again */
-#define READER_PREFIX '~' /* its name begins with that, and no other's */
+#define READER_NS     (3600ULL * 1000000000) /* lifetime of a reader snapshot */
+#define READER_PREFIX '~'                    /* starts only reader snapshot names */
 
-/* --- making and removing them --- */
+/* --- creating and removing snapshots --- */
 
 static int check_name (const char *name, dfs_error_t *err)
 {
@@ -41,8 +43,9 @@ static int check_name (const char *name, dfs_error_t *err)
                          name);
 }
 
-/* How many there are of who reads (READERS), or of others. They are counted only where
- * all together are MAX. 0, or negative. */
+/* Counts the reader snapshots into *N if READERS is set, or else the named snapshots.
+ * If the whole table has fewer than MAX rows, the scan is skipped and *N is 0. Returns
+ * 0 or a negative code. */
 static int count_snapshots (op_t *op, bool readers, size_t max, size_t *n,
                             dfs_error_t *err)
 {
@@ -59,7 +62,8 @@ static int count_snapshots (op_t *op, bool readers, size_t max, size_t *n,
     return 0;
 }
 
-/* Everything that the snapshot is to have is still there. */
+/* Returns DFS_EPRUNED unless the state after log index AT is complete for every policy
+ * that the snapshot is to include. */
 static int check_complete (op_t *op, uint64_t at, const Dfs__OpSnapshot *request,
                            dfs_error_t *err)
 {
@@ -77,8 +81,9 @@ static int check_complete (op_t *op, uint64_t at, const Dfs__OpSnapshot *request
     return rc;
 }
 
-/* For who reads the state after entry AT, of what is still whole. Asked for again, it
- * lasts longer. */
+/* Creates a temporary snapshot for a session that reads the state after log index AT.
+ * The snapshot includes the policies whose history is still complete at that index. A
+ * repeated request extends its lifetime. */
 static int create_for_reader (op_t *op, uint64_t at, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
@@ -198,7 +203,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
     return job_add (op, &job, err);
 }
 
-/* --- looking at them --- */
+/* --- queries --- */
 
 int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *request,
                          arena_t *arena, Dfs__SnapshotsReply *out, dfs_error_t *err)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What snapshots keep of what history lets go, and what locked ones keep of what
- * somebody wants gone. */
+/* Maintains the table `kept`, which lists the expired history records that snapshots
+ * retain, and protects the records of locked snapshots from an erase. The functions run
+ * on the storage thread. */
 #include <string.h>
 
 #include "broker/namespace/db/catalog.h"
@@ -11,10 +12,12 @@
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/snapshot.h"
 
-enum { KEEP_RECORDS = 4 }; /* that one past record writes, but for its pages */
+/* records written for one history record, apart from its pages */
+enum { KEEP_RECORDS = 4 };
 
-/* The newest snapshot, or LOCKED one, that sees a record of POLICY or OTHER from SINCE
- * until END. 1 with *INDEX, 0, negative. */
+/* Finds the newest snapshot that sees a record of POLICY or OTHER that was current from
+ * log index SINCE until just before END. With LOCKED, only locked snapshots qualify.
+ * Returns 1 and sets *INDEX, or returns 0 or a negative code. */
 static int find_covering (op_t *op, uint64_t since, uint64_t end, uint32_t policy,
                           uint32_t other, bool locked, uint64_t *index,
                           dfs_error_t *err)
@@ -36,12 +39,12 @@ static int find_covering (op_t *op, uint64_t since, uint64_t end, uint32_t polic
              snapshot_has_policy (row.rec, other)) &&
             (!locked || row.rec->locked > op->ns->counters[C_RUNNING]))
             return 1;
-        op->records++; /* nothing is written, but no number makes it endless */
+        op->records++; /* a skipped snapshot counts too, to bound the entry */
         n = snapshot_key (key, row.index, row.name);
     }
 }
 
-/* Since when the record was there that ROW names. */
+/* Sets *SINCE to the log index at which the history record ROW became current. */
 static int record_since (op_t *op, const past_row_t *row, uint64_t *since,
                          dfs_error_t *err)
 {
@@ -123,7 +126,9 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         }
         if (rc < 0)
             return rc;
-        key[n++] = 0; /* one that another of this index keeps is passed over */
+        /* Continue after this key, because another snapshot of the same index may have
+         * put the row back. */
+        key[n++] = 0;
         job->after.data = arena_dup (op->scratch, key, n);
         job->after.len = n;
         job->has_after = 1;
