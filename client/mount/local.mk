@@ -1,50 +1,52 @@
-# dfs-mount, where libfuse3 is there.
+# dfs-mount is built only if libfuse3 is available.
 if FUSE
 bin_PROGRAMS += client/dfs-mount
 client_dfs_mount_SOURCES = \
-	client/mount/handlers/attr.c \
-	client/mount/background/close_behind.c client/mount/background/close_behind.h \
-	client/mount/request/caller.c client/mount/request/caller.h \
-	client/mount/handlers/readdir.c \
-	client/mount/request/entry.c \
-	client/mount/features.c client/mount/features.h \
-	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
-	client/mount/state/name_cache.c client/mount/state/name_cache.h \
-	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
-	client/mount/handlers/locks.c client/mount/handlers/locks.h \
-	client/mount/handlers/lookup.c \
-	client/mount/main.c \
-	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
-	client/mount/mount.h \
-	client/mount/handlers/namespace.c \
-	client/mount/state/node_table.c client/mount/state/node_table.h \
-	client/mount/handlers/open.c \
-	client/mount/state/open_files.c client/mount/state/open_files.h \
-	client/mount/options.c client/mount/options.h \
-	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
-	client/mount/request/invalidate.c client/mount/request/invalidate.h \
 	client/mount/state/dir_attr_cache.c client/mount/state/dir_attr_cache.h \
-	client/mount/handlers/history.c client/mount/request/history_reader.h \
+	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
+	client/mount/state/name_cache.c client/mount/state/name_cache.h \
+	client/mount/state/node_table.c client/mount/state/node_table.h \
+	client/mount/state/open_files.c client/mount/state/open_files.h \
+	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
+	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
+	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
+	client/mount/background/close_behind.c client/mount/background/close_behind.h \
+	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
+	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
+	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
+	client/mount/background/writeback.c client/mount/background/writeback.h \
+	client/mount/request/caller.c client/mount/request/caller.h \
+	client/mount/request/entry.c client/mount/request/entry.h \
+	client/mount/request/history_reader.c client/mount/request/history_reader.h \
+	client/mount/request/invalidate.c client/mount/request/invalidate.h \
+	client/mount/request/request.c client/mount/request/request.h \
+	client/mount/request/setid.c client/mount/request/setid.h \
+	client/mount/request/watchdog.c client/mount/request/watchdog.h \
+	client/mount/handlers/attr.c \
+	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
+	client/mount/handlers/handlers.h \
+	client/mount/handlers/history.c \
 	client/mount/handlers/history_private.h \
 	client/mount/handlers/history_readonly.c \
-	client/mount/request/setid.c client/mount/request/setid.h \
-	client/mount/readahead.c client/mount/readahead.h \
-	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
-	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
-	client/mount/handlers/stats.c client/mount/handlers/stats.h \
-	client/mount/background/async_tasks.c client/mount/background/async_tasks.h \
-	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
 	client/mount/handlers/lock_waiters.c client/mount/handlers/lock_waiters.h \
+	client/mount/handlers/locks.c client/mount/handlers/locks.h \
+	client/mount/handlers/lookup.c \
+	client/mount/handlers/namespace.c \
+	client/mount/handlers/open.c \
+	client/mount/handlers/readdir.c \
+	client/mount/handlers/stats.c client/mount/handlers/stats.h \
+	client/mount/handlers/xattr.c \
 	client/mount/change_feed.c client/mount/change_feed.h \
-	client/mount/request/watchdog.c client/mount/request/watchdog.h \
-	client/mount/request/request.c \
-	client/mount/background/writeback.c client/mount/background/writeback.h \
-	client/mount/handlers/xattr.c
+	client/mount/features.c client/mount/features.h \
+	client/mount/main.c \
+	client/mount/mount.h \
+	client/mount/options.c client/mount/options.h \
+	client/mount/readahead.c client/mount/readahead.h
 client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
 client_dfs_mount_LDADD = client/libdfs-internal.la $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8
 
-# Where mount(8) looks for it, when that is /sbin.
+# mount(8) finds the helper mount.dfs if sbindir is /sbin.
 install-exec-hook:
 	$(MKDIR_P) "$(DESTDIR)$(sbindir)"
 	ln -sfr "$(DESTDIR)$(bindir)/dfs-mount" "$(DESTDIR)$(sbindir)/mount.dfs"

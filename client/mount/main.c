@@ -15,6 +15,7 @@
 
 #include "client/mount/change_feed.h"
 #include "client/mount/features.h"
+#include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/lock_waiters.h"
 #include "client/mount/handlers/stats.h"
 #include "client/mount/mount.h"

@@ -3,7 +3,10 @@
  * file always come from that file, so they include its uncommitted changes. */
 #include <sys/stat.h>
 
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 #include "common/clock.h"
 #include "common/units.h"

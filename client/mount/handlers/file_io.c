@@ -3,14 +3,17 @@
  * buffer of libdfs until a writer closes, syncs or unlocks the file, until the buffer
  * is full, or for 30 seconds (background/writeback.h). close and fsync report an error
  * until the data is stored. */
+#include "client/mount/handlers/file_io.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/falloc.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "client/mount/handlers/file_io.h"
+#include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/locks.h"
+#include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 
 static open_file_t *file_of (const struct fuse_file_info *fi)

@@ -4,7 +4,7 @@
 #ifndef CLIENT_MOUNT_HANDLERS_FILE_IO_H
 #define CLIENT_MOUNT_HANDLERS_FILE_IO_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 /* Commits the file of HANDLE. */
 int file_io_commit (request_t *request, handle_t *handle);

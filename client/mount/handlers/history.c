@@ -13,16 +13,10 @@
 #include <sys/stat.h>
 
 #include "client/mount/handlers/file_io.h"
-
-#define TIME_IDS 0xfffe /* after this many IDs, the oldest is reused */
-
-struct history_reader {
-    const dfs_options_t *options;
-    pthread_mutex_t lock;            /* held from acquire to release */
-    _Atomic (dfs_t *) dfs;           /* NULL until the first use */
-    uint64_t versions[TIME_IDS + 1]; /* indexed by time ID, from 1 */
-    unsigned last;
-};
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/request/entry.h"
+#include "client/mount/request/history_reader.h"
+#include "client/mount/request/request.h"
 
 struct fuse_lowlevel_ops history_live_ops;
 
@@ -31,120 +25,7 @@ typedef struct history_file {
     uint64_t version;
 } history_file_t;
 
-history_reader_t *history_reader_new (const dfs_options_t *options)
-{
-    history_reader_t *self = calloc (1, sizeof *self);
-    assert (self);
-    self->options = options;
-    pthread_mutex_init (&self->lock, NULL);
-    return self;
-}
-
-void history_reader_destroy (history_reader_t **self_p)
-{
-    history_reader_t *self = *self_p;
-    if (!self)
-        return;
-    dfs_t *dfs = self->dfs;
-    dfs_close (&dfs);
-    pthread_mutex_destroy (&self->lock);
-    free (self);
-    *self_p = NULL;
-}
-
-int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs)
-{
-    history_reader_t *self = request->mount->history;
-
-    *dfs = request->mount->dfs;
-    if (origin.time_id == 0)
-        return 0;
-    int rc = request_lock (request, &self->lock);
-    if (rc < 0)
-        return rc;
-    if (!self->dfs)
-        self->dfs = dfs_open (self->options, &request->err);
-    if (!(*dfs = self->dfs)) {
-        pthread_mutex_unlock (&self->lock);
-        return request->err.code;
-    }
-    dfs_confine (*dfs);
-    dfs_read_at (*dfs, origin.version);
-    return 0;
-}
-
-void history_reader_release (request_t *request, const dfs_t *dfs)
-{
-    if (dfs != request->mount->dfs)
-        pthread_mutex_unlock (&request->mount->history->lock);
-}
-
-void history_reader_interrupt (history_reader_t *self, pthread_t thread)
-{
-    dfs_interrupt (self->dfs, thread);
-}
-
-typedef struct search {
-    const char *name;
-    uint64_t version;
-} search_t;
-
-static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
-{
-    search_t *search = arg;
-    if (strcmp (snapshot->name, search->name) == 0)
-        search->version = snapshot->version;
-    return 0;
-}
-
-/* Sets the version and the time ID of ORIGIN from NAME, which is a snapshot or a point
- * in time. The caller has acquired the reader. */
-static int resolve_name (history_reader_t *self, const char *name,
-                         node_origin_t *origin, dfs_error_t *err)
-{
-    search_t search = {.name = name};
-    dfs_moment_t moment = {0};
-    int rc = dfs_snapshots (self->dfs, match_snapshot, &search, err);
-
-    if (rc == 0 && search.version == 0) {
-        rc = dfs_moment (self->dfs, name, &moment, err);
-        search.version = moment.version;
-    }
-    if (rc < 0)
-        return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
-    origin->version = search.version;
-    for (unsigned i = 1; i <= TIME_IDS && self->versions[i] != 0; i++)
-        if (self->versions[i] == search.version) {
-            origin->time_id = i;
-            return 0;
-        }
-    self->last = self->last % TIME_IDS + 1;
-    self->versions[self->last] = search.version;
-    origin->time_id = self->last;
-    return 0;
-}
-
 /* --- names --- */
-
-void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
-                              const dfs_attr_t *attr, struct stat *st)
-{
-    entry_fill_stat (mount, attr, st);
-    /* Programs must not mistake the old version for the live file. */
-    st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
-}
-
-node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
-                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
-{
-    node_t *node = node_table_get_history (mount->nodes, attr->inode, origin);
-
-    *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
-                                       .attr_timeout = seconds (mount->cache_ns),
-                                       .entry_timeout = seconds (mount->cache_ns)};
-    entry_fill_history_stat (mount, origin, attr, &entry->attr);
-    return node;
-}
 
 static dfs_attr_t at_dir_attr (uint64_t inode)
 {
@@ -163,7 +44,8 @@ static int stat_history (request_t *request, const char *name, node_origin_t *or
     if (rc < 0)
         return rc;
     if (origin->time_id == TIME_ID_AT_DIR) {
-        rc = resolve_name (request->mount->history, name, origin, &request->err);
+        rc = history_reader_resolve (request->mount->history, name, origin,
+                                     &request->err);
         at.path = "";
         dfs_read_at (dfs, origin->version);
     }
@@ -225,20 +107,6 @@ static void history_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_i
     entry_fill_history_stat (request.mount, origin, &attr, &st);
     request_end (&request);
     fuse_reply_attr (req, &st, seconds (request.mount->cache_ns));
-}
-
-ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target)
-{
-    dfs_t *dfs;
-    ssize_t n = history_reader_acquire (
-        request, (node_origin_t){.version = version, .time_id = 1}, &dfs);
-
-    if (n < 0)
-        return n;
-    n = dfs_at_readlink (dfs, at_name (request->node, ""), target, PATH_MAX,
-                         &request->err);
-    history_reader_release (request, dfs);
-    return n;
 }
 
 static void history_readlink (fuse_req_t req, fuse_ino_t node)

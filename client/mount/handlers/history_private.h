@@ -4,7 +4,7 @@
 #ifndef CLIENT_MOUNT_HANDLERS_HISTORY_PRIVATE_H
 #define CLIENT_MOUNT_HANDLERS_HISTORY_PRIVATE_H
 
-#include "client/mount/request/history_reader.h"
+#include "client/mount/request/entry.h"
 
 #define HISTORY_DIR_NAME ".at"
 

@@ -8,8 +8,10 @@
 #include <sys/file.h>
 
 #include "client/mount/handlers/file_io.h"
+#include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/lock_waiters.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/request.h"
 
 /* The next holder of the lock may open any file that the current holder has closed. */
 static void wait_for_closed_files (const mount_t *mount)

@@ -6,7 +6,7 @@
 #ifndef CLIENT_MOUNT_HANDLERS_LOCKS_H
 #define CLIENT_MOUNT_HANDLERS_LOCKS_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 /* A request of the kernel to take or release a lock. */
 typedef struct lock_request {

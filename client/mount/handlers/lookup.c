@@ -3,8 +3,10 @@
  * forget. */
 #include <sys/stat.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/request.h"
 
 /* Looks up AT in the cluster. A name must not count as missing because the kernel has
  * reached its directory by an outdated path, so the same request checks that path.

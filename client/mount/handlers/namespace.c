@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/request/entry.h"
+#include "client/mount/request/request.h"
 #include "common/clock.h"
 
 static void reply_entry (request_t *request, int code, dfs_at_t at,

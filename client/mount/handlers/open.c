@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
-#include "client/mount/mount.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 #include "common/memory.h"
 

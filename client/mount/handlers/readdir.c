@@ -9,7 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/mount/handlers/handlers.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/request.h"
 #include "client/mount/state/readdir_index.h"
 #include "common/clock.h"
 #include "common/memory.h"

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/mount/request/history_reader.h"
+#include "client/mount/request/entry.h"
 #include "common/metrics/metrics.h"
 #include "common/units.h"
 

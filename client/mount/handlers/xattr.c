@@ -8,8 +8,11 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/request.h"
 
 /* Only the user and trusted namespaces are stored. The mount would have to interpret
  * the others, such as ACLs, and they are requested constantly: before each write, and

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The kernel's ID of a node is the node's address, except for the root. */
+#include "client/mount/request/entry.h"
+
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/mount/mount.h"
 #include "client/mount/request/invalidate.h"
 #include "common/units.h"
 
@@ -91,4 +92,24 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
     entry->entry_timeout = seconds (cache_ns);
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
     return renamed.needs_retry;
+}
+
+void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
+                              const dfs_attr_t *attr, struct stat *st)
+{
+    entry_fill_stat (mount, attr, st);
+    /* Programs must not mistake the old version for the live file. */
+    st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
+}
+
+node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
+                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
+{
+    node_t *node = node_table_get_history (mount->nodes, attr->inode, origin);
+
+    *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
+                                       .attr_timeout = seconds (mount->cache_ns),
+                                       .entry_timeout = seconds (mount->cache_ns)};
+    entry_fill_history_stat (mount, origin, attr, &entry->attr);
+    return node;
 }

@@ -5,17 +5,11 @@
 #ifndef CLIENT_MOUNT_REQUEST_HISTORY_READER_H
 #define CLIENT_MOUNT_REQUEST_HISTORY_READER_H
 
-#include "client/mount/mount.h"
-
-#define TIME_ID_AT_DIR 0xffff /* the time ID of the .at directories themselves */
-#define TIME_ID_SHIFT  48     /* st_ino holds the time ID above this many inode bits */
+#include "client/mount/request/request.h"
 
 /* The reader borrows OPTIONS and its strings, and connects on first use. */
 history_reader_t *history_reader_new (const dfs_options_t *options);
 void history_reader_destroy (history_reader_t **self_p);
-/* Adds the .at directories. OPS must already hold the handlers of the live tree, which
- * this function wraps. */
-void history_register (struct fuse_lowlevel_ops *ops);
 
 /* Sets *DFS to a handle that reads at ORIGIN, which may be the live tree. After a
  * success, the caller must call history_reader_release. */
@@ -24,11 +18,10 @@ void history_reader_release (request_t *request, const dfs_t *dfs);
 /* Like dfs_interrupt, for the reader's handle. */
 void history_reader_interrupt (history_reader_t *self, pthread_t thread);
 
-/* Fills ENTRY for ATTR at ORIGIN, and returns a reference to its node. */
-node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
-                            const dfs_attr_t *attr, struct fuse_entry_param *entry);
-void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
-                              const dfs_attr_t *attr, struct stat *st);
+/* Sets the version and the time ID of ORIGIN from NAME, which is a snapshot or a point
+ * in time. The caller has acquired the reader. */
+int history_reader_resolve (history_reader_t *self, const char *name,
+                            node_origin_t *origin, dfs_error_t *err);
 /* Like dfs_at_readlink, for the request's node at VERSION. TARGET has space for
  * PATH_MAX bytes. */
 ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target);

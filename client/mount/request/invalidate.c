@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/mount/request/entry.h"
 #include "common/memory.h"
 
 typedef struct drop {

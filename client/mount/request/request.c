@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Registers each request with the watchdog, counts it, and sends its reply. */
+#include "client/mount/request/request.h"
+
 #include <errno.h>
 #include <string.h>
 
-#include "client/mount/mount.h"
 #include "client/mount/request/caller.h"
+#include "client/mount/request/entry.h"
 #include "client/mount/request/watchdog.h"
 #include "common/clock.h"
 #include "common/units.h"

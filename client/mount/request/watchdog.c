@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "client/mount/request/history_reader.h"
+#include "client/mount/request/request.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"

@@ -6,7 +6,7 @@
 #ifndef CLIENT_MOUNT_REQUEST_WATCHDOG_H
 #define CLIENT_MOUNT_REQUEST_WATCHDOG_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 watchdog_t *watchdog_new (mount_t *mount);
 void watchdog_destroy (watchdog_t **self_p);

@@ -20,6 +20,9 @@ typedef struct node_origin {
     unsigned time_id;   /* a short ID for the version; 0 for the live tree */
 } node_origin_t;
 
+#define TIME_ID_AT_DIR 0xffff /* the time ID of the .at directories themselves */
+#define TIME_ID_SHIFT  48     /* st_ino holds the time ID above this many inode bits */
+
 /* The public part of a node, which never changes. */
 typedef struct node {
     uint64_t inode;

@@ -111,8 +111,8 @@ void open_files_put (open_files_t *self, open_file_t *file)
     node_t *node = file->node;
     size_t n;
 
-    /* A cached name needs no invalidation for each write, because the open file
-     * supplies the attributes until it is closed. */
+    /* Invalidating the name cache here is early enough, because the open file supplies
+     * the attributes until it is closed. */
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
     pthread_mutex_lock (&self->lock);

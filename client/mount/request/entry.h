@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Converts nodes and attributes to the kernel's types, and records in the node table
+ * what the kernel receives. Any thread may call these functions. */
+#ifndef CLIENT_MOUNT_REQUEST_ENTRY_H
+#define CLIENT_MOUNT_REQUEST_ENTRY_H
+
+#include "client/mount/mount.h"
+
+node_t *node_of (const mount_t *mount, fuse_ino_t id);
+fuse_ino_t id_of (const mount_t *mount, const node_t *node);
+dfs_at_t at_name (const node_t *parent, const char *name);
+double seconds (uint64_t ns);
+void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
+/* Prepares ATTR of NODE for the kernel. If the file is open, its attributes replace
+ * ATTR, because they include the uncommitted changes and match the content that reads
+ * return. Returns false if the kernel has stale pages. The kernel must not cache ATTR
+ * then, so that its next read sends a getattr, which invalidates the pages. */
+bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
+/* Fills ENTRY for NAME, which has ATTR, and takes a reference to its node. The kernel
+ * may cache the entry for CACHE_NS. Returns rename_effect_t.needs_retry. */
+bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
+                 struct fuse_entry_param *entry);
+
+/* Fills ENTRY for ATTR at ORIGIN, and returns a reference to its node. */
+node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
+                            const dfs_attr_t *attr, struct fuse_entry_param *entry);
+void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
+                              const dfs_attr_t *attr, struct stat *st);
+
+#endif

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A time ID stands for a version, and is short enough to be part of an inode number. */
+#include "client/mount/request/history_reader.h"
+
+#include <assert.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/mount/request/entry.h"
+
+#define TIME_IDS 0xfffe /* after this many IDs, the oldest is reused */
+
+struct history_reader {
+    const dfs_options_t *options;
+    pthread_mutex_t lock;            /* held from acquire to release */
+    _Atomic (dfs_t *) dfs;           /* NULL until the first use */
+    uint64_t versions[TIME_IDS + 1]; /* indexed by time ID, from 1 */
+    unsigned last;
+};
+
+history_reader_t *history_reader_new (const dfs_options_t *options)
+{
+    history_reader_t *self = calloc (1, sizeof *self);
+    assert (self);
+    self->options = options;
+    pthread_mutex_init (&self->lock, NULL);
+    return self;
+}
+
+void history_reader_destroy (history_reader_t **self_p)
+{
+    history_reader_t *self = *self_p;
+    if (!self)
+        return;
+    dfs_t *dfs = self->dfs;
+    dfs_close (&dfs);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}
+
+int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **dfs)
+{
+    history_reader_t *self = request->mount->history;
+
+    *dfs = request->mount->dfs;
+    if (origin.time_id == 0)
+        return 0;
+    int rc = request_lock (request, &self->lock);
+    if (rc < 0)
+        return rc;
+    if (!self->dfs)
+        self->dfs = dfs_open (self->options, &request->err);
+    if (!(*dfs = self->dfs)) {
+        pthread_mutex_unlock (&self->lock);
+        return request->err.code;
+    }
+    dfs_confine (*dfs);
+    dfs_read_at (*dfs, origin.version);
+    return 0;
+}
+
+void history_reader_release (request_t *request, const dfs_t *dfs)
+{
+    if (dfs != request->mount->dfs)
+        pthread_mutex_unlock (&request->mount->history->lock);
+}
+
+void history_reader_interrupt (history_reader_t *self, pthread_t thread)
+{
+    dfs_interrupt (self->dfs, thread);
+}
+
+typedef struct search {
+    const char *name;
+    uint64_t version;
+} search_t;
+
+static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
+{
+    search_t *search = arg;
+    if (strcmp (snapshot->name, search->name) == 0)
+        search->version = snapshot->version;
+    return 0;
+}
+
+int history_reader_resolve (history_reader_t *self, const char *name,
+                            node_origin_t *origin, dfs_error_t *err)
+{
+    search_t search = {.name = name};
+    dfs_moment_t moment = {0};
+    int rc = dfs_snapshots (self->dfs, match_snapshot, &search, err);
+
+    if (rc == 0 && search.version == 0) {
+        rc = dfs_moment (self->dfs, name, &moment, err);
+        search.version = moment.version;
+    }
+    if (rc < 0)
+        return rc == DFS_EINVAL || rc == DFS_EUSAGE ? DFS_ENOENT : rc;
+    origin->version = search.version;
+    for (unsigned i = 1; i <= TIME_IDS && self->versions[i] != 0; i++)
+        if (self->versions[i] == search.version) {
+            origin->time_id = i;
+            return 0;
+        }
+    self->last = self->last % TIME_IDS + 1;
+    self->versions[self->last] = search.version;
+    origin->time_id = self->last;
+    return 0;
+}
+
+ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target)
+{
+    dfs_t *dfs;
+    ssize_t n = history_reader_acquire (
+        request, (node_origin_t){.version = version, .time_id = 1}, &dfs);
+
+    if (n < 0)
+        return n;
+    n = dfs_at_readlink (dfs, at_name (request->node, ""), target, PATH_MAX,
+                         &request->err);
+    history_reader_release (request, dfs);
+    return n;
+}

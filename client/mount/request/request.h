@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The life cycle of a FUSE request, from its start to its reply. A request_t lives on
+ * the stack of the thread that serves it. Between request_begin and request_end, the
+ * watchdog may interrupt the libdfs calls of that thread. */
+#ifndef CLIENT_MOUNT_REQUEST_REQUEST_H
+#define CLIENT_MOUNT_REQUEST_REQUEST_H
+
+#include <pthread.h>
+#include <sys/queue.h>
+
+#include "client/mount/mount.h"
+
+/* A FUSE request that a thread is serving. A signal that kills the calling program also
+ * cancels the libdfs call of the request (DFS_ECANCELED, EINTR). */
+typedef struct request {
+    fuse_req_t req;
+    mount_t *mount;
+    node_t *node; /* the node that the request refers to */
+    pid_t caller;
+    pthread_t thread;
+    uint64_t started_at;         /* monotonic; 0 after request_end */
+    const atomic_bool *canceled; /* an optional flag that cancels the request */
+    TAILQ_ENTRY (request) link;  /* in the watchdog's list */
+    dfs_error_t err;
+} request_t;
+
+/* Begins REQUEST for REQ, which refers to the node ID. The caller must send exactly one
+ * reply: with a request_reply function, or with a fuse_reply function after
+ * request_end. */
+void request_begin (request_t *request, fuse_req_t req, fuse_ino_t id);
+/* Like request_begin, but the request is canceled when *CANCELED becomes true. */
+void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id,
+                               const atomic_bool *canceled);
+void request_end (request_t *request);
+/* Locks MUTEX, whose holder may be waiting for the cluster. Returns DFS_ECANCELED
+ * instead if the request is canceled first. */
+int request_lock (const request_t *request, pthread_mutex_t *mutex);
+/* Returns true if the calling program is being killed, or if the cancel flag is set. */
+bool request_is_canceled (const request_t *request);
+/* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
+void request_reply (request_t *request, int code);
+/* Replies ESTALE, which makes the kernel look up the path again. NODE and PATHS are
+ * passed to walk_retry_begin. */
+void request_reply_retry (request_t *request, const node_t *node, unsigned paths);
+/* Replies with ENTRY, and hands the reference to its node over to the kernel. */
+void request_reply_entry (request_t *request, const struct fuse_entry_param *entry);
+/* Returns true if the error CODE can be the result of an outdated path. */
+bool is_path_error (int code);
+
+#endif
