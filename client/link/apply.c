@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The plan is applied in phases. The operations of one phase run in parallel, and all
+ * of them end before the next phase begins. Their completion callbacks run in the
+ * calling thread. */
 #include "client/link/apply.h"
 
 #include <assert.h>
@@ -12,9 +15,9 @@
 #include "common/error.h"
 #include "common/units.h"
 
-#define BATCHES     8          /* of files, at once */
-#define BATCH_BYTES (64 * MIB) /* enough for one */
-#define CALLS       256        /* under way or waiting */
+#define BATCHES_MAX 8          /* concurrent batches of files */
+#define BATCH_BYTES (64 * MIB) /* a batch is sent at this size */
+#define CALLS_MAX   256        /* metadata calls that are running or queued */
 #define REPORT_MS   100
 
 typedef struct apply {
@@ -28,24 +31,25 @@ typedef struct apply {
     dfs_error_t error;
     atomic_bool canceled;
     link_paths_t
-        exposed; /* directories that could not be made private; they get no content */
+        /* Directories that could not be made private. Their content is not copied. */
+        exposed;
 } apply_t;
 
 static const char *dest_of (const link_change_t *change)
 {
-    return change->as ? change->as : change->path;
+    return change->dest_path ? change->dest_path : change->path;
 }
 
-/* What is in the way was not there when that was planned. */
-static bool is_new (const apply_t *self, int code)
+/* Returns true if CODE means that an obstacle has appeared since the plan was made. */
+static bool is_conflict (const apply_t *self, int code)
 {
-    return self->options->then && (code == DFS_EEXIST || code == DFS_ENOTEMPTY ||
-                                   code == DFS_EISDIR || code == DFS_ENOTDIR);
+    return self->options->planned && (code == DFS_EEXIST || code == DFS_ENOTEMPTY ||
+                                      code == DFS_EISDIR || code == DFS_ENOTDIR);
 }
 
-static void failed (apply_t *self, const char *path, const dfs_error_t *err)
+static void record_failure (apply_t *self, const char *path, const dfs_error_t *err)
 {
-    int code = is_new (self, err->code) ? DFS_ECONFLICT : err->code;
+    int code = is_conflict (self, err->code) ? DFS_ECONFLICT : err->code;
 
     self->done->failed++;
     if (self->code == 0)
@@ -54,18 +58,18 @@ static void failed (apply_t *self, const char *path, const dfs_error_t *err)
         self->options->failed (path, err, self->options->arg);
 }
 
-/* --- calls that are under way --- */
+/* --- calls in flight --- */
 
-/* Tells how far it is; waits until fewer than MOST run. */
-static void settle (apply_t *self, size_t most)
+/* Reports the progress, and waits until fewer than LIMIT calls are running. */
+static void wait_for_calls (apply_t *self, size_t limit)
 {
     do {
-        dfs_poll (self->to->dfs, self->running >= most && most > 0 ? REPORT_MS : 0);
+        dfs_poll (self->to->dfs, self->running >= limit && limit > 0 ? REPORT_MS : 0);
         self->done->fetched = atomic_load (&self->fetched);
         if (!self->canceled && self->options->progress &&
             self->options->progress (self->done, self->options->arg))
             self->canceled = true;
-    } while (self->running >= most);
+    } while (self->running >= limit);
 }
 
 static void start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done)
@@ -77,16 +81,16 @@ static void start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done)
         done (arg, err.code, &err);
 }
 
-/* One change of a name or of attributes. */
-typedef struct touch {
+/* An operation that creates or removes one name, or changes its attributes. */
+typedef struct meta_op {
     apply_t *apply;
-    const link_change_t *change; /* NULL: PATH goes */
+    const link_change_t *change; /* NULL if PATH is to be removed */
     char *path;
-} touch_t;
+} meta_op_t;
 
-/* Those of SET. */
-static int set_some (dfs_t *dfs, const char *path, const link_change_t *change, int set,
-                     dfs_error_t *err)
+/* Sets the attributes of CHANGE that SET selects. */
+static int set_fields (dfs_t *dfs, const char *path, const link_change_t *change,
+                       int set, dfs_error_t *err)
 {
     const dfs_attr_t attr = {.mode = change->mode,
                              .uid = change->uid,
@@ -98,21 +102,22 @@ static int set_some (dfs_t *dfs, const char *path, const link_change_t *change, 
     return set ? dfs_at_setattr (dfs, (dfs_at_t){0, path}, &attr, set, NULL, err) : 0;
 }
 
-/* As with cp -p, who may not give files away does not. */
+/* As with "cp -p", the owner is skipped if the user may not change it. */
 static int set_attributes (dfs_t *dfs, const char *path, const link_change_t *change,
                            dfs_error_t *err)
 {
     const int owner = DFS_ATTR_UID | DFS_ATTR_GID;
     int set = change->set & ~(change->type == DFS_SYMLINK ? DFS_ATTR_MODE : 0);
-    int rc = set_some (dfs, path, change, set, err);
+    int rc = set_fields (dfs, path, change, set, err);
 
     return rc == DFS_EPERM && (set & owner)
-               ? set_some (dfs, path, change, set & ~owner, err)
+               ? set_fields (dfs, path, change, set & ~owner, err)
                : rc;
 }
 
-/* A device, pipe or socket: what it is only its attributes tell. */
-static int make_special (const touch_t *self, dfs_error_t *err)
+/* Creates a device, pipe or socket. The listing does not describe it fully, so its
+ * attributes are read from the source. */
+static int make_special (const meta_op_t *self, dfs_error_t *err)
 {
     const link_tree_t *from = self->apply->from;
     char *source = link_path_join (from->path, self->change->path);
@@ -123,49 +128,52 @@ static int make_special (const touch_t *self, dfs_error_t *err)
     if (rc == 0)
         rc = dfs_at_make (self->apply->to->dfs, (dfs_at_t){0, self->path}, &attr, NULL,
                           NULL, err);
-    /* by the run before this one */
-    return rc == DFS_EEXIST && !self->apply->options->then ? 0 : rc;
+    /* An existing file was created by the previous run. */
+    return rc == DFS_EEXIST && !self->apply->options->planned ? 0 : rc;
 }
 
-static int make_above (dfs_t *dfs, const char *path, dfs_error_t *err)
+static int make_parents (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    char *above = strndup (path, (size_t)(strrchr (path, '/') - path));
+    char *parent = strndup (path, (size_t)(strrchr (path, '/') - path));
 
-    assert (above);
-    int rc = *above ? dfs_mkdir (dfs, above, 0755, true, err) : 0;
-    free (above);
+    assert (parent);
+    int rc = *parent ? dfs_mkdir (dfs, parent, 0755, true, err) : 0;
+    free (parent);
     return rc;
 }
 
-/* What is there goes, if it is what the plan knew. */
-static int remove_old (const touch_t *self, bool directory, dfs_error_t *err)
+/* Removes the operation's path. With options->planned, the path is removed only if it
+ * is unchanged since the plan. */
+static int remove_old (const meta_op_t *self, bool directory, dfs_error_t *err)
 {
-    dfs_t *dfs = self->apply->to->dfs, *then = self->apply->options->then;
-    int rc = then ? precondition_remove (then, dfs, self->path, directory, err)
-                  : dfs_unlink (dfs, self->path, directory, err);
+    dfs_t *dfs = self->apply->to->dfs, *planned = self->apply->options->planned;
+    int rc = planned ? precondition_remove (planned, dfs, self->path, directory, err)
+                     : dfs_unlink (dfs, self->path, directory, err);
 
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-static int change_xattrs (const touch_t *self, dfs_error_t *err)
+static int change_xattrs (const meta_op_t *self, dfs_error_t *err)
 {
     const link_tree_t *from = self->apply->from;
     const link_tree_t *base =
-        self->change->act == LINK_MAKE ? NULL : self->apply->options->base;
+        self->change->action == LINK_MAKE ? NULL : self->apply->options->base;
     char *source = link_path_join (from->path, self->change->path);
-    char *was = base ? link_path_join (base->path, self->change->path) : NULL;
+    char *base_path = base ? link_path_join (base->path, self->change->path) : NULL;
     int rc = carry_xattrs (from->dfs, source, self->apply->to->dfs, self->path,
-                           base ? base->dfs : NULL, was, err);
+                           base ? base->dfs : NULL, base_path, err);
 
     free (source);
-    free (was);
+    free (base_path);
     return rc;
 }
 
-static int change_attributes (const touch_t *self, dfs_error_t *err)
+static int change_attributes (const meta_op_t *self, dfs_error_t *err)
 {
-    dfs_t *dfs = self->apply->to->dfs, *then = self->apply->options->then;
-    int rc = then ? precondition_check_attributes (then, dfs, self->change, self->path, err) : 1;
+    dfs_t *dfs = self->apply->to->dfs, *planned = self->apply->options->planned;
+    int rc = planned ? precondition_check_attributes (planned, dfs, self->change,
+                                                      self->path, err)
+                     : 1;
 
     if (rc <= 0)
         return rc;
@@ -173,26 +181,26 @@ static int change_attributes (const touch_t *self, dfs_error_t *err)
     return rc < 0 ? rc : set_attributes (dfs, self->path, self->change, err);
 }
 
-static int touch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
+static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
-    const touch_t *self = arg;
+    const meta_op_t *self = arg;
     const link_change_t *change = self->change;
     const link_apply_options_t *options = self->apply->options;
     int rc = 0;
 
     if (!change)
         return remove_old (self, true, err);
-    if (change->act == LINK_ATTRIBUTES)
+    if (change->action == LINK_ATTRIBUTES)
         return change_attributes (self, err);
     if (change->type == DFS_DIRECTORY)
         return dfs_mkdir (dfs, self->path, change->mode, true, err);
-    if (options->parents && (rc = make_above (dfs, self->path, err)) < 0)
+    if (options->parents && (rc = make_parents (dfs, self->path, err)) < 0)
         return rc;
-    if (options->then && (rc = remove_old (self, false, err)) < 0)
+    if (options->planned && (rc = remove_old (self, false, err)) < 0)
         return rc;
     if (change->type == DFS_SYMLINK)
         rc = dfs_symlink (dfs, change->target ? change->target : "", self->path,
-                          !options->then, err);
+                          !options->planned, err);
     else
         rc = make_special (self, err);
     if (rc == 0 && change->xattrs)
@@ -200,26 +208,27 @@ static int touch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
     return rc == 0 ? set_attributes (dfs, self->path, change, err) : rc;
 }
 
-static void touch_done (void *arg, int code, const dfs_error_t *err)
+static void op_done (void *arg, int code, const dfs_error_t *err)
 {
-    touch_t *self = arg;
+    meta_op_t *self = arg;
 
     self->apply->running--;
     if (code < 0)
-        failed (self->apply, self->path, err);
+        record_failure (self->apply, self->path, err);
     free (self->path);
     free (self);
 }
 
-/* CHANGE NULL: what is at PATH of the copy goes. */
-static void touch (apply_t *self, const link_change_t *change, const char *path)
+/* Starts the operation for CHANGE, or the removal of PATH if CHANGE is NULL. PATH is
+ * relative to the destination. */
+static void start_op (apply_t *self, const link_change_t *change, const char *path)
 {
-    touch_t *touched = calloc (1, sizeof *touched);
+    meta_op_t *op = calloc (1, sizeof *op);
 
-    assert (touched);
-    *touched = (touch_t){self, change, link_path_join (self->to->path, path)};
-    settle (self, CALLS);
-    start (self, touch_run, touched, touch_done);
+    assert (op);
+    *op = (meta_op_t){self, change, link_path_join (self->to->path, path)};
+    wait_for_calls (self, CALLS_MAX);
+    start (self, op_run, op, op_done);
 }
 
 /* --- files --- */
@@ -230,25 +239,26 @@ typedef struct batch {
     carry_item_t items[CARRY_FILES];
     size_t n;
     uint64_t bytes;
-    bool begun; /* each item has its own result */
+    bool started; /* the copy has started, so each item has its own result */
 } batch_t;
 
 static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
 {
     apply_t *self = arg;
 
-    if (self->options->pace)
-        self->options->pace (bytes, cancel, self->options->arg);
+    if (self->options->throttle)
+        self->options->throttle (bytes, cancel, self->options->arg);
     atomic_fetch_add (&self->fetched, bytes);
 }
 
 static int batch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     batch_t *self = arg;
-    dfs_t *then = self->apply->options->then;
-    int rc = then ? precondition_guard_uploads (then, self->items, self->n, err) : 0;
+    dfs_t *planned = self->apply->options->planned;
+    int rc =
+        planned ? precondition_guard_uploads (planned, self->items, self->n, err) : 0;
 
-    self->begun = rc == 0;
+    self->started = rc == 0;
     return rc < 0 ? rc
                   : carry_files (self->apply->from->dfs, dfs, self->items, self->n,
                                  &self->options, err);
@@ -262,10 +272,10 @@ static void batch_done (void *arg, int code, const dfs_error_t *err)
     apply->running--;
     for (size_t i = 0; i < self->n; i++) {
         carry_item_t *item = &self->items[i];
-        if (code < 0 && !self->begun)
+        if (code < 0 && !self->started)
             item->code = fail (&item->error, code, "%s", err->text);
         if (item->code < 0)
-            failed (apply, item->dest, &item->error);
+            record_failure (apply, item->dest, &item->error);
         else if (item->same) {
             apply->done->files_total--;
             apply->done->bytes_total -= item->size;
@@ -286,7 +296,7 @@ static void batch_send (batch_t **self_p)
     *self_p = NULL;
     if (!self)
         return;
-    settle (self->apply, BATCHES);
+    wait_for_calls (self->apply, BATCHES_MAX);
     start (self->apply, batch_run, self, batch_done);
 }
 
@@ -310,8 +320,8 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
     self->items[self->n++] =
         (carry_item_t){.source = link_path_join (apply->from->path, change->path),
                        .dest = link_path_join (apply->to->path, dest_of (change)),
-                       .unsure = change->unsure,
-                       .there = change->there && !apply->options->then};
+                       .unsure = change->maybe_same,
+                       .there = change->exists && !apply->options->planned};
     self->bytes += change->size;
     if (self->n == CARRY_FILES || self->bytes >= BATCH_BYTES)
         batch_send (self_p);
@@ -326,7 +336,7 @@ static bool is_wanted (const apply_t *self, const link_change_t *change)
             (strncmp (change->path, dir, len) == 0 && change->path[len] == '/'))
             return false;
     }
-    return !change->there || !self->options->no_clobber;
+    return !change->exists || !self->options->no_clobber;
 }
 
 static void copy_files (apply_t *self, const link_plan_t *plan)
@@ -334,83 +344,86 @@ static void copy_files (apply_t *self, const link_plan_t *plan)
     batch_t *batch = NULL;
 
     for (size_t i = 0; i < plan->n_changes && !self->canceled; i++)
-        if (plan->changes[i].act == LINK_FILE && is_wanted (self, &plan->changes[i]))
+        if (plan->changes[i].action == LINK_FILE && is_wanted (self, &plan->changes[i]))
             batch_add (&batch, self, &plan->changes[i]);
     if (batch)
         batch_send (&batch);
-    settle (self, 1);
+    wait_for_calls (self, 1);
 }
 
-/* --- all of it --- */
+/* --- the phases --- */
 
-/* Names and attributes of ACT: of directories, or of everything else. */
-static void change_names (apply_t *self, const link_plan_t *plan, enum link_action act,
-                          bool directories)
+/* Applies the changes of type ACT, either to directories or to all other files. */
+static void apply_metadata (apply_t *self, const link_plan_t *plan,
+                            enum link_action act, bool directories)
 {
     for (size_t i = 0; i < plan->n_changes && !self->canceled; i++) {
         const link_change_t *change = &plan->changes[i];
-        if (change->act == act && directories == (change->type == DFS_DIRECTORY) &&
+        if (change->action == act && directories == (change->type == DFS_DIRECTORY) &&
             is_wanted (self, change))
-            touch (self, change, dest_of (change));
+            start_op (self, change, dest_of (change));
     }
-    settle (self, 1);
+    wait_for_calls (self, 1);
 }
 
-static void protect (apply_t *self, const link_plan_t *plan)
+static void make_private (apply_t *self, const link_plan_t *plan)
 {
-    for (size_t i = 0; i < plan->privates.n && !self->canceled; i++) {
-        char *path = link_path_join (self->to->path, plan->privates.paths[i]);
-        dfs_error_t why, err;
-        if (dfs_share_private (self->to->dfs, path, true, &why) < 0 &&
-            why.code != DFS_ENOENT) {
-            fail (&err, why.code,
+    for (size_t i = 0; i < plan->private_dirs.n && !self->canceled; i++) {
+        char *path = link_path_join (self->to->path, plan->private_dirs.paths[i]);
+        dfs_error_t cause, err;
+        if (dfs_share_private (self->to->dfs, path, true, &cause) < 0 &&
+            cause.code != DFS_ENOENT) {
+            fail (&err, cause.code,
                   "cannot make the directory private, so its files are not copied: "
                   "%.300s",
-                  why.text);
-            failed (self, path, &err);
-            link_paths_add (&self->exposed, plan->privates.paths[i]);
+                  cause.text);
+            record_failure (self, path, &err);
+            link_paths_add (&self->exposed, plan->private_dirs.paths[i]);
         }
         free (path);
-        settle (self, 1);
+        wait_for_calls (self, 1);
     }
 }
 
-static void remove_gone (apply_t *self, const link_plan_t *plan, bool replaced)
+static void apply_removals (apply_t *self, const link_plan_t *plan, bool replaced)
 {
     if (self->options->remove)
-        for (size_t i = 0; i < plan->n_gone && !self->canceled; i++)
-            if (plan->gone[i].replaced == replaced)
-                touch (self, NULL, plan->gone[i].path);
-    settle (self, 1);
+        for (size_t i = 0; i < plan->n_removals && !self->canceled; i++)
+            if (plan->removals[i].replaced == replaced)
+                start_op (self, NULL, plan->removals[i].path);
+    wait_for_calls (self, 1);
 }
 
-static void count (const link_plan_t *plan, const apply_t *self)
+static void count_totals (const link_plan_t *plan, const apply_t *self)
 {
     for (size_t i = 0; i < plan->n_changes; i++)
-        if (plan->changes[i].act == LINK_FILE && is_wanted (self, &plan->changes[i])) {
+        if (plan->changes[i].action == LINK_FILE &&
+            is_wanted (self, &plan->changes[i])) {
             self->done->files_total++;
             self->done->bytes_total += plan->changes[i].size;
         }
 }
 
 int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_t *plan,
-                const link_apply_options_t *options, link_progress_t *done, dfs_error_t *err)
+                const link_apply_options_t *options, link_progress_t *done,
+                dfs_error_t *err)
 {
     apply_t self = {.from = from, .to = to, .options = options, .done = done};
 
     *done = (link_progress_t){0};
     window_init (&self.window);
-    count (plan, &self);
-    remove_gone (&self, plan, true);
-    change_names (&self, plan, LINK_MAKE, true);
-    protect (&self, plan);
+    count_totals (plan, &self);
+    apply_removals (&self, plan, true);
+    apply_metadata (&self, plan, LINK_MAKE, true);
+    make_private (&self, plan);
     copy_files (&self, plan);
-    change_names (&self, plan, LINK_MAKE, false);
-    change_names (&self, plan, LINK_ATTRIBUTES, false);
-    /* What could not be copied may be what was moved from there. */
+    apply_metadata (&self, plan, LINK_MAKE, false);
+    apply_metadata (&self, plan, LINK_ATTRIBUTES, false);
+    /* Remove nothing after a failure, because a file that seems deleted may have been
+     * moved to the place that failed. */
     if (self.code == 0)
-        remove_gone (&self, plan, false);
-    change_names (&self, plan, LINK_ATTRIBUTES, true);
+        apply_removals (&self, plan, false);
+    apply_metadata (&self, plan, LINK_ATTRIBUTES, true);
     window_destroy (&self.window);
     link_paths_clear (&self.exposed);
     if (self.code == 0 && options->remove)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The feed thread only appends inodes to a list. change_tracker_collect resolves them
+ * to directories, and asks the brokers which names have changed in each. */
 #include "client/link/change_tracker.h"
 
 #include <assert.h>
@@ -14,26 +16,29 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-#define INODES_MAX 262144     /* between two calls */
-#define DIRS_MAX   1024       /* with more the whole is as quick */
-#define TOLD       (25 * MS)  /* brokers tell of a change after 10 ms at the latest */
-#define AGAIN      (500 * MS) /* when they cannot be heard */
-#define LISTEN     (2 * SEC)  /* until they are, at first */
+#define INODES_MAX  262144     /* between two collections */
+#define DIRS_MAX    1024       /* with more directories, a full comparison is as fast */
+#define EVENT_DELAY (25 * MS)  /* brokers send an event after at most 10 ms */
+#define RETRY_DELAY (500 * MS) /* after the subscription has failed */
+/* the longest wait for the subscription to start */
+#define SUBSCRIBE_TIMEOUT (2 * SEC)
 
-struct touched {
+struct change_tracker {
     dfs_t *dfs;
     pthread_t thread;
     atomic_bool stop, ended;
-    map_t *dirs;            /* paths by inodes, owned */
-    uint64_t newest;        /* inode that the tree has had */
-    uint64_t taken, before; /* versions of the last call and the one before; 0: of none */
-    pthread_mutex_t lock; /* of what follows */
+    map_t *dirs;        /* maps directory inodes to owned paths */
+    uint64_t max_inode; /* the highest inode that the tree has had */
+    /* The version of the last collection, and the version after which changed names are
+     * requested. Either is 0 if there is none. */
+    uint64_t last_version, since_version;
+    pthread_mutex_t lock; /* protects the following members */
     uint64_t *inodes;
     size_t n, cap;
-    bool live; /* every change is told */
-    bool all;  /* anything may have changed */
-    bool deaf; /* nobody tells */
-    bool late; /* something was told after the last call had looked */
+    bool live;         /* the feed reports every change */
+    bool invalid;      /* any inode may have changed */
+    bool disconnected; /* the subscription has failed */
+    bool late;         /* an event has arrived since the last collection */
 };
 
 static void pause_ns (uint64_t ns)
@@ -41,17 +46,17 @@ static void pause_ns (uint64_t ns)
     nanosleep (&(struct timespec){.tv_nsec = (long)ns}, NULL);
 }
 
-/* --- the thread --- */
+/* --- the feed thread --- */
 
-static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
+static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
     change_tracker_t *self = arg;
 
     pthread_mutex_lock (&self->lock);
     self->late = self->late || self->live;
     self->live = live;
-    self->all = self->all || n == 0 || self->n + n > INODES_MAX;
-    if (self->all)
+    self->invalid = self->invalid || n == 0 || self->n + n > INODES_MAX;
+    if (self->invalid)
         self->n = 0;
     else {
         if (self->n + n > self->cap) {
@@ -66,10 +71,10 @@ static int changed (const uint64_t *inodes, size_t n, bool live, void *arg)
     return atomic_load (&self->stop);
 }
 
-static void set_deaf (change_tracker_t *self, bool deaf)
+static void set_disconnected (change_tracker_t *self, bool disconnected)
 {
     pthread_mutex_lock (&self->lock);
-    self->deaf = deaf;
+    self->disconnected = disconnected;
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -78,18 +83,18 @@ static void *run (void *arg)
     change_tracker_t *self = arg;
 
     while (!atomic_load (&self->stop)) {
-        set_deaf (self, false);
-        dfs_watch (self->dfs, changed, self, NULL);
-        changed (NULL, 0, false, self);
-        set_deaf (self, true);
+        set_disconnected (self, false);
+        dfs_watch (self->dfs, on_changes, self, NULL);
+        on_changes (NULL, 0, false, self);
+        set_disconnected (self, true);
         if (!atomic_load (&self->stop))
-            pause_ns (AGAIN);
+            pause_ns (RETRY_DELAY);
     }
     atomic_store (&self->ended, true);
     return NULL;
 }
 
-/* --- who asks --- */
+/* --- the mirror's thread --- */
 
 change_tracker_t *change_tracker_new (dfs_t *dfs)
 {
@@ -97,7 +102,7 @@ change_tracker_t *change_tracker_new (dfs_t *dfs)
 
     assert (self);
     self->dfs = dfs;
-    self->all = true;
+    self->invalid = true;
     self->dirs = map_new (0);
     pthread_mutex_init (&self->lock, NULL);
     int rc = pthread_create (&self->thread, NULL, run, self);
@@ -114,7 +119,8 @@ void change_tracker_destroy (change_tracker_t **self_p)
         return;
     *self_p = NULL;
     atomic_store (&self->stop, true);
-    while (!atomic_load (&self->ended)) { /* it may just begin to listen */
+    /* the thread may be just about to subscribe */
+    while (!atomic_load (&self->ended)) {
         dfs_interrupt (self->dfs, self->thread);
         pause_ns (10 * MS);
     }
@@ -142,38 +148,40 @@ bool change_tracker_note_directory (const char *path, uint64_t inode, void *arg)
 
 uint64_t *change_tracker_max_inode (change_tracker_t *self)
 {
-    return &self->newest;
+    return &self->max_inode;
 }
 
 void change_tracker_invalidate (change_tracker_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    self->all = true;
+    self->invalid = true;
     pthread_mutex_unlock (&self->lock);
 }
 
-/* At first: whoever listens knows of all that comes after a comparison of the whole. */
+/* Waits for the subscription to start, so that the feed reports every change after the
+ * first full comparison. */
 static void await_live (change_tracker_t *self)
 {
-    bool waits = true;
+    bool waiting = true;
 
-    for (uint64_t waited = 0; waits && waited < LISTEN; waited += TOLD) {
+    for (uint64_t waited = 0; waiting && waited < SUBSCRIBE_TIMEOUT;
+         waited += EVENT_DELAY) {
         pthread_mutex_lock (&self->lock);
-        waits = !self->live && !self->deaf;
+        waiting = !self->live && !self->disconnected;
         pthread_mutex_unlock (&self->lock);
-        if (waits)
-            pause_ns (TOLD);
+        if (waiting)
+            pause_ns (EVENT_DELAY);
     }
 }
 
-/* All that was changed before has come here when this returns 0: brokers gather for a
- * moment, and send in one turn what is due and answers to what came before it. On a
- * busy machine the thread that listens may still have to run. */
-static int hear (change_tracker_t *self, dfs_error_t *err)
+/* Waits until the events of all earlier changes have arrived. Brokers batch events
+ * briefly, and send the events that are due together with the replies to earlier
+ * requests. On a busy machine, the feed thread may still not have processed them. */
+static int flush_events (change_tracker_t *self, dfs_error_t *err)
 {
     dfs_moment_t moment;
 
-    pause_ns (TOLD);
+    pause_ns (EVENT_DELAY);
     int rc = dfs_moment (self->dfs, "0s", &moment, err);
     return rc < 0 ? rc : dfs_moment (self->dfs, "0s", &moment, err);
 }
@@ -186,48 +194,52 @@ bool change_tracker_has_late_events (change_tracker_t *self)
     return late;
 }
 
-/* How many inodes were told; what is told from now on may be of a later moment than the
- * one that is asked for next. False: anything may have changed. */
-static bool mark (change_tracker_t *self, size_t *told)
+/* Sets *N_EVENTS to the number of inodes reported so far. Later events may belong to a
+ * later version than the version that the caller requests next. Returns false if any
+ * inode may have changed. */
+static bool mark_events (change_tracker_t *self, size_t *n_events)
 {
     pthread_mutex_lock (&self->lock);
-    bool known = self->live && !self->all;
-    if (!known)
+    bool complete = self->live && !self->invalid;
+    if (!complete)
         self->n = 0;
-    self->all = !self->live;
-    *told = self->n;
+    self->invalid = !self->live;
+    *n_events = self->n;
     pthread_mutex_unlock (&self->lock);
-    return known;
+    return complete;
 }
 
-/* What was told becomes *INODES, owned; behind the first MARK it is kept as well. False:
- * anything may have changed. */
-static bool take (change_tracker_t *self, size_t mark, uint64_t **inodes, size_t *n)
+/* Copies the reported inodes to *INODES, which the caller frees. The inodes after the
+ * first MARK are also kept for the next collection. Returns false if any inode may have
+ * changed. */
+static bool collect_events (change_tracker_t *self, size_t mark, uint64_t **inodes,
+                            size_t *n)
 {
     pthread_mutex_lock (&self->lock);
-    bool known = self->live && !self->all;
-    *n = known ? self->n : 0;
+    bool complete = self->live && !self->invalid;
+    *n = complete ? self->n : 0;
     *inodes = calloc (*n + 1, sizeof **inodes);
     assert (*inodes);
     if (*n > 0)
         memcpy (*inodes, self->inodes, *n * sizeof **inodes);
-    if (known && mark > 0) {
+    if (complete && mark > 0) {
         self->n -= mark;
         memmove (self->inodes, self->inodes + mark, self->n * sizeof *self->inodes);
     }
     self->late = false;
     pthread_mutex_unlock (&self->lock);
-    return known;
+    return complete;
 }
 
 /* A directory in which something has changed. */
 typedef struct found {
     const char *path; /* borrowed from the map */
-    uint64_t file;    /* whose content or attributes did; 0: names in it, or its own */
+    /* the changed file; 0 if the directory's entries or attributes changed */
+    uint64_t file;
     uint64_t inode;
 } found_t;
 
-/* Two have the same path when one was replaced. */
+/* Two directories have the same path if one has replaced the other. */
 static int by_path (const void *a, const void *b)
 {
     const found_t *x = a, *y = b;
@@ -236,9 +248,10 @@ static int by_path (const void *a, const void *b)
     return order ? order : (x->inode > y->inode) - (x->inode < y->inode);
 }
 
-/* Directories among INODES, and for each of the others that which it is in: ROWS, by their
- * paths. What is in no directory of the tree is not of it, or new with its directory. Of a file
- * that is newer than all that the tree had each name is new, and its directory was told. */
+/* Fills ROWS, sorted by path, with the directories among INODES and with the parent
+ * directories of the other inodes. An inode whose parent is unknown is outside the
+ * tree, or is new together with its parent. An inode above max_inode needs no lookup:
+ * all of its names are new, so the feed has reported its directory. */
 static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_t *rows,
                       size_t *found, dfs_error_t *err)
 {
@@ -251,7 +264,7 @@ static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_
         const char *path = map_get (self->dirs, inodes[i]);
         if (path)
             rows[all++] = (found_t){.path = path, .inode = inodes[i]};
-        else if (inodes[i] <= self->newest)
+        else if (inodes[i] <= self->max_inode)
             inodes[others++] = inodes[i];
     }
     if (others > 0)
@@ -281,8 +294,9 @@ static bool has_inode (const parents_changed_t *dir, uint64_t inode)
            bsearch (&inode, dir->inodes, dir->n_inodes, sizeof inode, by_inode);
 }
 
-/* Takes the names of CHANGED, if they are all that is to be looked at for the N ROWS of that
- * directory: a file that was changed by its inode may have no name there. */
+/* Builds the scope for the N ROWS of one directory. The scope takes over the names of
+ * CHANGED if they cover all rows. Otherwise the whole directory must be listed, because
+ * a file that was changed through its inode may not be among the names. */
 static link_dir_t dir_of (const found_t *rows, size_t n, parents_changed_t *changed)
 {
     link_dir_t dir = {.path = strdup (rows->path)};
@@ -302,9 +316,10 @@ static link_dir_t dir_of (const found_t *rows, size_t n, parents_changed_t *chan
     return dir;
 }
 
-/* ROWS, N of them, become DIRS, FOUND of them. */
-static int name_changes (change_tracker_t *self, const found_t *rows, size_t n, link_dir_t *dirs,
-                         size_t found, dfs_error_t *err)
+/* Groups the N ROWS into the FOUND directories DIRS, and fetches the changed names of
+ * each. */
+static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
+                         link_dir_t *dirs, size_t found, dfs_error_t *err)
 {
     parents_changed_t *changed = calloc (found + 1, sizeof *changed);
     size_t *first = calloc (found + 1, sizeof *first), dir = 0;
@@ -316,7 +331,7 @@ static int name_changes (change_tracker_t *self, const found_t *rows, size_t n, 
             changed[dir++].inode = rows[i].inode;
         }
     first[dir] = n;
-    int rc = parents_changed (self->dfs, changed, found, self->before, err);
+    int rc = parents_changed (self->dfs, changed, found, self->since_version, err);
     for (size_t i = 0; i < found; i++) {
         if (rc == 0)
             dirs[i] = dir_of (&rows[first[i]], first[i + 1] - first[i], &changed[i]);
@@ -327,15 +342,16 @@ static int name_changes (change_tracker_t *self, const found_t *rows, size_t n, 
     return rc;
 }
 
-/* 1, and *DIRS are those that INODES tell of, N of them; 0: they are too many. */
-static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t told, link_dir_t **dirs,
-                      size_t *n, dfs_error_t *err)
+/* Sets *DIRS to the *N directories that INODES affect. Returns 1, an error, or 0 if
+ * there are too many directories. */
+static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t n_events,
+                      link_dir_t **dirs, size_t *n, dfs_error_t *err)
 {
-    found_t *rows = calloc (told + 1, sizeof *rows);
+    found_t *rows = calloc (n_events + 1, sizeof *rows);
     size_t n_rows = 0;
 
     assert (rows);
-    int rc = find_dirs (self, inodes, told, rows, &n_rows, err);
+    int rc = find_dirs (self, inodes, n_events, rows, &n_rows, err);
     for (size_t i = 0; i < n_rows; i++)
         *n += i == 0 || rows[i].inode != rows[i - 1].inode;
     bool few = rc == 0 && *n <= DIRS_MAX;
@@ -348,35 +364,36 @@ static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t told, lin
     return rc < 0 ? rc : few;
 }
 
-int change_tracker_collect (change_tracker_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
-                  dfs_error_t *err)
+int change_tracker_collect (change_tracker_t *self, uint64_t *version,
+                            link_dir_t **dirs, size_t *n, dfs_error_t *err)
 {
     dfs_moment_t moment = {0};
     uint64_t *inodes;
-    size_t told, before;
+    size_t n_events, before;
 
     *dirs = NULL;
     *n = 0;
     await_live (self);
-    bool known = mark (self, &before);
+    bool complete = mark_events (self, &before);
     int rc = dfs_moment (self->dfs, "0s", &moment, err);
     if (rc == 0)
-        rc = hear (self, err);
+        rc = flush_events (self, err);
     if (rc < 0)
         return rc;
     *version = moment.version;
-    known = take (self, before, &inodes, &told) && known;
-    if (known) {
-        dfs_read_at (self->dfs, *version); /* where files were then */
-        rc = list_dirs (self, inodes, told, dirs, n, err);
+    complete = collect_events (self, before, &inodes, &n_events) && complete;
+    if (complete) {
+        dfs_read_at (self->dfs, *version); /* find the parents that files had then */
+        rc = list_dirs (self, inodes, n_events, dirs, n, err);
         dfs_read_at (self->dfs, 0);
-        known = rc > 0;
+        complete = rc > 0;
     }
     free (inodes);
-    /* What was told since the last call may have been changed a little before it. */
-    self->before = known ? self->taken : 0;
-    self->taken = *version;
-    if (known)
+    /* An event that arrived after the previous collection may belong to a change
+     * shortly before it. */
+    self->since_version = complete ? self->last_version : 0;
+    self->last_version = *version;
+    if (complete)
         return 1;
     link_dirs_free (*dirs, *dirs ? *n : 0);
     *dirs = NULL;

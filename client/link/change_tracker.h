@@ -1,33 +1,42 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which directories of a home have changed: its brokers tell which inodes did, and this
- * remembers which directories of the tree those are. One thread, but for one of its own that
- * hears the brokers. */
+/* Tracks which directories of a primary have changed. The brokers' change feed reports
+ * inodes, and the tracker maps them to directories of the tree, which it learns from
+ * the comparisons. Whenever a change may have been missed, the tracker asks for a full
+ * comparison. The mirror's thread calls these functions, and the tracker has its own
+ * thread for the feed. */
 #ifndef CLIENT_LINK_CHANGE_TRACKER_H
 #define CLIENT_LINK_CHANGE_TRACKER_H
 
 #include "client/link/compare.h"
 
-typedef struct touched change_tracker_t;
+typedef struct change_tracker change_tracker_t;
 
-/* DFS must stay open for as long. */
+/* DFS must stay open until the tracker is destroyed. */
 change_tracker_t *change_tracker_new (dfs_t *dfs);
 void change_tracker_destroy (change_tracker_t **self_p);
 
-/* As link_scope_t wants it, with SELF as its ARG: PATH is directory INODE. */
+/* Records that the directory INODE is at PATH, and returns true if it was already
+ * there. This function serves as link_scope_t.directory, with the tracker as its
+ * argument. */
 bool change_tracker_note_directory (const char *path, uint64_t inode, void *self);
-/* Likewise: of each comparison. */
+/* Returns the pointer that every comparison must receive as link_scope_t.max_inode. */
 uint64_t *change_tracker_max_inode (change_tracker_t *self);
-/* What was taken last is not done: the whole is to be compared. */
+/* Forces a full comparison, for example because the last collected changes were not
+ * applied. */
 void change_tracker_invalidate (change_tracker_t *self);
 
-/* The directories in which something has changed since the last call and until *VERSION,
- * which is that of now: 1, and *DIRS is owned, N of them in the order of listings; for
- * link_dirs_free. 0: not all is known, the whole is to be compared, and tells of each
- * directory. What comes later is kept for the next call. */
-int change_tracker_collect (change_tracker_t *self, uint64_t *version, link_dir_t **dirs, size_t *n,
-                  dfs_error_t *err);
-/* Something was told since, maybe of a change that the last call should have known: it
- * is to be called again even if the version is the same. */
+/* Sets *VERSION to the current version, and collects the directories that have changed
+ * from the previous call up to that version. Later changes are kept for the next call.
+ *
+ * Returns 1 with *N directories in *DIRS, in listing order; free them with
+ * link_dirs_free. Returns 0 if the changes are not fully known. The caller must then
+ * compare the whole tree, and report each directory to change_tracker_note_directory.
+ * Returns a negative code on failure. */
+int change_tracker_collect (change_tracker_t *self, uint64_t *version,
+                            link_dir_t **dirs, size_t *n, dfs_error_t *err);
+/* Returns true if an event has arrived since the last change_tracker_collect. The event
+ * may concern a change that this call should have returned, so the caller must collect
+ * again even if the version is unchanged. */
 bool change_tracker_has_late_events (change_tracker_t *self);
 
 #endif

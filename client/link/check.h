@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Whether a copy is as its home: both are only read. One thread. */
+/* Verifies that a mirror matches its primary. The check only reads both trees, and runs
+ * in the calling thread. */
 #ifndef CLIENT_LINK_CHECK_H
 #define CLIENT_LINK_CHECK_H
 
 #include "client/link/compare.h"
 
-typedef struct link_checked {
-    uint64_t names;   /* that the copy has */
-    uint64_t differs; /* that are not as at home, or only at one of them */
+typedef struct link_check_result {
+    uint64_t names;       /* names in the mirror */
+    uint64_t differences; /* names that differ, or exist on only one side */
     link_paths_t
-        omitted; /* directories that cannot be read at home; the caller clears it */
+        /* Directories that cannot be read at the primary. The caller clears the
+         * list. */
+        omitted;
 } link_check_result_t;
 
-/* Compares names, attributes and the digests of contents of TO with FROM. DIFFERS is told the
- * path of each that is not the same, below the tops. Times and modes of directories do not
- * count: what is read in the past does not have them. */
+/* Compares the names, attributes and content digests of TO with those of FROM. Calls
+ * ON_DIFFERENCE with the relative path of each difference. The times and modes of
+ * directories are ignored, because a read of the history does not return them. */
 int link_check (const link_tree_t *from, const link_tree_t *to,
-                void (*differs) (const char *path, void *arg), void *arg,
-                link_check_result_t *checked, dfs_error_t *err);
+                void (*on_difference) (const char *path, void *arg), void *arg,
+                link_check_result_t *result, dfs_error_t *err);
 
 #endif

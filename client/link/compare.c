@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The source listing drives the comparison through a callback, which consumes the
+ * destination listing from a stream (list_stream.h) up to the same path. */
 #include "client/link/compare.h"
 
 #include <assert.h>
@@ -9,38 +11,38 @@
 #include "common/error.h"
 #include "msgs/path.h"
 
-#define FULL  1 /* the plan has as many changes as it may */
+#define FULL  1 /* the plan has reached max_changes */
 #define OWNER (DFS_ATTR_UID | DFS_ATTR_GID)
 
-/* A directory that the listing of the other side is in. */
+/* A directory on the path to the current entry of the source listing. */
 typedef struct level {
-    link_change_t change; /* its attributes, when something happens in it */
-    bool touched;
-    bool differs; /* by itself: not only what is in it */
+    link_change_t change; /* restores its attributes if it is modified */
+    bool modified;
+    bool differs; /* the directory's own attributes differ */
     bool denied;  /* its listing is incomplete, so nothing is removed from it */
 } level_t;
 
-typedef struct later {
+typedef struct deferred {
     char *path;
-    bool fresh; /* the copy has no such directory */
-} later_t;
+    bool is_new; /* the destination has no such directory */
+} deferred_t;
 
 typedef struct comparison {
     const link_scope_t *scope;
-    const char *top; /* of the directory that is compared, below that of the tree */
+    const char *top; /* the directory being compared, relative to the tree */
     bool recursive;
-    list_stream_t *there; /* what the copy has, and was not met; NULL: nothing */
-    later_t *later; /* directories that are compared with all below them */
-    size_t n_later, later_cap;
+    list_stream_t *dest;  /* the unvisited entries of the destination, or NULL */
+    deferred_t *deferred; /* directories to compare recursively at the end */
+    size_t n_deferred, deferred_cap;
     level_t *levels;
     size_t depth, levels_cap;
     link_plan_t *plan;
-    size_t changes_cap, gone_cap;
-    size_t sure; /* changes that the next comparison does not find again */
-    bool whole; /* a top is the root, in which a cluster keeps things of its own */
+    size_t changes_cap, removals_cap;
+    size_t certain; /* changes that the next comparison will not find again */
+    bool at_root;   /* one tree is a cluster's root, which contains /.dfs */
 } comparison_t;
 
-/* Room for one more. */
+/* Returns LIST with capacity for one more element. */
 static void *grow (void *list, size_t n, size_t *cap, size_t size)
 {
     if (n < *cap)
@@ -59,31 +61,33 @@ static char *copy (const char *text)
     return out;
 }
 
-/* PATH is the clusters' own, and neither comes nor goes. */
-static bool is_own (const comparison_t *self, const char *path)
+/* Returns true if PATH is internal to a cluster. Such a path is neither copied nor
+ * removed. */
+static bool is_internal (const comparison_t *self, const char *path)
 {
-    return self->whole && strncmp (path, ".dfs", 4) == 0 &&
+    return self->at_root && strncmp (path, ".dfs", 4) == 0 &&
            (path[4] == 0 || path[4] == '/');
 }
 
-/* The next name of the copy, or NULL. */
-static const list_stream_entry_t *next_of (comparison_t *self)
+/* Returns the next entry of the destination without consuming it, or NULL at the
+ * end. */
+static const list_stream_entry_t *peek_dest (comparison_t *self)
 {
     const list_stream_entry_t *next;
 
-    while ((next = self->there ? list_stream_peek (self->there) : NULL) &&
-           is_own (self, next->path))
-        list_stream_next (self->there);
+    while ((next = self->dest ? list_stream_peek (self->dest) : NULL) &&
+           is_internal (self, next->path))
+        list_stream_next (self->dest);
     return next;
 }
 
-static void step (comparison_t *self)
+static void next_dest (comparison_t *self)
 {
-    list_stream_next (self->there);
-    self->plan->there++;
+    list_stream_next (self->dest);
+    self->plan->dest_names++;
 }
 
-/* PATH is below TOP. */
+/* Returns true if PATH is below TOP. */
 static bool is_below (const char *path, const char *top)
 {
     size_t len = strlen (top);
@@ -96,7 +100,7 @@ static bool is_below (const char *path, const char *top)
 static link_change_t change_of (enum link_action act, const char *path,
                                 const dfs_stat_t *st)
 {
-    link_change_t change = {.act = act,
+    link_change_t change = {.action = act,
                             .type = st->type,
                             .mode = st->mode,
                             .uid = st->uid,
@@ -107,13 +111,13 @@ static link_change_t change_of (enum link_action act, const char *path,
                             .size = st->size,
                             .path = copy (path),
                             .target = copy (st->target),
-                            .has_tree = st->has_tree};
+                            .has_digest = st->has_tree};
 
-    memcpy (change.tree, st->sha256_tree, sizeof change.tree);
+    memcpy (change.digest, st->sha256_tree, sizeof change.digest);
     return change;
 }
 
-/* Takes CHANGE. */
+/* Appends CHANGE to the plan, which takes ownership of its strings. */
 static void add_change (comparison_t *self, const link_change_t *change)
 {
     link_plan_t *plan = self->plan;
@@ -121,207 +125,216 @@ static void add_change (comparison_t *self, const link_change_t *change)
     plan->changes = grow (plan->changes, plan->n_changes, &self->changes_cap,
                           sizeof *plan->changes);
     plan->changes[plan->n_changes++] = *change;
-    self->sure += !change->unsure;
+    self->certain += !change->maybe_same;
 }
 
-/* The directory above gets its time back in the end. */
-static void touch (comparison_t *self)
+/* Marks the current directory as modified, so that its mtime is restored at the end. */
+static void mark_parent_modified (comparison_t *self)
 {
     if (self->depth > 0)
-        self->levels[self->depth - 1].touched = true;
+        self->levels[self->depth - 1].modified = true;
 }
 
-/* The next of the copy, with all below it, is not on the other side. */
-static void drop_next (comparison_t *self, bool replaced)
+/* Plans the removal of the destination's next entry and of everything below it. */
+static void remove_next (comparison_t *self, bool replaced)
 {
     link_plan_t *plan = self->plan;
-    const list_stream_entry_t *next = next_of (self);
+    const list_stream_entry_t *next = peek_dest (self);
     char *path = copy (next->path);
 
-    plan->gone = grow (plan->gone, plan->n_gone, &self->gone_cap, sizeof *plan->gone);
-    plan->gone[plan->n_gone++] = (link_removal_t){path, next->type == DFS_DIRECTORY, replaced};
+    plan->removals = grow (plan->removals, plan->n_removals, &self->removals_cap,
+                           sizeof *plan->removals);
+    plan->removals[plan->n_removals++] =
+        (link_removal_t){path, next->type == DFS_DIRECTORY, replaced};
     do {
-        step (self);
+        next_dest (self);
         plan->removed++;
-    } while ((next = next_of (self)) && is_below (next->path, path));
+    } while ((next = peek_dest (self)) && is_below (next->path, path));
 }
 
-/* Of enum dfs_attr_fields. */
-static int difference (const list_stream_entry_t *there, const dfs_stat_t *st)
+/* Returns the attributes that differ, as enum dfs_attr_fields. */
+static int difference (const list_stream_entry_t *existing, const dfs_stat_t *st)
 {
-    return (there->mode != st->mode ? DFS_ATTR_MODE : 0) |
-           (there->uid != st->uid || there->gid != st->gid ? OWNER : 0) |
-           (there->mtime_ns != st->mtime_ns ? DFS_ATTR_MTIME : 0);
+    return (existing->mode != st->mode ? DFS_ATTR_MODE : 0) |
+           (existing->uid != st->uid || existing->gid != st->gid ? OWNER : 0) |
+           (existing->mtime_ns != st->mtime_ns ? DFS_ATTR_MTIME : 0);
 }
 
-/* --- going down both --- */
+/* --- walking both trees --- */
 
 static void leave (comparison_t *self)
 {
     level_t *level = &self->levels[--self->depth];
 
-    if (level->touched) {
+    if (level->modified) {
         add_change (self, &level->change);
-        self->sure -= !level->differs; /* names that go later touch it again */
+        self->certain -= !level->differs; /* later removals modify it again */
     } else
         link_change_clear (&level->change);
 }
 
 static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
-                   const list_extra_t *extra, const list_stream_entry_t *there)
+                   const list_extra_t *extra, const list_stream_entry_t *existing)
 {
-    if (extra->is_private && !(there && there->is_private))
-        link_paths_add (&self->plan->privates, path);
+    if (extra->is_private && !(existing && existing->is_private))
+        link_paths_add (&self->plan->private_dirs, path);
     if (extra->denied)
         link_paths_add (&self->plan->omitted, path);
     link_change_t change = change_of (LINK_ATTRIBUTES, path, st);
 
-    if (there)
-        change.set = difference (there, st);
-    change.xattrs = extra->xattrs != (there ? there->xattrs : 0);
+    if (existing)
+        change.set = difference (existing, st);
+    change.xattrs = extra->xattrs != (existing ? existing->xattrs : 0);
     bool differs = change.set || change.xattrs;
     self->levels =
         grow (self->levels, self->depth, &self->levels_cap, sizeof *self->levels);
     self->levels[self->depth++] = (level_t){change, differs, differs, extra->denied};
-    /* What is done in it changes its time. */
+    /* Changes inside the directory alter its mtime. */
     self->levels[self->depth - 1].change.set |= DFS_ATTR_MTIME;
 }
 
-/* The copy's names before PATH (NULL: all that are left) are gone on the other side. */
-static void pass (comparison_t *self, const char *path)
+/* Plans the removal of the destination's entries that sort before PATH, or of all
+ * remaining entries if PATH is NULL. The source does not have them. */
+static void remove_before (comparison_t *self, const char *path)
 {
     const list_stream_entry_t *next;
 
-    while ((next = next_of (self))) {
+    while ((next = peek_dest (self))) {
         if (path && path_order (next->path, path) >= 0)
             return;
         while (self->depth > 1 &&
                !is_below (next->path, self->levels[self->depth - 1].change.path))
             leave (self);
         if (self->depth > 0 && self->levels[self->depth - 1].denied) {
-            step (self);
+            next_dest (self);
             continue;
         }
-        touch (self);
-        drop_next (self, false);
+        mark_parent_modified (self);
+        remove_next (self, false);
     }
 }
 
-static bool same_content (const comparison_t *self, const list_stream_entry_t *there,
+static bool same_content (const comparison_t *self, const list_stream_entry_t *existing,
                           const dfs_stat_t *st)
 {
-    if (self->scope->same && there->inode == st->inode && there->version == st->version)
+    if (self->scope->same_cluster && existing->inode == st->inode &&
+        existing->version == st->version)
         return true;
     if (st->type == DFS_SYMLINK)
-        return strcmp (there->target ? there->target : "",
+        return strcmp (existing->target ? existing->target : "",
                        st->target ? st->target : "") == 0;
     return st->type != DFS_FILE ||
-           (there->size == st->size && there->has_tree && st->has_tree &&
-            memcmp (there->tree, st->sha256_tree, 32) == 0);
+           (existing->size == st->size && existing->has_digest && st->has_tree &&
+            memcmp (existing->digest, st->sha256_tree, 32) == 0);
 }
 
-/* A file or the like that both sides have. */
-static void compare_leaf (comparison_t *self, const char *path, const list_stream_entry_t *there,
-                          const dfs_stat_t *st, uint64_t xattrs)
+/* Compares a non-directory that exists on both sides. */
+static void compare_leaf (comparison_t *self, const char *path,
+                          const list_stream_entry_t *existing, const dfs_stat_t *st,
+                          uint64_t xattrs)
 {
-    bool content = same_content (self, there, st), other = xattrs != there->xattrs;
-    int differs = difference (there, st);
+    bool content = same_content (self, existing, st),
+         xattrs_differ = xattrs != existing->xattrs;
+    int differs = difference (existing, st);
     link_change_t change;
 
-    if (!differs && content && !other)
+    if (!differs && content && !xattrs_differ)
         return;
-    change = change_of (content               ? LINK_ATTRIBUTES
+    change = change_of (content                ? LINK_ATTRIBUTES
                         : st->type == DFS_FILE ? LINK_FILE
                                                : LINK_MAKE,
                         path, st);
-    change.there = true;
-    change.xattrs = change.act == LINK_MAKE ? xattrs != 0 : other;
-    change.set = differs | (change.act == LINK_MAKE ? change.set : 0);
-    /* The same bytes may be cut or kept in another way. */
-    change.unsure = !differs && !other && there->size == st->size;
+    change.exists = true;
+    change.xattrs = change.action == LINK_MAKE ? xattrs != 0 : xattrs_differ;
+    change.set = differs | (change.action == LINK_MAKE ? change.set : 0);
+    /* The same bytes may be chunked or stored differently, which changes the digest. */
+    change.maybe_same = !differs && !xattrs_differ && existing->size == st->size;
     add_change (self, &change);
-    touch (self);
+    mark_parent_modified (self);
 }
 
-/* A directory that the copy lacks, or that was another one, is listed with all below it. */
-static bool put_off (comparison_t *self, const char *path, const dfs_stat_t *st,
-                     bool fresh)
+/* Defers a directory for a recursive comparison if the destination lacks it, or if
+ * another directory had its path before. Returns true if the directory is deferred. */
+static bool defer_directory (comparison_t *self, const char *path, const dfs_stat_t *st,
+                             bool is_new)
 {
     const link_scope_t *scope = self->scope;
 
     if (st->type != DFS_DIRECTORY)
         return false;
     bool known = !scope->directory || scope->directory (path, st->inode, scope->arg);
-    if (self->recursive || strcmp (path, self->top) == 0 || (known && !fresh))
+    if (self->recursive || strcmp (path, self->top) == 0 || (known && !is_new))
         return false;
-    self->later =
-        grow (self->later, self->n_later, &self->later_cap, sizeof *self->later);
-    self->later[self->n_later++] = (later_t){copy (path), fresh};
+    self->deferred = grow (self->deferred, self->n_deferred, &self->deferred_cap,
+                           sizeof *self->deferred);
+    self->deferred[self->n_deferred++] = (deferred_t){copy (path), is_new};
     return true;
 }
 
-/* Both sides are at PATH, which the source has. */
-static int meet (comparison_t *self, const char *path, const dfs_stat_t *listed,
-                 const list_extra_t *extra)
+/* Compares the source's entry at PATH with the destination. Returns 0, FULL or an
+ * error. */
+static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed,
+                  const list_extra_t *extra)
 {
     const link_scope_t *scope = self->scope;
     const uint64_t xattrs = extra->xattrs;
-    dfs_stat_t marked = *listed, *st = &marked;
+    dfs_stat_t adjusted = *listed, *st = &adjusted;
 
-    marked.mode = list_copy_mode (listed, extra);
-    if (is_own (self, path))
+    adjusted.mode = list_copy_mode (listed, extra);
+    if (is_internal (self, path))
         return 0;
     int rc = st->type == DFS_DIRECTORY && scope->settings
                  ? scope->settings (path, extra, scope->arg)
                  : 0;
     if (rc < 0)
         return rc;
-    if (self->scope->newest && st->inode > *self->scope->newest)
-        *self->scope->newest = st->inode;
-    pass (self, path);
+    if (self->scope->max_inode && st->inode > *self->scope->max_inode)
+        *self->scope->max_inode = st->inode;
+    remove_before (self, path);
     while (self->depth > 1 &&
            !is_below (path, self->levels[self->depth - 1].change.path))
         leave (self);
-    const list_stream_entry_t *there = next_of (self);
-    if (there && strcmp (there->path, path) != 0)
-        there = NULL;
-    if (there && there->type != st->type) {
-        drop_next (self, true);
-        there = NULL;
+    const list_stream_entry_t *existing = peek_dest (self);
+    if (existing && strcmp (existing->path, path) != 0)
+        existing = NULL;
+    if (existing && existing->type != st->type) {
+        remove_next (self, true);
+        existing = NULL;
     }
-    bool later = put_off (self, path, st, !there);
-    if (there && st->type != DFS_DIRECTORY)
-        compare_leaf (self, path, there, st, xattrs);
-    else if (!there) {
-        touch (self);
-        if (!later) {
+    bool deferred = defer_directory (self, path, st, !existing);
+    if (existing && st->type != DFS_DIRECTORY)
+        compare_leaf (self, path, existing, st, xattrs);
+    else if (!existing) {
+        mark_parent_modified (self);
+        if (!deferred) {
             link_change_t change =
                 change_of (st->type == DFS_FILE ? LINK_FILE : LINK_MAKE, path, st);
             change.xattrs = xattrs != 0;
             add_change (self, &change);
         }
     }
-    if (st->type == DFS_DIRECTORY && !later)
-        enter (self, path, st, extra, there);
-    if (there)
-        step (self);
-    return self->scope->most && self->sure >= self->scope->most ? FULL : 0;
+    if (st->type == DFS_DIRECTORY && !deferred)
+        enter (self, path, st, extra, existing);
+    if (existing)
+        next_dest (self);
+    return self->scope->max_changes && self->certain >= self->scope->max_changes ? FULL
+                                                                                 : 0;
 }
 
-static int meet_below (const char *path, const dfs_stat_t *st,
-                       const list_extra_t *extra, void *arg)
+static int visit_entry (const char *path, const dfs_stat_t *st,
+                        const list_extra_t *extra, void *arg)
 {
     comparison_t *self = arg;
-    char *whole = link_path_join (self->top, path);
-    int rc = meet (self, whole, st, extra);
+    char *full = link_path_join (self->top, path);
+    int rc = visit (self, full, st, extra);
 
-    free (whole);
+    free (full);
     return rc;
 }
 
-/* A directory as it must be. */
-static int look (dfs_t *dfs, const char *path, dfs_stat_t *st, list_extra_t *extra,
-                 dfs_error_t *err)
+/* Reads the attributes of PATH, which must be a directory. */
+static int stat_directory (dfs_t *dfs, const char *path, dfs_stat_t *st,
+                           list_extra_t *extra, dfs_error_t *err)
 {
     int code, rc = stat_hashed (dfs, &path, 1, false, st, extra, &code, err);
 
@@ -330,53 +343,58 @@ static int look (dfs_t *dfs, const char *path, dfs_stat_t *st, list_extra_t *ext
                : rc;
 }
 
-/* Directory DIR of both, as it is called below those of the trees. FRESH: the copy has
- * nothing there, or something else that goes. */
+/* Compares the directory DIR of both trees. IS_NEW is true if the destination has
+ * nothing at that path, or has a file of another type that the plan removes. */
 static int compare_one (comparison_t *self, const link_tree_t *from,
-                        const link_tree_t *to, const link_dir_t *dir, bool fresh,
+                        const link_tree_t *to, const link_dir_t *dir, bool is_new,
                         dfs_error_t *err)
 {
     const char *top = dir->path;
-    char *source = link_path_join (from->path, top), *dest = link_path_join (to->path, top);
-    list_stream_query_t what = {self->recursive, dir->names, dir->n};
-    dfs_stat_t st = {0}, there = {0};
-    list_extra_t its = {0}, had = {0};
-    int rc = look (from->dfs, source, &st, &its, err);
-    int found = rc < 0  ? rc
-                : fresh ? DFS_ENOENT
-                        : look (to->dfs, dest, &there, &had, err);
+    char *source = link_path_join (from->path, top),
+         *dest = link_path_join (to->path, top);
+    list_stream_query_t query = {self->recursive, dir->names, dir->n};
+    dfs_stat_t st = {0}, existing = {0};
+    list_extra_t source_extra = {0}, dest_extra = {0};
+    int rc = stat_directory (from->dfs, source, &st, &source_extra, err);
+    int found = rc < 0   ? rc
+                : is_new ? DFS_ENOENT
+                         : stat_directory (to->dfs, dest, &existing, &dest_extra, err);
 
     self->top = top;
     if (found == 0)
-        self->there = list_stream_open (to->dfs, dest, top, &what, &there, &had);
+        self->dest =
+            list_stream_open (to->dfs, dest, top, &query, &existing, &dest_extra);
     else if (found == DFS_ENOENT) {
         self->recursive = true;
-        what = (list_stream_query_t){.recursive = true};
+        query = (list_stream_query_t){.recursive = true};
     } else
         rc = found;
     if (rc == 0)
-        rc = meet (self, top, &st, &its);
+        rc = visit (self, top, &st, &source_extra);
     if (rc == 0)
-        rc = list_stream_each (from->dfs, source, &what, meet_below, self, err);
-    if (rc == DFS_EPERM && its.denied && *top)
+        rc = list_stream_each (from->dfs, source, &query, visit_entry, self, err);
+    if (rc == DFS_EPERM && source_extra.denied && *top)
         rc = 0;
     if (rc == 0)
-        pass (self, NULL);
+        remove_before (self, NULL);
     while (self->depth > 0)
-        if (rc == FULL) /* they come when all that is in them is there */
+        /* Set the attributes of a directory only when all of its entries have been
+         * copied. */
+        if (rc == FULL)
             link_change_clear (&self->levels[--self->depth].change);
         else
             leave (self);
-    int listed = list_stream_close (&self->there, rc < 0 ? NULL : err);
+    int listed = list_stream_close (&self->dest, rc < 0 ? NULL : err);
     dfs_stat_clear (&st);
-    dfs_stat_clear (&there);
+    dfs_stat_clear (&existing);
     free (source);
     free (dest);
     return rc < 0 ? rc : listed < 0 ? listed : rc;
 }
 
-/* Those of SCOPE alone; one that is gone its directory tells of, and one that was put off
- * is compared last. */
+/* Compares the directories of the scope without recursion, and then the deferred
+ * directories recursively. A directory that no longer exists is skipped, because the
+ * comparison of its parent finds the removal. */
 static int compare_some (comparison_t *self, const link_tree_t *from,
                          const link_tree_t *to, dfs_error_t *err)
 {
@@ -388,27 +406,29 @@ static int compare_some (comparison_t *self, const link_tree_t *from,
         if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
             rc = 0;
     }
-    for (size_t i = 0; rc == 0 && i < self->n_later; i++) {
+    for (size_t i = 0; rc == 0 && i < self->n_deferred; i++) {
         self->recursive = true;
-        const link_dir_t dir = {.path = self->later[i].path};
-        rc = compare_one (self, from, to, &dir, self->later[i].fresh, err);
-        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) /* only at a home that is read as it is */
+        const link_dir_t dir = {.path = self->deferred[i].path};
+        rc = compare_one (self, from, to, &dir, self->deferred[i].is_new, err);
+        /* This happens only if the source is read live, and not at a fixed version. */
+        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
             rc = 0;
     }
     return rc;
 }
 
-/* What is only at the copy goes when all is known; what is in the way of something goes. */
+/* Drops the removals from an incomplete plan, because they must wait until all changes
+ * are known. Only the removals that clear the way for a new file are kept. */
 static void keep_replaced (link_plan_t *plan)
 {
-    size_t left = 0;
+    size_t kept = 0;
 
-    for (size_t i = 0; i < plan->n_gone; i++)
-        if (plan->gone[i].replaced)
-            plan->gone[left++] = plan->gone[i];
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].replaced)
+            plan->removals[kept++] = plan->removals[i];
         else
-            free (plan->gone[i].path);
-    plan->n_gone = left;
+            free (plan->removals[i].path);
+    plan->n_removals = kept;
     plan->removed = 0;
 }
 
@@ -418,20 +438,20 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
     comparison_t self = {.plan = plan,
                          .scope = scope,
                          .recursive = true,
-                         .whole = strcmp (from->path, "/") == 0 ||
-                                  strcmp (to->path, "/") == 0};
+                         .at_root = strcmp (from->path, "/") == 0 ||
+                                    strcmp (to->path, "/") == 0};
     char top[] = "";
     const link_dir_t whole = {.path = top};
 
     *plan = (link_plan_t){0};
     int rc = scope->dirs ? compare_some (&self, from, to, err)
                          : compare_one (&self, from, to, &whole, false, err);
-    for (size_t i = 0; i < self.n_later; i++)
-        free (self.later[i].path);
-    free (self.later);
+    for (size_t i = 0; i < self.n_deferred; i++)
+        free (self.deferred[i].path);
+    free (self.deferred);
     free (self.levels);
-    plan->more = rc == FULL;
-    if (plan->more)
+    plan->partial = rc == FULL;
+    if (plan->partial)
         keep_replaced (plan);
     if (rc < 0)
         link_plan_clear (plan);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What must happen to a tree so that it becomes like one of another cluster. Both are
- * listed and gone down like a zip; each is of one moment. Only what differs is kept. One
+/* Compares a source tree with a destination tree, and produces a plan: the changes that
+ * make the destination match the source. The trees are normally in different clusters.
+ * The comparison walks both sorted listings together, and keeps only the differences in
+ * memory. Each listing reflects one point in time. The callbacks run in the calling
  * thread. */
 #ifndef CLIENT_LINK_COMPARE_H
 #define CLIENT_LINK_COMPARE_H
@@ -9,50 +11,52 @@
 #include "client/lib/internal.h"
 
 enum link_action {
-    LINK_MAKE,      /* a directory, symlink or special file */
-    LINK_FILE,      /* content and attributes */
-    LINK_ATTRIBUTES /* only these; of directories after all that is done in them */
+    LINK_MAKE,      /* create a directory, symlink or special file */
+    LINK_FILE,      /* copy the content and the attributes */
+    LINK_ATTRIBUTES /* set attributes; for a directory, after the changes inside it */
 };
 
 typedef struct link_change {
-    enum link_action act;
+    enum link_action action;
     enum dfs_type type;
-    bool there;  /* there is a file or symlink with this name */
-    bool unsure; /* which may be the same: its contents must be looked at */
-    bool after;  /* of a file that is replaced by the same plan */
+    bool exists;       /* the destination has a file or symlink with this name */
+    bool maybe_same;   /* that file may be equal, which only its extents can show */
+    bool after_upload; /* applies to a file that the same plan replaces */
     uint32_t mode, uid, gid;
     uint64_t mtime_ns, size;
-    int set;     /* enum dfs_attr_fields: which of these differ */
-    bool xattrs; /* these do; those of files come with their contents */
-    char *path;   /* below the top, "" is that itself */
-    char *target; /* of a symlink, else NULL */
-    char *as;     /* where it goes instead of PATH; NULL: there */
-    uint8_t tree[32]; /* of a file, as dfs_stat_t has it */
-    bool has_tree;
+    int set; /* the attributes that differ (enum dfs_attr_fields) */
+    /* The extended attributes differ. Those of a file are copied with its content. */
+    bool xattrs;
+    char *path;         /* relative to the top of the tree; "" is the top itself */
+    char *target;       /* the target of a symlink, otherwise NULL */
+    char *dest_path;    /* the destination if it is not PATH, otherwise NULL */
+    uint8_t digest[32]; /* sha256_tree of a file, as in dfs_stat_t */
+    bool has_digest;
 } link_change_t;
 
-typedef struct link_gone {
+typedef struct link_removal {
     char *path;
     bool directory;
-    bool replaced; /* something of another type comes in its place */
+    bool replaced; /* a file of another type takes its place */
 } link_removal_t;
 
 typedef struct link_paths {
-    char **paths; /* below the top */
+    char **paths; /* relative to the top of the tree */
     size_t n, cap;
 } link_paths_t;
 
 typedef struct link_plan {
-    link_change_t *changes; /* directories before what is in them */
+    link_change_t *changes; /* a directory is created before its entries */
     size_t n_changes;
-    link_removal_t *gone; /* trees and files that only the copy has */
-    size_t n_gone;
-    link_paths_t privates; /* directories that are private only at the source */
-    link_paths_t omitted;  /* directories that cannot be read at the source; the copy
-                              keeps its content */
-    uint64_t there;   /* names that the copy has */
-    uint64_t removed; /* of those, that go */
-    bool more; /* it is not all: to be compared again when this is done */
+    link_removal_t *removals; /* files and trees that only the destination has */
+    size_t n_removals;
+    link_paths_t private_dirs; /* directories that are private only at the source */
+    /* Directories that cannot be read at the source. The destination keeps their
+     * content. */
+    link_paths_t omitted;
+    uint64_t dest_names; /* names in the destination */
+    uint64_t removed;    /* the number of those names that the plan removes */
+    bool partial; /* the plan is incomplete, so compare again after applying it */
 } link_plan_t;
 
 typedef struct link_tree {
@@ -60,46 +64,51 @@ typedef struct link_tree {
     const char *path; /* a directory */
 } link_tree_t;
 
-/* Fills PLAN. TO need not exist. */
+/* Fills PLAN with the changes that make TO match FROM. TO need not exist. */
 int link_compare (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
                   dfs_error_t *err);
 
 /* A directory in which something has changed. */
 typedef struct link_dir {
-    char *path; /* below the tops */
-    /* Not NULL: only these N names in it, by path_order, and its attributes. */
+    char *path; /* relative to the top of both trees */
+    /* If not NULL, only these N names, sorted by path_order, and the directory's own
+     * attributes are compared. */
     char **names;
     size_t n;
 } link_dir_t;
 void link_dirs_free (link_dir_t *dirs, size_t n);
 
-/* What is compared. */
+/* Limits a comparison, and provides its callbacks. */
 typedef struct link_scope {
-    /* Not NULL: only these N directories, by path_order: what is said of them,
-     * and all that is in those which the copy lacks. PLAN counts of the copy what was looked
-     * at: a tree that goes is one name. */
+    /* If not NULL, only these N directories, sorted by path_order, are compared,
+     * together with the whole content of subdirectories that the destination lacks. The
+     * plan then counts only the names that were visited, so a removed tree counts as
+     * one name. */
     const link_dir_t *dirs;
     size_t n;
-    size_t most; /* changes in a plan, without those that are unsure; 0: all */
-    bool same; /* both are one cluster at two moments, in which a version is a content */
-    /* Not NULL: is told of the directories of FROM, and returns whether that INODE was at
-     * PATH before. One that was not is compared with all below it. */
+    /* limit for a plan, not counting maybe_same changes; 0: no limit */
+    size_t max_changes;
+    /* Both trees are one cluster at two points in time, so an equal inode and version
+     * imply equal content. */
+    bool same_cluster;
+    /* An optional callback for each directory of FROM. It returns true if INODE was
+     * already at PATH before. Any other directory is compared recursively. */
     bool (*directory) (const char *path, uint64_t inode, void *arg);
-    /* Not NULL: gets the settings of each directory of FROM. It returns 0 or a negative
-     * code. */
+    /* An optional callback that receives the settings of each directory of FROM. It
+     * returns 0 or a negative code. */
     int (*settings) (const char *path, const list_extra_t *extra, void *arg);
     void *arg;
-    uint64_t *newest; /* not NULL: is raised to the highest inode of FROM that was met */
+    uint64_t *max_inode; /* if not NULL, raised to the highest inode visited in FROM */
 } link_scope_t;
 int link_compare_in (const link_tree_t *from, const link_tree_t *to,
                      const link_scope_t *scope, link_plan_t *plan, dfs_error_t *err);
-/* Adds a copy of PATH. */
+/* Appends a copy of PATH to LIST. */
 void link_paths_add (link_paths_t *list, const char *path);
 void link_paths_clear (link_paths_t *list);
 void link_change_clear (link_change_t *change);
 void link_plan_clear (link_plan_t *plan);
-/* Takes the changes for which DROP is true out of PLAN. */
-void link_plan_drop (link_plan_t *plan, bool (*drop) (const link_change_t *change, void *arg),
-                     void *arg);
+/* Removes from PLAN the changes for which DROP returns true. */
+void link_plan_drop (link_plan_t *plan,
+                     bool (*drop) (const link_change_t *change, void *arg), void *arg);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The remote copy of libdfs compares the files in batches, without copying them. */
 #include "client/link/content_compare.h"
 
 #include <stdlib.h>
@@ -6,9 +7,10 @@
 #include "client/lib/internal.h"
 #include "client/link/list_stream.h"
 
-/* Of N changes, which are unsure, those that are the same are nothing to be done. */
-static int look (const link_tree_t *from, const link_tree_t *to, link_change_t **changes,
-                 size_t n, dfs_error_t *err)
+/* Compares the files of N maybe_same changes, and turns the changes of equal files into
+ * no-ops. */
+static int compare_batch (const link_tree_t *from, const link_tree_t *to,
+                          link_change_t **changes, size_t n, dfs_error_t *err)
 {
     const carry_options_t options = {.look = true};
     carry_item_t items[CARRY_FILES] = {{0}};
@@ -21,7 +23,7 @@ static int look (const link_tree_t *from, const link_tree_t *to, link_change_t *
     int rc = carry_files (from->dfs, to->dfs, items, n, &options, err);
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && items[i].same) {
-            changes[i]->act = LINK_ATTRIBUTES;
+            changes[i]->action = LINK_ATTRIBUTES;
             changes[i]->set = 0;
         }
         free ((char *)(uintptr_t)items[i].source);
@@ -30,28 +32,28 @@ static int look (const link_tree_t *from, const link_tree_t *to, link_change_t *
     return rc;
 }
 
-static bool is_nothing (const link_change_t *change, void *arg)
+static bool is_noop (const link_change_t *change, void *arg)
 {
     (void)arg;
-    return change->act == LINK_ATTRIBUTES && !change->set && !change->xattrs;
+    return change->action == LINK_ATTRIBUTES && !change->set && !change->xattrs;
 }
 
-int link_compare_content (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
-                 dfs_error_t *err)
+int link_compare_content (const link_tree_t *from, const link_tree_t *to,
+                          link_plan_t *plan, dfs_error_t *err)
 {
     link_change_t *unsure[CARRY_FILES];
     size_t n = 0;
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < plan->n_changes; i++) {
-        if (plan->changes[i].unsure && plan->changes[i].act == LINK_FILE)
+        if (plan->changes[i].maybe_same && plan->changes[i].action == LINK_FILE)
             unsure[n++] = &plan->changes[i];
         if (n == CARRY_FILES || (n > 0 && i + 1 == plan->n_changes)) {
-            rc = look (from, to, unsure, n, err);
+            rc = compare_batch (from, to, unsure, n, err);
             n = 0;
         }
     }
     if (rc == 0)
-        link_plan_drop (plan, is_nothing, NULL);
+        link_plan_drop (plan, is_noop, NULL);
     return rc;
 }

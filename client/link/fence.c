@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The old primary is marked as a mirror first, and then receives a record with the
+ * fenced flag. */
 #include "client/link/fence.h"
 
 #include <stdio.h>
@@ -12,84 +14,89 @@
 #include "common/log.h"
 #include "msgs/config/cluster.h"
 
-/* From now on PATH there is changed at OWN, and says so. Its dfs-link leaves it alone. */
-static int mark (dfs_t *there, mirror_record_t *its, const mirror_record_t *tree, const cluster_t *own,
-                 dfs_error_t *err)
+/* Marks the old primary as a mirror of this cluster. The fenced flag in its record
+ * keeps any dfs-link there from overwriting the unmerged changes. */
+static int demote (dfs_t *remote, mirror_record_t *remote_record,
+                   const mirror_record_t *record, const cluster_t *local_cluster,
+                   dfs_error_t *err)
 {
-    char *home = NULL, id[33];
+    char *primary = NULL, id[33];
 
-    if (asprintf (&home, "%s:%s", own->name, tree->path) < 0)
+    if (asprintf (&primary, "%s:%s", local_cluster->name, record->path) < 0)
         abort ();
-    int rc = home_set (there, tree->source, home, err);
-    free (home);
+    int rc = home_set (remote, record->source, primary, err);
+    free (primary);
     if (rc < 0)
         return rc;
-    digest_hex (own->id, 16, id);
-    mirror_record_set_text (&its->path, tree->source);
-    mirror_record_set_text (&its->cluster, own->name);
-    mirror_record_set_text (&its->source, tree->path);
-    mirror_record_set_text (&its->id, id);
-    mirror_record_set_text (&its->trouble, NULL);
-    its->home = its->lost = false;
-    its->late = true;
-    its->version = its->whole = its->time_ns = 0;
-    return mirror_record_save (there, its, err);
+    digest_hex (local_cluster->id, 16, id);
+    mirror_record_set_text (&remote_record->path, record->source);
+    mirror_record_set_text (&remote_record->cluster, local_cluster->name);
+    mirror_record_set_text (&remote_record->source, record->path);
+    mirror_record_set_text (&remote_record->id, id);
+    mirror_record_set_text (&remote_record->error, NULL);
+    remote_record->is_primary = remote_record->must_fence = false;
+    remote_record->fenced = true;
+    remote_record->version = remote_record->local_version = remote_record->time_ns = 0;
+    return mirror_record_save (remote, remote_record, err);
 }
 
-/* It follows already, or what is at that path comes from somewhere else. */
-static bool is_settled (const mirror_record_t *its)
+/* Returns true if the remote directory is already a mirror, of this cluster or of
+ * another. */
+static bool is_mirror (const mirror_record_t *remote_record)
 {
-    return its->record && !its->home;
+    return remote_record->record_version && !remote_record->is_primary;
 }
 
-static int note (mirror_record_t *tree, void *arg, dfs_error_t *err)
+static int record_result (mirror_record_t *record, void *arg, dfs_error_t *err)
 {
-    const char *trouble = arg;
+    const char *message = arg;
 
-    if (!tree->lost)
+    if (!record->must_fence)
         return fail (err, DFS_ENOENT,
                      "the former primary already knows about the takeover");
-    tree->lost = trouble != NULL;
-    mirror_record_set_text (&tree->trouble, trouble);
+    record->must_fence = message != NULL;
+    mirror_record_set_text (&record->error, message);
     return 0;
 }
 
-/* Negative: to be tried again. */
-static int tell (dfs_t *here, dfs_t *there, const mirror_record_t *tree, const cluster_t *own,
-                 dfs_error_t *err)
+/* Fences the old primary and records the result. A negative result means that the
+ * caller should try again later. */
+static int fence (dfs_t *local, dfs_t *remote, const mirror_record_t *record,
+                  const cluster_t *local_cluster, dfs_error_t *err)
 {
-    char trouble[256];
-    mirror_record_t its = {0};
-    int rc = mirror_record_load (there, tree->source, &its, err);
+    char message[256];
+    mirror_record_t remote_record = {0};
+    int rc = mirror_record_load (remote, record->source, &remote_record, err);
 
-    if (rc == DFS_ENOENT || (rc == 0 && !is_settled (&its)))
-        rc = mark (there, &its, tree, own, err);
-    mirror_record_clear (&its);
-    if (rc == DFS_ENOENT) /* there is no such directory any more */
+    if (rc == DFS_ENOENT || (rc == 0 && !is_mirror (&remote_record)))
+        rc = demote (remote, &remote_record, record, local_cluster, err);
+    mirror_record_clear (&remote_record);
+    if (rc == DFS_ENOENT) /* the directory no longer exists */
         rc = 0;
     if (rc < 0 && rc != DFS_EPERM)
         return rc;
-    snprintf (trouble, sizeof trouble,
+    snprintf (message, sizeof message,
               "the former primary %.100s is reachable again and still accepts changes: "
               "no permission to make it read-only",
-              tree->cluster);
-    if (rc == DFS_EPERM && tree->trouble && strcmp (tree->trouble, trouble) == 0)
+              record->cluster);
+    if (rc == DFS_EPERM && record->error && strcmp (record->error, message) == 0)
         return rc;
-    int noted = mirror_record_update (here, tree->path, note, rc < 0 ? trouble : NULL, err);
-    return noted < 0 ? noted : rc;
+    int recorded = mirror_record_update (local, record->path, record_result,
+                                         rc < 0 ? message : NULL, err);
+    return recorded < 0 ? recorded : rc;
 }
 
-void fence_old_primary (dfs_t *here, const mirror_record_t *tree, const char *config)
+void fence_old_primary (dfs_t *local, const mirror_record_t *record, const char *config)
 {
     const dfs_options_t options = {0};
     dfs_error_t err = {0};
-    dfs_t *there = remote_clusters_open (config, tree->cluster, &options, &err);
-    cluster_t *own = there ? cluster_load_client (config, &err) : NULL;
+    dfs_t *remote = remote_clusters_open (config, record->cluster, &options, &err);
+    cluster_t *local_cluster = remote ? cluster_load_client (config, &err) : NULL;
     char path[300];
 
-    if (own && tell (here, there, tree, own, &err) == 0)
+    if (local_cluster && fence (local, remote, record, local_cluster, &err) == 0)
         log_info ("old_home_knows", "path=%s cluster=%s",
-                  log_quote (path, sizeof path, tree->path), tree->cluster);
-    cluster_destroy (&own);
-    dfs_close (&there);
+                  log_quote (path, sizeof path, record->path), record->cluster);
+    cluster_destroy (&local_cluster);
+    dfs_close (&remote);
 }

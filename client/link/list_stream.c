@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The listing thread and the reader share a ring buffer. */
 #include "client/link/list_stream.h"
 
 #include <assert.h>
@@ -9,20 +10,21 @@
 
 #include "common/error.h"
 
-#define AHEAD 4096 /* names */
-#define ENDED 1    /* nobody wants the rest */
-#define ASKED 2048 /* names at a time */
+#define BUFFER_ENTRIES 4096
+#define STOP_LISTING   1    /* the reader has closed the stream */
+#define STAT_BATCH     2048 /* names in one stat call */
 
-struct pull {
+struct list_stream {
     dfs_t *dfs;
     const char *path, *top;
-    list_stream_query_t what;
+    list_stream_query_t query;
     pthread_t thread;
-    pthread_mutex_t lock; /* of what follows */
-    pthread_cond_t room, names;
-    list_stream_entry_t all[AHEAD];
-    size_t from, to; /* read and written so far; their place is modulo AHEAD */
-    bool listed, unwanted;
+    pthread_mutex_t lock; /* protects the following members */
+    pthread_cond_t not_full, not_empty;
+    list_stream_entry_t entries[BUFFER_ENTRIES];
+    /* entries read and written so far; indexes are modulo BUFFER_ENTRIES */
+    size_t head, tail;
+    bool finished, closed;
     int code;
     dfs_error_t err;
 };
@@ -37,16 +39,16 @@ char *link_path_join (const char *dir, const char *name)
     return path;
 }
 
-/* N of NAMES in directory PATH, those that are there. */
-static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t n,
+/* Calls EACH for those of the N NAMES that exist in the directory PATH. */
+static int stat_names (dfs_t *dfs, const char *path, char *const *names, size_t n,
                        list_hashed_f *each, void *arg, dfs_error_t *err)
 {
     dfs_stat_t *st = calloc (n, sizeof *st);
-    const char *paths[ASKED] = {NULL};
+    const char *paths[STAT_BATCH] = {NULL};
     list_extra_t *extra = calloc (n, sizeof *extra);
-    int codes[ASKED], rc = 0;
+    int codes[STAT_BATCH], rc = 0;
 
-    assert (st && extra && n <= ASKED);
+    assert (st && extra && n <= STAT_BATCH);
     for (size_t i = 0; i < n; i++) {
         paths[i] = link_path_join (path, names[i]);
         codes[i] = DFS_EUNAVAIL;
@@ -56,7 +58,8 @@ static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t 
         if (rc == 0 && codes[i] == 0)
             rc = each (names[i], &st[i], &extra[i], arg);
         else if (rc == 0 && codes[i] != DFS_ENOENT)
-            rc = fail (err, codes[i], "%.200s: %s", paths[i], dfs_error_text (codes[i]));
+            rc =
+                fail (err, codes[i], "%.200s: %s", paths[i], dfs_error_text (codes[i]));
         dfs_stat_clear (&st[i]);
         free ((char *)(uintptr_t)paths[i]);
     }
@@ -65,82 +68,84 @@ static int tell_names (dfs_t *dfs, const char *path, char *const *names, size_t 
     return rc;
 }
 
-int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *what,
-               list_hashed_f *each, void *arg, dfs_error_t *err)
+int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *query,
+                      list_hashed_f *each, void *arg, dfs_error_t *err)
 {
-    const dfs_list_options_t options = {.recursive = what->recursive};
+    const dfs_list_options_t options = {.recursive = query->recursive};
     int rc = 0;
 
-    if (!what->names)
+    if (!query->names)
         return list_hashed (dfs, path, &options, each, arg, err);
-    for (size_t i = 0; rc == 0 && i < what->n; i += ASKED)
-        rc = tell_names (dfs, path, what->names + i,
-                         what->n - i < ASKED ? what->n - i : ASKED, each, arg, err);
+    for (size_t i = 0; rc == 0 && i < query->n; i += STAT_BATCH)
+        rc = stat_names (dfs, path, query->names + i,
+                         query->n - i < STAT_BATCH ? query->n - i : STAT_BATCH, each,
+                         arg, err);
     return rc;
 }
 
-static void pulled_clear (list_stream_entry_t *entry)
+static void entry_clear (list_stream_entry_t *entry)
 {
     free (entry->path);
     free (entry->target);
     *entry = (list_stream_entry_t){0};
 }
 
-/* --- the thread --- */
+/* --- the listing thread --- */
 
-static int add (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
-                void *arg)
+static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+                      void *arg)
 {
     list_stream_t *self = arg;
     list_stream_entry_t entry = {.path = link_path_join (self->top, path),
-                      .target = st->target ? strdup (st->target) : NULL,
-                      .type = st->type,
-                      .mode = list_copy_mode (st, extra),
-                      .uid = st->uid,
-                      .gid = st->gid,
-                      .mtime_ns = st->mtime_ns,
-                      .size = st->size,
-                      .inode = st->inode,
-                      .version = st->version,
-                      .xattrs = extra->xattrs,
-                      .is_private = extra->is_private,
-                      .has_tree = st->has_tree};
+                                 .target = st->target ? strdup (st->target) : NULL,
+                                 .type = st->type,
+                                 .mode = list_copy_mode (st, extra),
+                                 .uid = st->uid,
+                                 .gid = st->gid,
+                                 .mtime_ns = st->mtime_ns,
+                                 .size = st->size,
+                                 .inode = st->inode,
+                                 .version = st->version,
+                                 .xattrs = extra->xattrs,
+                                 .is_private = extra->is_private,
+                                 .has_digest = st->has_tree};
 
     assert (entry.target || !st->target);
-    memcpy (entry.tree, st->sha256_tree, sizeof entry.tree);
+    memcpy (entry.digest, st->sha256_tree, sizeof entry.digest);
     pthread_mutex_lock (&self->lock);
-    while (self->to - self->from == AHEAD && !self->unwanted)
-        pthread_cond_wait (&self->room, &self->lock);
-    bool unwanted = self->unwanted;
-    if (!unwanted)
-        self->all[self->to++ % AHEAD] = entry;
-    pthread_cond_signal (&self->names);
+    while (self->tail - self->head == BUFFER_ENTRIES && !self->closed)
+        pthread_cond_wait (&self->not_full, &self->lock);
+    bool closed = self->closed;
+    if (!closed)
+        self->entries[self->tail++ % BUFFER_ENTRIES] = entry;
+    pthread_cond_signal (&self->not_empty);
     pthread_mutex_unlock (&self->lock);
-    if (unwanted)
-        pulled_clear (&entry);
-    return unwanted ? ENDED : 0;
+    if (closed)
+        entry_clear (&entry);
+    return closed ? STOP_LISTING : 0;
 }
 
 static void *run (void *arg)
 {
     list_stream_t *self = arg;
     dfs_error_t err = {0};
-    int rc = list_stream_each (self->dfs, self->path, &self->what, add, self, &err);
+    int rc =
+        list_stream_each (self->dfs, self->path, &self->query, add_entry, self, &err);
 
     pthread_mutex_lock (&self->lock);
-    self->listed = true;
+    self->finished = true;
     self->code = rc < 0 ? rc : 0;
     self->err = err;
-    pthread_cond_signal (&self->names);
+    pthread_cond_signal (&self->not_empty);
     pthread_mutex_unlock (&self->lock);
     return NULL;
 }
 
-/* --- who reads --- */
+/* --- the reader --- */
 
 list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
-                  const list_stream_query_t *what, const dfs_stat_t *st,
-                  const list_extra_t *extra)
+                                 const list_stream_query_t *query, const dfs_stat_t *st,
+                                 const list_extra_t *extra)
 {
     list_stream_t *self = calloc (1, sizeof *self);
 
@@ -148,11 +153,11 @@ list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
     self->dfs = dfs;
     self->path = path;
     self->top = top;
-    self->what = *what;
+    self->query = *query;
     pthread_mutex_init (&self->lock, NULL);
-    pthread_cond_init (&self->room, NULL);
-    pthread_cond_init (&self->names, NULL);
-    add ("", st, extra, self);
+    pthread_cond_init (&self->not_full, NULL);
+    pthread_cond_init (&self->not_empty, NULL);
+    add_entry ("", st, extra, self);
     int rc = pthread_create (&self->thread, NULL, run, self);
     assert (rc == 0);
     (void)rc;
@@ -162,9 +167,10 @@ list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
 const list_stream_entry_t *list_stream_peek (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    while (self->from == self->to && !self->listed)
-        pthread_cond_wait (&self->names, &self->lock);
-    const list_stream_entry_t *next = self->from < self->to ? &self->all[self->from % AHEAD] : NULL;
+    while (self->head == self->tail && !self->finished)
+        pthread_cond_wait (&self->not_empty, &self->lock);
+    const list_stream_entry_t *next =
+        self->head < self->tail ? &self->entries[self->head % BUFFER_ENTRIES] : NULL;
     pthread_mutex_unlock (&self->lock);
     return next;
 }
@@ -172,8 +178,8 @@ const list_stream_entry_t *list_stream_peek (list_stream_t *self)
 void list_stream_next (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    pulled_clear (&self->all[self->from++ % AHEAD]);
-    pthread_cond_signal (&self->room);
+    entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
+    pthread_cond_signal (&self->not_full);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -185,16 +191,16 @@ int list_stream_close (list_stream_t **self_p, dfs_error_t *err)
         return 0;
     *self_p = NULL;
     pthread_mutex_lock (&self->lock);
-    self->unwanted = true;
-    pthread_cond_signal (&self->room);
+    self->closed = true;
+    pthread_cond_signal (&self->not_full);
     pthread_mutex_unlock (&self->lock);
     pthread_join (self->thread, NULL);
-    while (self->from < self->to)
-        pulled_clear (&self->all[self->from++ % AHEAD]);
+    while (self->head < self->tail)
+        entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
     int rc = self->code < 0 ? fail (err, self->code, "%s", self->err.text) : 0;
     pthread_mutex_destroy (&self->lock);
-    pthread_cond_destroy (&self->room);
-    pthread_cond_destroy (&self->names);
+    pthread_cond_destroy (&self->not_full);
+    pthread_cond_destroy (&self->not_empty);
     free (self);
     return rc;
 }

@@ -1,20 +1,21 @@
-# How trees of other clusters come here.
+# dfs-link, and the library for mirrors that it shares with dfs-client.
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
-	client/link/plan.c client/link/settings.c client/link/settings.h \
 	client/link/apply.c client/link/apply.h \
+	client/link/change_tracker.c client/link/change_tracker.h \
 	client/link/check.c client/link/check.h \
 	client/link/compare.c client/link/compare.h \
-	client/link/remote_users.c client/link/remote_users.h \
-	client/link/remote_clusters.c client/link/remote_clusters.h \
-	client/link/fence.c client/link/fence.h \
-	client/link/merge.c client/link/merge.h \
-	client/link/throttle.c client/link/throttle.h \
-	client/link/list_stream.c client/link/list_stream.h \
 	client/link/content_compare.c client/link/content_compare.h \
-	client/link/change_tracker.c client/link/change_tracker.h \
+	client/link/fence.c client/link/fence.h \
+	client/link/list_stream.c client/link/list_stream.h \
+	client/link/merge.c client/link/merge.h \
 	client/link/mirror_record.c client/link/mirror_record.h \
-	client/link/precondition.c client/link/precondition.h
+	client/link/plan.c \
+	client/link/precondition.c client/link/precondition.h \
+	client/link/remote_clusters.c client/link/remote_clusters.h \
+	client/link/remote_users.c client/link/remote_users.h \
+	client/link/settings.c client/link/settings.h \
+	client/link/throttle.c client/link/throttle.h
 UNIT_TESTS += t/unit/link_compare t/unit/link_rules t/unit/link_pace t/unit/link_touched
 t_unit_link_compare_SOURCES = t/unit/link_compare.c t/unit/link_model.c t/unit/link_model.h
 t_unit_link_rules_SOURCES = t/unit/link_rules.c t/unit/link_model.c t/unit/link_model.h

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs-link: keeps trees of this cluster like their homes in others. A thread looks which
- * ones there are, and each has one of its own. */
+/* The entry point of dfs-link, the daemon that keeps the mirrors of this cluster up to
+ * date. A supervisor thread polls the mirror records, and starts one thread
+ * (mirror_sync.h) for each record that needs work. Only the supervisor creates and
+ * destroys those threads. */
 #include <assert.h>
 #include <malloc.h>
 #include <pthread.h>
@@ -23,7 +25,7 @@
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 
-#define LOOK (2 * SEC)
+#define SCAN_INTERVAL (2 * SEC)
 
 const char *argp_program_version = "dfs-link " PACKAGE_VERSION;
 
@@ -32,17 +34,17 @@ static const struct argp argp = {
            "to date with its primary in another cluster.",
 };
 
-typedef struct links {
+typedef struct supervisor {
     const cluster_t *cluster;
     const char *user;
     pthread_t thread;
     atomic_bool stop;
     mirror_sync_t **all;
     size_t n;
-    char trouble[508]; /* why the trees are not known, as the log has it */
-} links_t;
+    char last_error[508]; /* the last logged failure to load the records */
+} supervisor_t;
 
-static bool is_followed (const links_t *self, const char *path)
+static bool has_thread (const supervisor_t *self, const char *path)
 {
     for (size_t i = 0; i < self->n; i++)
         if (strcmp (mirror_sync_path (self->all[i]), path) == 0)
@@ -50,64 +52,68 @@ static bool is_followed (const links_t *self, const char *path)
     return false;
 }
 
-static void forget_ended (links_t *self)
+static void reap_ended (supervisor_t *self)
 {
-    size_t left = 0;
+    size_t kept = 0;
 
     for (size_t i = 0; i < self->n; i++)
         if (mirror_sync_has_ended (self->all[i]))
             mirror_sync_destroy (&self->all[i]);
         else
-            self->all[left++] = self->all[i];
-    self->n = left;
+            self->all[kept++] = self->all[i];
+    self->n = kept;
 }
 
-static void look (links_t *self, dfs_t **dfs)
+static void scan_records (supervisor_t *self, dfs_t **dfs)
 {
     const dfs_options_t options = {.config = self->cluster->path, .user = self->user};
     dfs_error_t err = {0};
-    mirror_records_t trees = {0};
+    mirror_records_t records = {0};
     char path[300], source[300];
 
-    forget_ended (self);
+    reap_ended (self);
     if (!*dfs)
         *dfs = dfs_open (&options, &err);
-    if (*dfs && mirror_records_load (*dfs, &trees, &err) >= 0)
-        *self->trouble = 0;
-    else if (strcmp (self->trouble, err.text) != 0) {
-        snprintf (self->trouble, sizeof self->trouble, "%s", err.text);
+    if (*dfs && mirror_records_load (*dfs, &records, &err) >= 0)
+        *self->last_error = 0;
+    else if (strcmp (self->last_error, err.text) != 0) {
+        snprintf (self->last_error, sizeof self->last_error, "%s", err.text);
         log_warn ("no_trees", "err=\"%s\"", err.text);
     }
-    for (size_t i = 0; i < trees.n; i++) {
-        const mirror_record_t *tree = &trees.all[i];
-        if ((tree->home && !tree->lost) || tree->late || is_followed (self, tree->path))
+    for (size_t i = 0; i < records.n; i++) {
+        const mirror_record_t *record = &records.all[i];
+        if ((record->is_primary && !record->must_fence) || record->fenced ||
+            has_thread (self, record->path))
             continue;
         self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
         assert (self->all);
         self->all[self->n] =
-            mirror_sync_new (self->cluster->path, self->user, tree->path, &err);
+            mirror_sync_new (self->cluster->path, self->user, record->path, &err);
         if (self->all[self->n])
-            log_info (tree->home ? "looks_for_old_home" : "follows", "path=%s home=%s:%s",
-                      log_quote (path, sizeof path, tree->path), tree->cluster,
-                      log_quote (source, sizeof source, tree->source));
+            log_info (record->is_primary ? "looks_for_old_home" : "follows",
+                      "path=%s home=%s:%s", log_quote (path, sizeof path, record->path),
+                      record->cluster,
+                      log_quote (source, sizeof source, record->source));
         self->n += self->all[self->n] != NULL;
     }
-    mirror_records_clear (&trees);
+    mirror_records_clear (&records);
 }
 
 static void *run (void *arg)
 {
-    links_t *self = arg;
+    supervisor_t *self = arg;
     dfs_t *dfs = NULL;
 
     while (!atomic_load (&self->stop)) {
-        uint64_t until = clock_mono () + LOOK;
-        look (self, &dfs);
+        uint64_t until = clock_mono () + SCAN_INTERVAL;
+        scan_records (self, &dfs);
         while (clock_mono () < until && !atomic_load (&self->stop))
             nanosleep (&(struct timespec){.tv_nsec = 50 * MS}, NULL);
     }
     for (size_t i = 0; i < self->n; i++)
-        mirror_sync_stop (self->all[i]); /* each may wait for a line that is down */
+        /* Stop all threads before joining any, because each may be waiting for an
+         * unreachable cluster. */
+        mirror_sync_stop (self->all[i]);
     for (size_t i = 0; i < self->n; i++)
         mirror_sync_destroy (&self->all[i]);
     free (self->all);
@@ -115,18 +121,18 @@ static void *run (void *arg)
     return NULL;
 }
 
-static int start_links (void *ctx, dfs_error_t *err)
+static int start_supervisor (void *ctx, dfs_error_t *err)
 {
-    links_t *self = ctx;
+    supervisor_t *self = ctx;
 
     return pthread_create (&self->thread, NULL, run, self) == 0
                ? 0
                : fail (err, DFS_ESYS, "cannot start a thread");
 }
 
-static void stop_links (void *ctx)
+static void stop_supervisor (void *ctx)
 {
-    links_t *self = ctx;
+    supervisor_t *self = ctx;
 
     atomic_store (&self->stop, true);
     pthread_join (self->thread, NULL);
@@ -141,7 +147,8 @@ static const char *ready_text (void *ctx)
     return text;
 }
 
-/* The user's key must be on this machine; one that runs waits until it is. */
+/* Checks that the secret key of the daemon's user is on this machine. A running daemon
+ * waits for the key instead. */
 static int check_key (const cluster_t *cluster, dfs_error_t *err)
 {
     keypair_t pair = {0};
@@ -161,9 +168,10 @@ static int check_key (const cluster_t *cluster, dfs_error_t *err)
 static int serve (const cluster_t *cluster, const daemon_options_t *options,
                   int signal_fd, dfs_error_t *err)
 {
-    static const daemon_module_t modules[] = {{"links", start_links, stop_links}, {0}};
-    links_t self = {.cluster = cluster,
-                    .user = cluster->secure ? CLUSTER_LINK_USER : NULL};
+    static const daemon_module_t modules[] = {
+        {"links", start_supervisor, stop_supervisor}, {0}};
+    supervisor_t self = {.cluster = cluster,
+                         .user = cluster->secure ? CLUSTER_LINK_USER : NULL};
     char *ready = NULL;
     int rc = cluster_check_name (options->node, err);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The merge visits each removal and change of my plan, and finds their changes to the
+ * same path by binary search. */
 #include "client/link/merge.h"
 
 #include <assert.h>
@@ -12,7 +14,7 @@
 
 #define NAME_LEN 255
 
-/* Changes of a plan by their paths, borrowed. */
+/* Borrowed pointers to the changes of a plan, sorted by path. */
 typedef struct sorted {
     const link_change_t **all;
     size_t n;
@@ -20,12 +22,12 @@ typedef struct sorted {
 
 typedef struct merge {
     const link_names_t *base;
-    sorted_t theirs;         /* without attributes of directories, … */
-    sorted_t their_dirs;     /* … which are here */
-    const link_plan_t *gone; /* theirs */
+    sorted_t theirs;         /* their changes, except for directory attributes */
+    sorted_t their_dirs;     /* their changes of directory attributes */
+    const link_plan_t *plan; /* their plan, for its removals */
     const char *from;
     link_plan_t *out;
-    char *moved, *moved_to; /* a directory whose name is taken, and its other one */
+    char *moved, *moved_to; /* a directory whose name is taken, and its conflict name */
 } merge_t;
 
 static bool is_within (const char *path, const char *top)
@@ -44,7 +46,7 @@ static char *copy (const char *text)
     return out;
 }
 
-/* --- what a side did --- */
+/* --- the changes of one side --- */
 
 static int by_path (const void *a, const void *b)
 {
@@ -54,10 +56,11 @@ static int by_path (const void *a, const void *b)
 
 static bool is_directory_only (const link_change_t *change)
 {
-    return change->act == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY;
+    return change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY;
 }
 
-/* Attributes of DIRECTORIES alone, or all else. */
+/* Sorts either the changes of directory attributes, if DIRECTORIES is true, or all
+ * other changes. */
 static sorted_t sort_plan (const link_plan_t *plan, bool directories)
 {
     sorted_t out = {.all = calloc (plan->n_changes + 1, sizeof *out.all)};
@@ -71,7 +74,7 @@ static sorted_t sort_plan (const link_plan_t *plan, bool directories)
     return out;
 }
 
-/* The first one at PATH or behind it. */
+/* Returns the index of the first change that does not sort before PATH. */
 static size_t first_at (const sorted_t *self, const char *path)
 {
     size_t lo = 0, hi = self->n;
@@ -98,7 +101,7 @@ static const link_change_t *their_change (const merge_t *self, const char *path)
     return change_at (&self->theirs, path);
 }
 
-/* They changed or made something at PATH or below it. */
+/* Returns true if they have changed or created a file at PATH or below it. */
 static bool they_touched (const merge_t *self, const char *path)
 {
     size_t i = first_at (&self->theirs, path);
@@ -106,49 +109,51 @@ static bool they_touched (const merge_t *self, const char *path)
     return i < self->theirs.n && is_within (self->theirs.all[i]->path, path);
 }
 
-/* PLAN removed PATH, or a directory above it. What is gone is in the order of listings, and
- * none of it is below another: only the last one that is not behind PATH can have it. */
-static bool is_gone (const link_plan_t *plan, const char *path)
+/* Returns true if PLAN removes PATH or a directory above it. The removals are in
+ * listing order and are never nested, so only the last removal that does not sort after
+ * PATH can contain it. */
+static bool is_removed (const link_plan_t *plan, const char *path)
 {
-    size_t lo = 0, hi = plan->n_gone;
+    size_t lo = 0, hi = plan->n_removals;
 
     while (lo < hi) {
         size_t mid = lo + (hi - lo) / 2;
-        if (path_order (plan->gone[mid].path, path) <= 0)
+        if (path_order (plan->removals[mid].path, path) <= 0)
             lo = mid + 1;
         else
             hi = mid;
     }
-    return lo > 0 && is_within (path, plan->gone[lo - 1].path);
+    return lo > 0 && is_within (path, plan->removals[lo - 1].path);
 }
 
 static bool they_removed (const merge_t *self, const char *path)
 {
-    return is_gone (self->gone, path);
+    return is_removed (self->plan, path);
 }
 
-typedef struct narrow {
+typedef struct filter {
     sorted_t mine;
-    const link_plan_t *gone;
-} narrow_t;
+    const link_plan_t *plan;
+} filter_t;
 
-static bool is_far (const link_change_t *change, void *arg)
+static bool is_irrelevant (const link_change_t *change, void *arg)
 {
-    const narrow_t *self = arg;
+    const filter_t *self = arg;
 
-    return change->unsure && change->act == LINK_FILE &&
-           !change_at (&self->mine, change->path) && !is_gone (self->gone, change->path);
+    return change->maybe_same && change->action == LINK_FILE &&
+           !change_at (&self->mine, change->path) &&
+           !is_removed (self->plan, change->path);
 }
 
 void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs)
 {
-    narrow_t self = {sort_plan (mine, false), mine};
+    filter_t self = {sort_plan (mine, false), mine};
 
-    link_plan_drop (theirs, is_far, &self);
+    link_plan_drop (theirs, is_irrelevant, &self);
     free (self.mine.all);
 }
 
-/* Where TOP is among the names that both had, or would be. */
+/* Returns the index of the first path of BASE that does not sort before TOP. */
 static size_t first_below (const link_names_t *base, const char *top)
 {
     size_t lo = 0, hi = base->n;
@@ -163,54 +168,57 @@ static size_t first_below (const link_names_t *base, const char *top)
     return lo;
 }
 
-static bool was_there (const merge_t *self, const char *path)
+static bool is_in_base (const merge_t *self, const char *path)
 {
     size_t i = first_below (self->base, path);
 
     return i < self->base->n && strcmp (self->base->paths[i], path) == 0;
 }
 
-/* --- what is to be done --- */
+/* --- the merged plan --- */
 
-/* LIST, of N things of SIZE bytes, with room for one more. */
-static void *one_more (void *list, size_t n, size_t size)
+/* Returns LIST, which has N elements of SIZE bytes, with capacity for one more. */
+static void *grow (void *list, size_t n, size_t size)
 {
-    if ((n & (n - 1)) == 0) /* full: it doubles */
+    if ((n & (n - 1)) == 0) /* the list is full at each power of two */
         list = realloc (list, (n ? 2 * n : 1) * size);
     assert (list);
     return list;
 }
 
-static void add (merge_t *self, const link_change_t *change, char *as)
+static void add (merge_t *self, const link_change_t *change, char *dest_path)
 {
     link_plan_t *out = self->out;
     link_change_t *to;
 
-    out->changes = one_more (out->changes, out->n_changes, sizeof *out->changes);
+    out->changes = grow (out->changes, out->n_changes, sizeof *out->changes);
     to = &out->changes[out->n_changes++];
     *to = *change;
     to->path = copy (change->path);
     to->target = copy (change->target);
-    to->as = as;
-    to->there = to->unsure = false;
+    to->dest_path = dest_path;
+    to->exists = to->maybe_same = false;
 }
 
-static void drop (merge_t *self, const char *path, bool replaced)
+static void add_removal (merge_t *self, const char *path, bool replaced)
 {
     link_plan_t *out = self->out;
 
-    out->gone = one_more (out->gone, out->n_gone, sizeof *out->gone);
-    out->gone[out->n_gone++] = (link_removal_t){.path = copy (path), .replaced = replaced};
+    out->removals = grow (out->removals, out->n_removals, sizeof *out->removals);
+    out->removals[out->n_removals++] =
+        (link_removal_t){.path = copy (path), .replaced = replaced};
 }
 
-/* "a/report.odt": "a/report (from b, 2026-12-24 14.05).odt", by the time of the file, so
- * that the same one gets the same name again. With a NUMBER: "a/report 2 (from …". */
-static char *beside (const merge_t *self, const link_change_t *change, int number)
+/* Returns the name of a conflict copy. "a/report.odt" becomes "a/report (from b,
+ * 2026-12-24 14.05).odt". The time is the file's mtime, so a repeated merge chooses the
+ * same name. A NUMBER above 1 gives "a/report 2 (from …". */
+static char *conflict_name (const merge_t *self, const link_change_t *change,
+                            int number)
 {
     const char *path = change->path, *slash = strrchr (path, '/');
     const char *name = slash ? slash + 1 : path, *dot = strrchr (name, '.');
     time_t second = (time_t)(change->mtime_ns / SEC);
-    char mark[128], when[32] = "", count[16] = "", *out = NULL;
+    char suffix[128], when[32] = "", count[16] = "", *out = NULL;
     struct tm tm;
 
     if (!dot || dot == name || change->type == DFS_DIRECTORY || strlen (dot) > 16)
@@ -219,19 +227,24 @@ static char *beside (const merge_t *self, const link_change_t *change, int numbe
         strftime (when, sizeof when, ", %Y-%m-%d %H.%M", &tm);
     if (number > 1)
         snprintf (count, sizeof count, " %d", number);
-    int len = snprintf (mark, sizeof mark, "%s (from %.63s%s)", count, self->from, when);
-    size_t room = NAME_LEN - (size_t)len - strlen (dot), stem = (size_t)(dot - name);
-    if (stem > room)
-        for (stem = room; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
-            stem--; /* no half of a letter */
-    if (asprintf (&out, "%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name, mark,
-                  dot) < 0)
+    int len =
+        snprintf (suffix, sizeof suffix, "%s (from %.63s%s)", count, self->from, when);
+    size_t stem_max = NAME_LEN - (size_t)len - strlen (dot),
+           stem = (size_t)(dot - name);
+    if (stem > stem_max)
+        for (stem = stem_max; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
+            stem--; /* do not split a UTF-8 character */
+    if (asprintf (&out, "%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
+                  suffix, dot) < 0)
         abort ();
     return out;
 }
 
-/* The directory above PATH, or PATH itself, whose name they gave to something else. */
-static const link_change_t *in_the_way (const merge_t *self, const link_change_t *change)
+/* Returns their change that puts a non-directory where CHANGE needs a directory: above
+ * its path, or at its path if CHANGE is itself a directory. Returns NULL if there is
+ * none. */
+static const link_change_t *find_blocker (const merge_t *self,
+                                          const link_change_t *change)
 {
     char *path = copy (change->path);
     const link_change_t *found = NULL;
@@ -242,31 +255,34 @@ static const link_change_t *in_the_way (const merge_t *self, const link_change_t
             path[i] = 0;
             found = their_change (self, path);
             path[i] = i < len ? '/' : 0;
-            if (found && (found->type == DFS_DIRECTORY || found->act == LINK_ATTRIBUTES))
+            if (found &&
+                (found->type == DFS_DIRECTORY || found->action == LINK_ATTRIBUTES))
                 found = NULL;
         }
     free (path);
     return found;
 }
 
-/* Where CHANGE goes with a directory whose name is taken; NULL: to its own place. */
-static char *place_of (merge_t *self, const link_change_t *change)
+/* Returns the destination of CHANGE if it must move with a directory whose name they
+ * have taken. Returns NULL if CHANGE keeps its path. */
+static char *relocated_path (merge_t *self, const link_change_t *change)
 {
-    const link_change_t *taken;
+    const link_change_t *blocker;
     char *out = NULL;
 
     if (!self->moved || !is_within (change->path, self->moved)) {
-        taken = in_the_way (self, change);
-        if (!taken)
+        blocker = find_blocker (self, change);
+        if (!blocker)
             return NULL;
         const link_change_t directory = {
-            .type = DFS_DIRECTORY, .path = taken->path, .mtime_ns = change->mtime_ns};
+            .type = DFS_DIRECTORY, .path = blocker->path, .mtime_ns = change->mtime_ns};
         free (self->moved);
         free (self->moved_to);
-        self->moved = copy (taken->path);
-        self->moved_to = beside (self, &directory, 1);
+        self->moved = copy (blocker->path);
+        self->moved_to = conflict_name (self, &directory, 1);
     }
-    if (asprintf (&out, "%s%s", self->moved_to, change->path + strlen (self->moved)) < 0)
+    if (asprintf (&out, "%s%s", self->moved_to, change->path + strlen (self->moved)) <
+        0)
         abort ();
     return out;
 }
@@ -277,18 +293,20 @@ static bool same_content (const link_change_t *a, const link_change_t *b)
         return false;
     if (a->type == DFS_SYMLINK)
         return strcmp (a->target ? a->target : "", b->target ? b->target : "") == 0;
-    return a->type != DFS_FILE || (a->size == b->size && a->has_tree && b->has_tree &&
-                                   memcmp (a->tree, b->tree, sizeof a->tree) == 0);
+    return a->type != DFS_FILE ||
+           (a->size == b->size && a->has_digest && b->has_digest &&
+            memcmp (a->digest, b->digest, sizeof a->digest) == 0);
 }
 
-/* The first free name beside that of CHANGE; NULL: it is there already, from the time before.
- * Somebody may have changed that one. */
-static char *free_beside (const merge_t *self, const link_change_t *change)
+/* Returns the first free conflict name for CHANGE, or NULL if an earlier merge has
+ * already stored the same content. A conflict copy with other content is kept, because
+ * a user may have edited it. */
+static char *free_conflict_name (const merge_t *self, const link_change_t *change)
 {
     for (int number = 1;; number++) {
-        char *name = beside (self, change, number);
+        char *name = conflict_name (self, change, number);
         const link_change_t *their = their_change (self, name);
-        if (!their && !was_there (self, name))
+        if (!their && !is_in_base (self, name))
             return name;
         free (name);
         if (their && same_content (change, their))
@@ -296,7 +314,8 @@ static char *free_beside (const merge_t *self, const link_change_t *change)
     }
 }
 
-/* What CHANGE says of attributes comes where its content is, or was already. */
+/* Applies my attribute changes to a file whose content needs no copy, except for the
+ * attributes that THEIR change sets. */
 static void merge_attributes (merge_t *self, const link_change_t *change,
                               const link_change_t *their)
 {
@@ -304,106 +323,110 @@ static void merge_attributes (merge_t *self, const link_change_t *change,
 
     if (their && their->type != change->type)
         return;
-    mine.act = LINK_ATTRIBUTES;
+    mine.action = LINK_ATTRIBUTES;
     mine.set &= their ? ~their->set : ~0;
     if (mine.set || mine.xattrs)
         add (self, &mine, NULL);
 }
 
-/* My content of a file replaces theirs, of which they have changed attributes. */
+/* Reapplies their attribute changes to a file whose content my version replaces. */
 static void keep_attributes (merge_t *self, const link_change_t *change,
                              const link_change_t *their)
 {
-    link_change_t back = *their;
+    link_change_t restored = *their;
 
-    back.set &= ~(change->set | DFS_ATTR_MTIME);
-    back.xattrs = false;
-    if (back.type != change->type || !back.set)
+    restored.set &= ~(change->set | DFS_ATTR_MTIME);
+    restored.xattrs = false;
+    if (restored.type != change->type || !restored.set)
         return;
-    add (self, &back, NULL);
-    self->out->changes[self->out->n_changes - 1].after = true;
+    add (self, &restored, NULL);
+    self->out->changes[self->out->n_changes - 1].after_upload = true;
 }
 
-/* Of a directory that they removed, and that comes back with something in it, all of them; of
- * one that both had not its time, which is that of what is done in it. */
-static void merge_directory (merge_t *self, const link_change_t *change, char *place)
+/* Merges the attributes of a directory. A directory that they removed, and that the
+ * merge restores for its entries, receives all of my attributes. A directory of the
+ * base does not receive my mtime, which only reflects the changes inside it. */
+static void merge_directory (merge_t *self, const link_change_t *change, char *dest)
 {
     const link_plan_t *out = self->out;
     const char *path = change->path;
-    const link_change_t *their = place ? NULL : change_at (&self->their_dirs, path);
-    const link_change_t *taken = place ? NULL : their_change (self, path);
+    const link_change_t *their = dest ? NULL : change_at (&self->their_dirs, path);
+    const link_change_t *blocker = dest ? NULL : their_change (self, path);
     link_change_t mine = *change;
-    bool had = was_there (self, path) || !*path;
-    /* What is in it stands before it. */
-    const link_change_t *last = out->n_changes ? &out->changes[out->n_changes - 1] : NULL;
-    bool removed = !place && they_removed (self, path);
-    bool back = removed && last && !last->as && is_within (last->path, path);
+    bool in_base = is_in_base (self, path) || !*path;
+    /* The entries of a directory precede its attribute change in the plan. */
+    const link_change_t *last =
+        out->n_changes ? &out->changes[out->n_changes - 1] : NULL;
+    bool removed = !dest && they_removed (self, path);
+    bool restored = removed && last && !last->dest_path && is_within (last->path, path);
 
-    if (back)
+    if (restored)
         mine.set = DFS_ATTR_MODE | DFS_ATTR_MTIME |
                    (mine.uid || mine.gid ? DFS_ATTR_UID | DFS_ATTR_GID : 0);
-    else if (had)
+    else if (in_base)
         mine.set &= ~DFS_ATTR_MTIME;
     mine.set &= their ? ~their->set : ~0;
-    mine.xattrs = mine.xattrs || back;
-    if ((had && place) || (taken && taken->type != DFS_DIRECTORY) ||
-        (removed && !back) || (!mine.set && !mine.xattrs))
-        free (place);
+    mine.xattrs = mine.xattrs || restored;
+    if ((in_base && dest) || (blocker && blocker->type != DFS_DIRECTORY) ||
+        (removed && !restored) || (!mine.set && !mine.xattrs))
+        free (dest);
     else
-        add (self, &mine, place);
+        add (self, &mine, dest);
 }
 
 static void merge_change (merge_t *self, const link_change_t *change)
 {
     const link_change_t *their = their_change (self, change->path);
-    bool attributes = change->act == LINK_ATTRIBUTES;
-    char *place = place_of (self, change);
+    bool attributes = change->action == LINK_ATTRIBUTES;
+    char *dest = relocated_path (self, change);
 
     if (is_directory_only (change))
-        merge_directory (self, change, place);
-    else if (place && attributes)
-        free (place); /* the rest of the directory did not go there */
-    else if (place)
-        add (self, change, place);
-    else if (attributes) { /* not worth a second file */
+        merge_directory (self, change, dest);
+    else if (dest && attributes)
+        free (dest); /* only changed content moves to the conflict directory */
+    else if (dest)
+        add (self, change, dest);
+    else if (attributes) { /* attributes do not justify a conflict copy */
         if (!they_removed (self, change->path))
             merge_attributes (self, change, their);
     } else if (change->type == DFS_DIRECTORY || !they_touched (self, change->path))
         add (self, change, NULL);
-    else if (their && their->act == LINK_ATTRIBUTES) {
+    else if (their && their->action == LINK_ATTRIBUTES) {
         add (self, change, NULL);
         keep_attributes (self, change, their);
     } else if (their && same_content (change, their))
         merge_attributes (self, change, their);
-    else if ((place = free_beside (self, change)))
-        add (self, change, place);
+    else if ((dest = free_conflict_name (self, change)))
+        add (self, change, dest);
 }
 
-/* Something else has the name PATH of TOP here, and they changed no more than the attributes
- * of what had it: these are no reason to keep that. */
-static bool is_in_vain (const merge_t *self, const link_removal_t *top, const char *path)
+/* Returns true if I have replaced TOP, at PATH, with a file of another type, and they
+ * have changed only the old file's attributes. Such a change is no reason to keep the
+ * old file. */
+static bool is_overridden (const merge_t *self, const link_removal_t *top,
+                           const char *path)
 {
     const link_change_t *their = their_change (self, path);
 
     return top->replaced && strcmp (path, top->path) == 0 && their &&
-           their->act == LINK_ATTRIBUTES;
+           their->action == LINK_ATTRIBUTES;
 }
 
-/* TOP is gone here: there goes what they left as it was, and no directory of what they
- * changed. */
-static void merge_gone (merge_t *self, const link_removal_t *top)
+/* Merges my removal of TOP. Only the paths that they have left unchanged are removed,
+ * and the directories above their changes are kept. */
+static void merge_removal (merge_t *self, const link_removal_t *top)
 {
     const link_names_t *base = self->base;
 
     for (size_t i = first_below (base, top->path);
          i < base->n && is_within (base->paths[i], top->path);) {
         const char *path = base->paths[i];
-        if (they_touched (self, path) && !is_in_vain (self, top, path)) {
+        if (they_touched (self, path) && !is_overridden (self, top, path)) {
             i++;
             continue;
         }
         if (!they_removed (self, path))
-            drop (self, path, top->replaced);
+            add_removal (self, path, top->replaced);
         for (i++; i < base->n && is_within (base->paths[i], path);)
             i++;
     }
@@ -412,13 +435,13 @@ static void merge_gone (merge_t *self, const link_removal_t *top)
 void link_merge (const link_names_t *base, const link_plan_t *mine,
                  const link_plan_t *theirs, const char *from, link_plan_t *out)
 {
-    merge_t self = {.base = base, .gone = theirs, .from = from, .out = out};
+    merge_t self = {.base = base, .plan = theirs, .from = from, .out = out};
 
     *out = (link_plan_t){0};
     self.theirs = sort_plan (theirs, false);
     self.their_dirs = sort_plan (theirs, true);
-    for (size_t i = 0; i < mine->n_gone; i++)
-        merge_gone (&self, &mine->gone[i]);
+    for (size_t i = 0; i < mine->n_removals; i++)
+        merge_removal (&self, &mine->removals[i]);
     for (size_t i = 0; i < mine->n_changes; i++)
         merge_change (&self, &mine->changes[i]);
     free (self.theirs.all);
@@ -427,16 +450,16 @@ void link_merge (const link_names_t *base, const link_plan_t *mine,
     free (self.moved_to);
 }
 
-/* --- names --- */
+/* --- the paths of the base --- */
 
-static int keep (const char *path, const dfs_stat_t *st, void *arg)
+static int add_name (const char *path, const dfs_stat_t *st, void *arg)
 {
     link_names_t *names = arg;
 
     (void)st;
     if ((names->n & (names->n - 1)) == 0) {
-        names->paths =
-            realloc (names->paths, (names->n ? 2 * names->n : 1) * sizeof *names->paths);
+        names->paths = realloc (names->paths,
+                                (names->n ? 2 * names->n : 1) * sizeof *names->paths);
         assert (names->paths);
     }
     names->paths[names->n++] = copy (path);
@@ -449,7 +472,7 @@ int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *
     int rc;
 
     *names = (link_names_t){0};
-    rc = dfs_list (tree->dfs, tree->path, &options, keep, names, err);
+    rc = dfs_list (tree->dfs, tree->path, &options, add_name, names, err);
     if (rc < 0)
         link_names_clear (names);
     return rc;

@@ -1,29 +1,33 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A home that was replaced while it was away comes back with changes of its own: what
- * becomes of them at the new home. Plain functions. */
+/* Merges the changes that an old primary accepted after a takeover into the new
+ * primary. The three-way merge only computes a plan, and keeps no state. In this
+ * module, "mine" is the old primary, "theirs" is the new primary, and the "base" is
+ * their common ancestor. */
 #ifndef CLIENT_LINK_MERGE_H
 #define CLIENT_LINK_MERGE_H
 
 #include "client/link/compare.h"
 
-/* Names of the tree as both had it, by path_order. */
+/* The paths of the base, sorted by path_order. */
 typedef struct link_names_load {
     char **paths;
     size_t n;
 } link_names_t;
 
-/* MINE and THEIRS say how the old and the new home have changed since BASE: plans that
- * would turn BASE into each. OUT is what must happen to the new home's: nothing that
- * somebody made or changed goes, at either side. Where both changed a file in different
- * ways, theirs keeps the name, and mine goes beside it, marked as FROM that cluster. Of
- * attributes each side has its own changes; where both changed the same one, theirs stays. */
+/* Fills OUT with the changes to apply to the new primary. MINE and THEIRS are the plans
+ * that turn BASE into the old and the new primary. No file that either side has created
+ * or modified is lost. If both sides have changed a file differently, their version
+ * keeps the name, and my version is stored next to it under a name that mentions the
+ * cluster FROM. Attributes are merged one by one; if both sides have changed the same
+ * attribute, their value wins. */
 void link_merge (const link_names_t *base, const link_plan_t *mine,
                  const link_plan_t *theirs, const char *from, link_plan_t *out);
 
-/* THEIRS loses files that are unsure where MINE does nothing: there is no need to look. */
+/* Removes from THEIRS the maybe_same files that MINE neither changes nor removes,
+ * because their content need not be compared. */
 void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs);
 
-/* All of TREE, without the top. */
+/* Loads all paths of TREE, except for its top. */
 int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err);
 void link_names_clear (link_names_t *names);
 

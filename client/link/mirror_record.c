@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Two tables map the members of a record to their JSON keys. The keys are a stored
+ * format and must not change. */
 #include "client/link/mirror_record.h"
 
 #include <assert.h>
@@ -12,20 +14,38 @@
 
 #define RECORD_MAX (64 * 1024)
 
-/* --- as text --- */
+/* --- JSON --- */
 
 static const struct {
     const char *key;
     size_t offset;
     bool text;
 } fields[] = {
-#define TEXT(name)   {#name, offsetof (mirror_record_t, name), true}
-#define NUMBER(name) {#name, offsetof (mirror_record_t, name), false}
-    TEXT (path),         TEXT (cluster),      TEXT (source),    TEXT (hours),
-    TEXT (trouble),      TEXT (id),           NUMBER (version), NUMBER (time_ns),
-    NUMBER (bandwidth),  NUMBER (remove_max), NUMBER (seen_ns), NUMBER (files_left),
-    NUMBER (bytes_left), NUMBER (rate),       NUMBER (whole),   NUMBER (check),
-    NUMBER (omitted),
+#define TEXT(key, member)                                                              \
+    {                                                                                  \
+        key, offsetof (mirror_record_t, member), true                                  \
+    }
+#define NUMBER(key, member)                                                            \
+    {                                                                                  \
+        key, offsetof (mirror_record_t, member), false                                 \
+    }
+    TEXT ("path", path),
+    TEXT ("cluster", cluster),
+    TEXT ("source", source),
+    TEXT ("hours", hours),
+    TEXT ("trouble", error),
+    TEXT ("id", id),
+    NUMBER ("version", version),
+    NUMBER ("time_ns", time_ns),
+    NUMBER ("bandwidth", bandwidth),
+    NUMBER ("remove_max", remove_max),
+    NUMBER ("seen_ns", seen_ns),
+    NUMBER ("files_left", files_left),
+    NUMBER ("bytes_left", bytes_left),
+    NUMBER ("rate", rate),
+    NUMBER ("whole", local_version),
+    NUMBER ("check", check_ns),
+    NUMBER ("omitted", omitted),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 
@@ -33,28 +53,28 @@ static const struct {
     const char *key;
     size_t offset;
 } flags[] = {
-#define FLAG(name) {#name, offsetof (mirror_record_t, name)}
-    FLAG (home),
-    FLAG (spread),
-    FLAG (lost),
-    FLAG (late),
-    FLAG (people),
+#define FLAG(key, member)                                                              \
+    {                                                                                  \
+        key, offsetof (mirror_record_t, member)                                        \
+    }
+    FLAG ("home", is_primary), FLAG ("spread", spread),      FLAG ("lost", must_fence),
+    FLAG ("late", fenced),     FLAG ("people", syncs_users),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 
-static char **text_at (mirror_record_t *tree, size_t i)
+static char **text_at (mirror_record_t *record, size_t i)
 {
-    return (char **)(void *)((char *)tree + fields[i].offset);
+    return (char **)(void *)((char *)record + fields[i].offset);
 }
 
-static uint64_t *number_at (mirror_record_t *tree, size_t i)
+static uint64_t *number_at (mirror_record_t *record, size_t i)
 {
-    return (uint64_t *)(void *)((char *)tree + fields[i].offset);
+    return (uint64_t *)(void *)((char *)record + fields[i].offset);
 }
 
-static bool *flag_at (mirror_record_t *tree, size_t i)
+static bool *flag_at (mirror_record_t *record, size_t i)
 {
-    return (bool *)(void *)((char *)tree + flags[i].offset);
+    return (bool *)(void *)((char *)record + flags[i].offset);
 }
 
 void mirror_record_set_text (char **field, const char *text)
@@ -66,15 +86,16 @@ void mirror_record_set_text (char **field, const char *text)
     *field = copy;
 }
 
-void mirror_record_clear (mirror_record_t *tree)
+void mirror_record_clear (mirror_record_t *record)
 {
     for (size_t i = 0; i < N_FIELDS; i++)
         if (fields[i].text)
-            free (*text_at (tree, i));
-    *tree = (mirror_record_t){0};
+            free (*text_at (record, i));
+    *record = (mirror_record_t){0};
 }
 
-/* Names need be no UTF-8, which JSON is: those are hexadecimal digits. */
+/* JSON strings must be UTF-8, but paths need not be. Other strings are stored in
+ * hexadecimal. */
 static json_t *text_json (const char *text)
 {
     json_t *value = json_string (text);
@@ -90,7 +111,7 @@ static json_t *text_json (const char *text)
     return value;
 }
 
-static void take_text (char **field, const json_t *value)
+static void parse_text (char **field, const json_t *value)
 {
     const char *hex = json_string_value (json_object_get (value, "hex"));
 
@@ -106,37 +127,38 @@ static void take_text (char **field, const json_t *value)
     free (text);
 }
 
-static int parse (const char *text, size_t len, mirror_record_t *tree, dfs_error_t *err)
+static int parse (const char *text, size_t len, mirror_record_t *record,
+                  dfs_error_t *err)
 {
     json_t *o = json_loadb (text, len, 0, NULL);
 
     for (size_t i = 0; i < N_FIELDS; i++) {
         const json_t *value = json_object_get (o, fields[i].key);
         if (fields[i].text)
-            take_text (text_at (tree, i), value);
+            parse_text (text_at (record, i), value);
         else if (json_is_integer (value))
-            *number_at (tree, i) = (uint64_t)json_integer_value (value);
+            *number_at (record, i) = (uint64_t)json_integer_value (value);
     }
     for (size_t i = 0; i < N_FLAGS; i++)
-        *flag_at (tree, i) = json_is_true (json_object_get (o, flags[i].key));
+        *flag_at (record, i) = json_is_true (json_object_get (o, flags[i].key));
     json_decref (o);
-    return tree->path && tree->cluster && tree->source
+    return record->path && record->cluster && record->source
                ? 0
                : fail (err, DFS_EDAMAGED, "malformed mirror record");
 }
 
-static char *print (mirror_record_t *tree)
+static char *serialize (mirror_record_t *record)
 {
     json_t *o = json_object ();
 
     for (size_t i = 0; i < N_FIELDS; i++)
-        if (fields[i].text && *text_at (tree, i))
-            json_object_set_new (o, fields[i].key, text_json (*text_at (tree, i)));
-        else if (!fields[i].text && *number_at (tree, i))
+        if (fields[i].text && *text_at (record, i))
+            json_object_set_new (o, fields[i].key, text_json (*text_at (record, i)));
+        else if (!fields[i].text && *number_at (record, i))
             json_object_set_new (o, fields[i].key,
-                                 json_integer ((json_int_t)*number_at (tree, i)));
+                                 json_integer ((json_int_t)*number_at (record, i)));
     for (size_t i = 0; i < N_FLAGS; i++)
-        if (*flag_at (tree, i))
+        if (*flag_at (record, i))
             json_object_set_new (o, flags[i].key, json_true ());
     char *text = json_dumps (o, JSON_INDENT (2));
     assert (text);
@@ -144,7 +166,7 @@ static char *print (mirror_record_t *tree)
     return text;
 }
 
-/* --- in the cluster --- */
+/* --- files in the cluster --- */
 
 char *mirror_record_file (const char *path)
 {
@@ -158,28 +180,30 @@ char *mirror_record_file (const char *path)
     return file;
 }
 
-static int load_file (dfs_t *dfs, const char *file, mirror_record_t *tree, dfs_error_t *err)
+static int load_file (dfs_t *dfs, const char *file, mirror_record_t *record,
+                      dfs_error_t *err)
 {
     dfs_get_item_t item = {.source = file, .length = UINT64_MAX};
-    dfs_error_t why = {0};
+    dfs_error_t cause = {0};
     void *text = NULL;
-    int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, &why);
+    int rc = dfs_get_memory (dfs, &item, RECORD_MAX, &text, &cause);
 
-    *tree = (mirror_record_t){0};
+    *record = (mirror_record_t){0};
     if (rc == 0)
-        rc = parse (text, item.size, tree, &why);
+        rc = parse (text, item.size, record, &cause);
     free (text);
-    tree->record = item.version;
+    record->record_version = item.version;
     if (rc == 0)
         return 0;
-    mirror_record_clear (tree);
-    return fail (err, rc, "%s: %s", file, why.text);
+    mirror_record_clear (record);
+    return fail (err, rc, "%s: %s", file, cause.text);
 }
 
-int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *tree, dfs_error_t *err)
+int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *record,
+                        dfs_error_t *err)
 {
     char *file = mirror_record_file (path);
-    int rc = load_file (dfs, file, tree, err);
+    int rc = load_file (dfs, file, record, err);
 
     free (file);
     return rc == DFS_ENOENT
@@ -188,17 +212,20 @@ int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *tree, dfs
                : rc;
 }
 
-int mirror_record_save (dfs_t *dfs, mirror_record_t *tree, dfs_error_t *err)
+int mirror_record_save (dfs_t *dfs, mirror_record_t *record, dfs_error_t *err)
 {
-    char *file = mirror_record_file (tree->path), *text = print (tree);
-    dfs_put_item_t item = {
-        .dest = file, .mode = 0644, .mtime_ns = UINT64_MAX, .if_version = tree->record};
-    const dfs_put_options_t options = {
-        .flags = tree->record ? DFS_PUT_REPLACE : DFS_PUT_CREATE | DFS_PUT_PARENTS};
+    char *file = mirror_record_file (record->path), *text = serialize (record);
+    dfs_put_item_t item = {.dest = file,
+                           .mode = 0644,
+                           .mtime_ns = UINT64_MAX,
+                           .if_version = record->record_version};
+    const dfs_put_options_t options = {.flags = record->record_version
+                                                    ? DFS_PUT_REPLACE
+                                                    : DFS_PUT_CREATE | DFS_PUT_PARENTS};
     int rc = dfs_put_memory (dfs, &item, text, strlen (text), &options, err);
 
     if (rc == 0)
-        tree->record = item.version;
+        record->record_version = item.version;
     free (text);
     free (file);
     return rc;
@@ -214,23 +241,24 @@ int mirror_record_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 }
 
 int mirror_record_update (dfs_t *dfs, const char *path,
-                 int (*change) (mirror_record_t *tree, void *arg, dfs_error_t *err), void *arg,
-                 dfs_error_t *err)
+                          int (*update) (mirror_record_t *record, void *arg,
+                                         dfs_error_t *err),
+                          void *arg, dfs_error_t *err)
 {
     int rc = DFS_ECONFLICT;
 
     for (int i = 0; i < MIRROR_RECORD_TRIES && rc == DFS_ECONFLICT; i++) {
-        mirror_record_t tree;
-        rc = mirror_record_load (dfs, path, &tree, err);
+        mirror_record_t record;
+        rc = mirror_record_load (dfs, path, &record, err);
         if (rc < 0)
             return rc;
-        rc = change (&tree, arg, err);
+        rc = update (&record, arg, err);
         if (rc < 0) {
-            mirror_record_clear (&tree);
+            mirror_record_clear (&record);
             return rc;
         }
-        rc = mirror_record_save (dfs, &tree, err);
-        mirror_record_clear (&tree);
+        rc = mirror_record_save (dfs, &record, err);
+        mirror_record_clear (&record);
     }
     return rc;
 }
@@ -240,7 +268,7 @@ typedef struct names {
     size_t n;
 } names_t;
 
-static int keep (const char *name, const dfs_stat_t *st, void *arg)
+static int add_file (const char *name, const dfs_stat_t *st, void *arg)
 {
     names_t *names = arg;
 
@@ -255,40 +283,41 @@ static int keep (const char *name, const dfs_stat_t *st, void *arg)
 
 static int by_path (const void *a, const void *b)
 {
-    return strcmp (((const mirror_record_t *)a)->path, ((const mirror_record_t *)b)->path);
+    return strcmp (((const mirror_record_t *)a)->path,
+                   ((const mirror_record_t *)b)->path);
 }
 
-int mirror_records_load (dfs_t *dfs, mirror_records_t *trees, dfs_error_t *err)
+int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err)
 {
     names_t names = {0};
-    int rc = dfs_list (dfs, MIRROR_RECORD_DIR, NULL, keep, &names, err);
+    int rc = dfs_list (dfs, MIRROR_RECORD_DIR, NULL, add_file, &names, err);
 
-    *trees = (mirror_records_t){0};
-    if (rc == DFS_ENOENT) /* there was never one */
+    *records = (mirror_records_t){0};
+    if (rc == DFS_ENOENT) /* no record has ever been created */
         return 0;
-    trees->all = calloc (names.n + 1, sizeof *trees->all);
-    assert (trees->all);
+    records->all = calloc (names.n + 1, sizeof *records->all);
+    assert (records->all);
     for (size_t i = 0; i < names.n; i++) {
         if (rc == 0)
-            rc = load_file (dfs, names.all[i], &trees->all[trees->n], err);
+            rc = load_file (dfs, names.all[i], &records->all[records->n], err);
         if (rc == 0)
-            trees->n++;
-        else if (rc == DFS_ENOENT) /* it went meanwhile */
+            records->n++;
+        else if (rc == DFS_ENOENT) /* the record was removed meanwhile */
             rc = 0;
         free (names.all[i]);
     }
     free (names.all);
-    if (trees->n > 1)
-        qsort (trees->all, trees->n, sizeof *trees->all, by_path);
+    if (records->n > 1)
+        qsort (records->all, records->n, sizeof *records->all, by_path);
     if (rc < 0)
-        mirror_records_clear (trees);
+        mirror_records_clear (records);
     return rc;
 }
 
-void mirror_records_clear (mirror_records_t *trees)
+void mirror_records_clear (mirror_records_t *records)
 {
-    for (size_t i = 0; i < trees->n; i++)
-        mirror_record_clear (&trees->all[i]);
-    free (trees->all);
-    *trees = (mirror_records_t){0};
+    for (size_t i = 0; i < records->n; i++)
+        mirror_record_clear (&records->all[i]);
+    free (records->all);
+    *records = (mirror_records_t){0};
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Trees that are in two clusters: a file in /.dfs/trees for each, which dfs-link and
- * those who run the cluster read and write. Plain functions. */
+/* Reads and writes the records of mirrors. Each mirror has a JSON file in /.dfs/trees,
+ * which dfs-link and the administrative commands update by compare-and-swap on its
+ * version. Records also describe primaries, spread directories and the import of remote
+ * users. The functions keep no state, and any thread may call them. */
 #ifndef CLIENT_LINK_MIRROR_RECORD_H
 #define CLIENT_LINK_MIRROR_RECORD_H
 
@@ -8,56 +10,68 @@
 
 #define MIRROR_RECORD_DIR "/.dfs/trees"
 
-typedef struct tree {
-    char *path;    /* here */
-    char *cluster; /* the other one, as it is called here */
-    char *source;  /* path there */
-    char *id;      /* of that cluster, in hexadecimal digits */
-    bool home;     /* changes are made here; before, they were made there */
-    bool spread;   /* likewise: new directories are made in the clusters CLUSTER */
-    bool lost;     /* home: the other one was not asked, and has yet to hear of it */
-    bool late;     /* the other one took over while this one was away; what changed here
-                      since is to be carried over, and nothing more is changed */
-    bool people;   /* no directory: the people of CLUSTER come in here */
-    uint64_t version, time_ns; /* of the other one that is here, whole; 0: none yet */
-    uint64_t whole; /* of this one, at which all of PATH is as then; 0: not known */
-    uint64_t bandwidth;        /* bytes a second; 0: no bound */
-    char *hours;               /* "08:00-18:00" in which it holds; NULL: always */
-    uint64_t remove_max;       /* names that may go in one round; 0: the usual */
-    uint64_t check; /* when somebody asked that all of it is compared; 0: nobody waits */
-    /* as dfs-link told it last */
-    uint64_t seen_ns; /* that it was there; 0: never */
+typedef struct mirror_record {
+    char *path;      /* the local directory */
+    char *cluster;   /* the local name of the remote cluster */
+    char *source;    /* the path in the remote cluster */
+    char *id;        /* the ID of the remote cluster, in hexadecimal */
+    bool is_primary; /* this side has taken over, and accepts changes */
+    /* with is_primary: new directories are created in the clusters that CLUSTER
+     * lists */
+    bool spread;
+    /* with is_primary: the old primary does not know of the takeover yet */
+    bool must_fence;
+    /* The remote cluster took over while this cluster was unreachable. The directory
+     * accepts no changes, and its changes since the takeover have yet to be merged. */
+    bool fenced;
+    /* the record has no directory, and imports the users of CLUSTER */
+    bool syncs_users;
+    /* The last remote version that was copied completely, and the time at which the
+     * mirror last matched its primary. Both are 0 before the first complete round. */
+    uint64_t version, time_ns;
+    /* the local version at which PATH matched VERSION; 0 if unknown */
+    uint64_t local_version;
+    uint64_t bandwidth;  /* bytes per second; 0: no limit */
+    char *hours;         /* when the limit applies, as in "08:00-18:00"; NULL: always */
+    uint64_t remove_max; /* names that one round may remove; 0: the default limit */
+    uint64_t check_ns; /* when a full comparison was requested; 0 if none is pending */
+    /* The following members hold the last report of dfs-link. */
+    uint64_t seen_ns; /* the time of that report; 0 if there was none */
     uint64_t files_left, bytes_left, rate;
-    uint64_t omitted; /* directories that it may not read at the primary */
-    char *trouble; /* why it gets nowhere, or NULL */
-    uint64_t record; /* version of the file; 0: there is none */
+    uint64_t omitted;        /* directories of the primary that dfs-link may not read */
+    char *error;             /* the reason why the mirror makes no progress, or NULL */
+    uint64_t record_version; /* the version of the JSON file; 0 if it does not exist */
 } mirror_record_t;
 
-typedef struct trees {
-    mirror_record_t *all; /* by their paths */
+typedef struct mirror_records {
+    mirror_record_t *all; /* sorted by path */
     size_t n;
 } mirror_records_t;
 
-int mirror_records_load (dfs_t *dfs, mirror_records_t *trees, dfs_error_t *err);
-void mirror_records_clear (mirror_records_t *trees);
+int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
+void mirror_records_clear (mirror_records_t *records);
 
-/* DFS_ENOENT: nothing is said of PATH. */
-int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *tree, dfs_error_t *err);
-#define MIRROR_RECORD_TRIES 20 /* to change one that others change at the same time */
-/* DFS_ECONFLICT or DFS_EEXIST: somebody else has changed it since it was loaded. */
-int mirror_record_save (dfs_t *dfs, mirror_record_t *tree, dfs_error_t *err);
+/* Loads the record of PATH. Returns DFS_ENOENT if PATH has none. */
+int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *record,
+                        dfs_error_t *err);
+#define MIRROR_RECORD_TRIES 20 /* attempts to update a record under contention */
+/* Stores RECORD. Returns DFS_ECONFLICT or DFS_EEXIST if another client has changed or
+ * created it since it was loaded. */
+int mirror_record_save (dfs_t *dfs, mirror_record_t *record, dfs_error_t *err);
 int mirror_record_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
-void mirror_record_clear (mirror_record_t *tree);
-/* *FIELD, a text of a tree, becomes a copy of TEXT, which may be NULL. */
+void mirror_record_clear (mirror_record_t *record);
+/* Replaces *FIELD, a string member of a record, with a copy of TEXT, which may be
+ * NULL. */
 void mirror_record_set_text (char **field, const char *text);
 
-/* Loads, has CHANGE made, and saves; again when somebody else was faster. CHANGE returns
- * a negative code to end it. */
+/* Loads the record of PATH, calls UPDATE on it, and saves it. Starts again if another
+ * client has changed the record meanwhile. UPDATE returns a negative code to abort. */
 int mirror_record_update (dfs_t *dfs, const char *path,
-                 int (*change) (mirror_record_t *tree, void *arg, dfs_error_t *err), void *arg,
-                 dfs_error_t *err);
+                          int (*update) (mirror_record_t *record, void *arg,
+                                         dfs_error_t *err),
+                          void *arg, dfs_error_t *err);
 
-/* The file of PATH. Returns owned. */
+/* Returns the path of the JSON file for PATH. The caller frees the result. */
 char *mirror_record_file (const char *path);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The main loop of a mirror's thread. Each step reloads the record, renews the lock if
+ * that is due, and runs one round. */
 #include "client/link/mirror_sync.h"
 
 #include <assert.h>
@@ -17,78 +19,84 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-#define LOOK       (1 * SEC)  /* whether there is something new at the home */
-#define REST       5          /* times as long as the comparison took, after a failure */
-#define REST_MAX   (60 * SEC) /* but no longer */
-#define PERSON     (2 * MS)   /* longer, for each who comes from another cluster */
+#define POLL_INTERVAL (1 * SEC) /* between checks for changes at the primary */
+/* after a failure, pause this many times as long as the comparison took */
+#define BACKOFF_FACTOR 5
+#define PAUSE_MAX      (60 * SEC)
+#define PAUSE_PER_USER (2 * MS) /* added to the interval for each remote user */
 
-/* --- both clusters --- */
+/* --- connections and the lock --- */
 
-static int open_here (mirror_sync_t *self, dfs_error_t *err)
+static int open_local (mirror_sync_t *self, dfs_error_t *err)
 {
     const dfs_options_t options = {.config = self->config, .user = self->user};
 
-    if (!self->here)
-        self->here = dfs_open (&options, err);
-    dfs_confine (self->here);
-    return self->here ? 0 : err->code;
+    if (!self->local)
+        self->local = dfs_open (&options, err);
+    dfs_confine (self->local);
+    return self->local ? 0 : err->code;
 }
 
-static int open_there (mirror_sync_t *self, dfs_error_t *err)
+static int open_remote (mirror_sync_t *self, dfs_error_t *err)
 {
     const dfs_options_t options = {0};
 
-    if (self->there && strcmp (self->cluster, self->tree.cluster) != 0) {
-        change_tracker_destroy (&self->touched);
-        dfs_close (&self->there);
+    if (self->remote && strcmp (self->cluster, self->record.cluster) != 0) {
+        change_tracker_destroy (&self->tracker);
+        dfs_close (&self->remote);
     }
-    if (self->there)
+    if (self->remote)
         return 0;
-    mirror_record_set_text (&self->cluster, self->tree.cluster);
-    self->there = remote_clusters_open (self->config, self->cluster, &options, err);
-    if (!self->there)
+    mirror_record_set_text (&self->cluster, self->record.cluster);
+    self->remote = remote_clusters_open (self->config, self->cluster, &options, err);
+    if (!self->remote)
         return err->code;
-    dfs_confine (self->there); /* a copy has the names that lead on, and not what is there */
-    self->touched = change_tracker_new (self->there);
+    /* Remote links are mirrored as links, and are not followed. */
+    dfs_confine (self->remote);
+    self->tracker = change_tracker_new (self->remote);
     return 0;
 }
 
-/* Only one dfs-link follows; the directory says where its files come from. */
-static int begin (mirror_sync_t *self, dfs_error_t *err)
+/* Makes this daemon the only one that updates the mirror. Creates the directory, marks
+ * it as a mirror of its primary, takes its lock, and loads the primary's settings. */
+static int activate (mirror_sync_t *self, dfs_error_t *err)
 {
-    char *home = NULL;
+    char *primary = NULL;
     dfs_stat_t st = {0};
 
-    int rc = dfs_stat (self->here, self->path, false, &st, err);
+    int rc = dfs_stat (self->local, self->path, false, &st, err);
     if (rc == DFS_ENOENT)
-        rc = dfs_mkdir (self->here, self->path, 0755, true, err);
+        rc = dfs_mkdir (self->local, self->path, 0755, true, err);
     if (rc == 0 && st.inode == 0)
-        rc = dfs_stat (self->here, self->path, false, &st, err);
-    if (asprintf (&home, "%s:%s", self->tree.cluster, self->tree.source) < 0)
+        rc = dfs_stat (self->local, self->path, false, &st, err);
+    if (asprintf (&primary, "%s:%s", self->record.cluster, self->record.source) < 0)
         abort ();
-    if (rc == 0) /* first: without it the lock would be a change by somebody else */
-        rc = home_set (self->here, self->path, home, err);
+    /* Mark the mirror first. Otherwise the lock would count as a change by another
+     * user. */
+    if (rc == 0)
+        rc = home_set (self->local, self->path, primary, err);
     self->inode = st.inode;
     if (rc == 0)
         rc = mirror_sync_lock (self, err);
-    if (rc == 0 && self->touched) /* another one may have done something */
-        change_tracker_invalidate (self->touched);
+    if (rc == 0 && self->tracker) /* another daemon may have changed the mirror */
+        change_tracker_invalidate (self->tracker);
     link_settings_destroy (&self->settings);
     if (rc == 0 &&
-        !(self->settings = link_settings_load (self->here, self->path, err))) {
-        self->begun = false;
+        !(self->settings = link_settings_load (self->local, self->path, err))) {
+        self->active = false;
         rc = err->code;
     }
     dfs_stat_clear (&st);
-    free (home);
+    free (primary);
     return rc;
 }
 
-/* A directory above the mirror was renamed or removed. */
+/* Returns true if the mirror's path no longer leads to its directory, for example
+ * because a directory above it was renamed or removed. */
 static bool has_moved (const mirror_sync_t *self)
 {
     dfs_stat_t st = {0};
-    int rc = dfs_stat (self->here, self->path, false, &st, NULL);
+    int rc = dfs_stat (self->local, self->path, false, &st, NULL);
     const bool moved = rc == DFS_ENOENT || (rc == 0 && st.inode != self->inode);
 
     dfs_stat_clear (&st);
@@ -97,7 +105,7 @@ static bool has_moved (const mirror_sync_t *self)
 
 /* --- the thread --- */
 
-static void rest (const mirror_sync_t *self, uint64_t ns)
+static void sleep_unless_stopped (const mirror_sync_t *self, uint64_t ns)
 {
     uint64_t until = clock_mono () + ns;
 
@@ -105,87 +113,92 @@ static void rest (const mirror_sync_t *self, uint64_t ns)
         nanosleep (&(struct timespec){.tv_nsec = 50 * MS}, NULL);
 }
 
-/* Who is in the other cluster comes in here. */
-static uint64_t renew_guests (mirror_sync_t *self)
+/* Imports the users of the remote cluster. Returns the delay until the next step. */
+static uint64_t sync_users (mirror_sync_t *self)
 {
     uint64_t now = clock_wall ();
     dfs_error_t err = {0};
     size_t n = 0;
 
-    if (remote_users_sync (self->here, self->config, self->tree.cluster, &n, &err) < 0)
+    if (remote_users_sync (self->local, self->config, self->record.cluster, &n, &err) <
+        0)
         mirror_sync_report_error (self, &err);
     else {
         self->as_of = now;
-        self->trouble[0] = 0;
+        self->last_error[0] = 0;
         mirror_sync_report (self, &(sync_report_t){.self = self});
     }
-    if (self->gone) /* somebody has ended that meanwhile */
-        remote_users_remove_all (self->here, self->tree.cluster, &err);
-    return TELL + n * PERSON;
+    if (self->obsolete) /* an administrator has ended the import meanwhile */
+        remote_users_remove_all (self->local, self->record.cluster, &err);
+    return REPORT_INTERVAL + n * PAUSE_PER_USER;
 }
 
-/* Returns how long to wait for the next one. */
-static uint64_t turn (mirror_sync_t *self)
+/* Runs one step of the thread. Returns the delay until the next step. */
+static uint64_t step (mirror_sync_t *self)
 {
     dfs_error_t err = {0};
-    mirror_record_t tree = {0};
-    int rc = open_here (self, &err);
+    mirror_record_t record = {0};
+    int rc = open_local (self, &err);
 
     if (rc == 0)
-        rc = mirror_record_load (self->here, self->path, &tree, &err);
-    /* Who followed ends, and lets go of its lock. */
-    self->gone = rc == DFS_ENOENT || tree.late ||
-                 (tree.home && (!tree.lost || self->begun));
-    if (rc < 0 || self->gone) {
-        mirror_record_clear (&tree);
-        return LOOK;
+        rc = mirror_record_load (self->local, self->path, &record, &err);
+    /* A thread that was updating the mirror ends after a takeover, which releases its
+     * lock. */
+    self->obsolete = rc == DFS_ENOENT || record.fenced ||
+                     (record.is_primary && (!record.must_fence || self->active));
+    if (rc < 0 || self->obsolete) {
+        mirror_record_clear (&record);
+        return POLL_INTERVAL;
     }
-    mirror_record_clear (&self->tree);
-    self->tree = tree;
-    if (tree.people)
-        return renew_guests (self);
-    if (tree.home) {
-        fence_old_primary (self->here, &self->tree, self->config);
-        return TELL;
+    mirror_record_clear (&self->record);
+    self->record = record;
+    if (record.syncs_users)
+        return sync_users (self);
+    if (record.is_primary) {
+        fence_old_primary (self->local, &self->record, self->config);
+        return REPORT_INTERVAL;
     }
-    throttle_set (&self->pace, tree.bandwidth, tree.hours);
-    if (!self->begun || has_moved (self))
-        rc = begin (self, &err);
-    else if (clock_mono () >= self->held_at + TELL)
+    throttle_set (&self->throttle, record.bandwidth, record.hours);
+    if (!self->active || has_moved (self))
+        rc = activate (self, &err);
+    else if (clock_mono () >= self->locked_at + REPORT_INTERVAL)
         rc = mirror_sync_lock (self, &err);
-    if (rc == DFS_EINUSE) /* another dfs-link does it */
-        return TELL;
-    bool follows = rc == 0;
-    self->compared = 0;
+    if (rc == DFS_EINUSE) /* another dfs-link updates the mirror */
+        return REPORT_INTERVAL;
+    bool was_active = rc == 0;
+    self->compare_ns = 0;
     if (rc == 0)
-        rc = open_there (self, &err);
+        rc = open_remote (self, &err);
     if (rc == 0)
         rc = mirror_sync_round (self, &err);
-    if (follows && !self->begun) /* another one has taken over meanwhile */
-        return TELL;
-    if (rc < 0 && !atomic_load (&self->stop) && !self->gone)
+    if (was_active && !self->active) /* another dfs-link has taken the lock meanwhile */
+        return REPORT_INTERVAL;
+    if (rc < 0 && !atomic_load (&self->stop) && !self->obsolete)
         mirror_sync_report_error (self, &err);
-    /* Lists of large directories leave the line, and the home, half of the time. */
-    uint64_t pause = self->compared * (rc < 0 ? REST : 1);
-    return pause < LOOK ? LOOK : pause < REST_MAX ? pause : REST_MAX;
+    /* Pause as long as the comparison took, so that large listings occupy the network
+     * link and the primary only half of the time. */
+    uint64_t pause = self->compare_ns * (rc < 0 ? BACKOFF_FACTOR : 1);
+    return pause < POLL_INTERVAL ? POLL_INTERVAL
+           : pause < PAUSE_MAX   ? pause
+                                 : PAUSE_MAX;
 }
 
 static void *run (void *arg)
 {
     mirror_sync_t *self = arg;
 
-    while (!atomic_load (&self->stop) && !self->gone)
-        rest (self, turn (self));
+    while (!atomic_load (&self->stop) && !self->obsolete)
+        sleep_unless_stopped (self, step (self));
     link_settings_destroy (&self->settings);
-    change_tracker_destroy (&self->touched);
-    dfs_close (&self->there);
-    dfs_close (&self->here);
+    change_tracker_destroy (&self->tracker);
+    dfs_close (&self->remote);
+    dfs_close (&self->local);
     atomic_store (&self->ended, true);
     return NULL;
 }
 
 mirror_sync_t *mirror_sync_new (const char *config, const char *user, const char *path,
-                          dfs_error_t *err)
+                                dfs_error_t *err)
 {
     mirror_sync_t *self = calloc (1, sizeof *self);
 
@@ -194,8 +207,8 @@ mirror_sync_t *mirror_sync_new (const char *config, const char *user, const char
     self->user = user;
     self->path = strdup (path);
     assert (self->path);
-    log_quote (self->shown, sizeof self->shown, path);
-    pthread_mutex_init (&self->pace.lock, NULL);
+    log_quote (self->quoted_path, sizeof self->quoted_path, path);
+    pthread_mutex_init (&self->throttle.lock, NULL);
     if (pthread_create (&self->thread, NULL, run, self) == 0)
         return self;
     fail (err, DFS_ESYS, "cannot start a thread");
@@ -217,8 +230,8 @@ void mirror_sync_destroy (mirror_sync_t **self_p)
         return;
     mirror_sync_stop (self);
     pthread_join (self->thread, NULL);
-    pthread_mutex_destroy (&self->pace.lock);
-    mirror_record_clear (&self->tree);
+    pthread_mutex_destroy (&self->throttle.lock);
+    mirror_record_clear (&self->record);
     free (self->cluster);
     free (self->path);
     free (self);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state that the thread of a mirror (mirror_sync.c) shares with its rounds of copying
+/* The state that the thread of a mirror (mirror_sync.c) shares with its rounds
  * (mirror_sync_round.c). */
 #ifndef CLIENT_LINK_MIRROR_SYNC_PRIVATE_H
 #define CLIENT_LINK_MIRROR_SYNC_PRIVATE_H
@@ -15,45 +15,45 @@
 #include "client/link/throttle.h"
 #include "common/units.h"
 
-#define TELL (10 * SEC) /* the interval between reports of progress */
+#define REPORT_INTERVAL (10 * SEC) /* the interval between progress reports */
 
-struct follower {
+struct mirror_sync {
     const char *config, *user;
     char *path;
-    char shown[300]; /* that, in the log */
+    char quoted_path[300]; /* PATH, quoted for the log */
     pthread_t thread;
     atomic_bool stop, ended;
-    throttle_t pace;
-    /* the thread's */
-    dfs_t *here, *there;
-    char *cluster;      /* that THERE is */
-    change_tracker_t *touched; /* changes at the primary */
+    throttle_t throttle;
+    /* Only the mirror's thread uses the following members. */
+    dfs_t *local, *remote;
+    char *cluster;             /* the name of the cluster that REMOTE is connected to */
+    change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
-    uint64_t top;              /* the inode that the source path led to */
-    uint64_t whole_at;         /* all of it was compared; 0: not yet */
-    uint64_t checked;          /* wall clock: when the last one of these began */
-    bool more;                 /* the last comparison has found more than was done */
-    bool begun;                /* this dfs-link follows, and no other */
-    uint64_t inode;            /* of the directory, whose lock says so */
-    uint64_t held_at;          /* it did */
-    mirror_record_t tree;               /* as it was loaded last */
-    uint64_t told_at, fetched; /* bytes, by then */
-    uint64_t as_of;            /* wall clock: the copy was as its home */
-    uint64_t whole;            /* version here that is one moment of it */
-    uint64_t compared;         /* how long that took */
-    bool gone;                 /* the record is, or says that this is the home */
-    char trouble[400];         /* the last that was logged */
+    uint64_t source_inode;    /* the inode that the source path led to */
+    uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
+    uint64_t full_compare_began;   /* wall-clock start of the last full comparison */
+    bool partial;                  /* the last plan was incomplete */
+    bool active;                   /* this daemon holds the lock of the mirror */
+    uint64_t inode;                /* the mirror's directory, which carries that lock */
+    uint64_t locked_at;            /* when the lock was last renewed */
+    mirror_record_t record;        /* as last loaded */
+    uint64_t reported_at, fetched; /* the last report, and the bytes fetched by then */
+    uint64_t as_of; /* wall-clock time at which the mirror last matched its primary */
+    uint64_t local_version; /* the local version at which it matched */
+    uint64_t compare_ns;    /* the duration of the last comparison */
+    bool obsolete;          /* the record was removed, or no longer needs this thread */
+    char last_error[400];   /* the error that was logged last */
 };
 
-typedef struct news {
+typedef struct sync_report {
     mirror_sync_t *self;
-    const link_progress_t *done; /* of a round under way, or NULL */
-    uint64_t rate, version;  /* VERSION 0: as it was */
-    const char *trouble;
+    const link_progress_t *done; /* the progress of a running round, or NULL */
+    uint64_t rate, version;      /* version 0 keeps the recorded version */
+    const char *error;
 } sync_report_t;
 
-/* These two write the mirror's state to its record. */
-void mirror_sync_report (mirror_sync_t *self, const sync_report_t *news);
+/* These two functions write the mirror's state to its record. */
+void mirror_sync_report (mirror_sync_t *self, const sync_report_t *report);
 void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 /* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
  * it. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* One round of a mirror: compares it with its primary, copies the differences, and
- * records the progress. */
+/* One round of a mirror, which runs in the mirror's thread. A round compares the mirror
+ * with one version of its primary, copies the differences, and records the progress. A
+ * version is recorded only when all of its changes have been copied. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,112 +13,117 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-#define REMOVE_MAX 1000   /* names, or a third of all, may go in one round */
-#define PLAN_MAX   100000 /* changes in memory */
-#define WHOLE      (7 * 24 * 3600 * SEC) /* mends what no list of changes has told */
+/* A round may remove this many names, or a third of all names if that is more. */
+#define REMOVE_MAX 1000
+#define PLAN_MAX   100000 /* changes that are held in memory */
+/* A periodic full comparison finds any difference that the change feed has missed. */
+#define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
 /* --- the record --- */
 
-static int write_news (mirror_record_t *tree, void *arg, dfs_error_t *err)
+static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
 {
-    const sync_report_t *news = arg;
-    const link_progress_t *done = news->done;
+    const sync_report_t *report = arg;
+    const link_progress_t *done = report->done;
 
-    if (tree->home)
+    if (record->is_primary)
         return fail (err, DFS_ENOENT, "this cluster is now the primary");
-    throttle_set (&news->self->pace, tree->bandwidth, tree->hours);
-    tree->seen_ns = clock_wall ();
-    tree->files_left = done ? done->files_total - done->files : 0;
-    tree->bytes_left = done ? done->bytes_total - done->bytes : 0;
-    tree->rate = news->rate;
-    if (news->version) {
-        tree->version = news->version;
-        tree->remove_max = 0;
-        tree->omitted = link_settings_omitted (news->self->settings);
-        if (news->self->checked > tree->check)
-            tree->check = 0;
+    throttle_set (&report->self->throttle, record->bandwidth, record->hours);
+    record->seen_ns = clock_wall ();
+    record->files_left = done ? done->files_total - done->files : 0;
+    record->bytes_left = done ? done->bytes_total - done->bytes : 0;
+    record->rate = report->rate;
+    if (report->version) {
+        record->version = report->version;
+        record->remove_max = 0;
+        record->omitted = link_settings_omitted (report->self->settings);
+        if (report->self->full_compare_began > record->check_ns)
+            record->check_ns = 0;
     }
-    if (news->self->as_of)
-        tree->time_ns = news->self->as_of;
-    if (news->self->whole)
-        tree->whole = news->self->whole;
-    mirror_record_set_text (&tree->trouble, news->trouble);
+    if (report->self->as_of)
+        record->time_ns = report->self->as_of;
+    if (report->self->local_version)
+        record->local_version = report->self->local_version;
+    mirror_record_set_text (&record->error, report->error);
     return 0;
 }
 
-void mirror_sync_report (mirror_sync_t *self, const sync_report_t *news)
+void mirror_sync_report (mirror_sync_t *self, const sync_report_t *report)
 {
     dfs_error_t err = {0};
 
-    self->told_at = clock_mono ();
-    int rc =
-        mirror_record_update (self->here, self->path, write_news, (void *)(uintptr_t)news, &err);
-    self->gone |= rc == DFS_ENOENT;
-    if (rc < 0 && !self->gone)
-        log_warn ("not_told", "path=%s err=\"%s\"", self->shown, err.text);
+    self->reported_at = clock_mono ();
+    int rc = mirror_record_update (self->local, self->path, apply_report,
+                                   (void *)(uintptr_t)report, &err);
+    self->obsolete |= rc == DFS_ENOENT;
+    if (rc < 0 && !self->obsolete)
+        log_warn ("not_told", "path=%s err=\"%s\"", self->quoted_path, err.text);
 }
 
 void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
 {
-    const sync_report_t news = {.self = self, .trouble = err->text};
-    bool known = strncmp (self->trouble, err->text, sizeof self->trouble - 11) == 0;
+    const sync_report_t report = {.self = self, .error = err->text};
+    bool repeated =
+        strncmp (self->last_error, err->text, sizeof self->last_error - 11) == 0;
 
-    if (known && clock_mono () - self->told_at < TELL)
+    if (repeated && clock_mono () - self->reported_at < REPORT_INTERVAL)
         return;
-    if (!known)
-        log_warn ("trouble", "path=%s err=\"%s\"", self->shown, err->text);
-    snprintf (self->trouble, sizeof self->trouble, "%.390s", err->text);
-    if (self->here)
-        mirror_sync_report (self, &news);
+    if (!repeated)
+        log_warn ("trouble", "path=%s err=\"%s\"", self->quoted_path, err->text);
+    snprintf (self->last_error, sizeof self->last_error, "%.390s", err->text);
+    if (self->local)
+        mirror_sync_report (self, &report);
 }
 
 /* --- a round --- */
 
 static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
 {
-    throttle_wait (&((mirror_sync_t *)arg)->pace, bytes, cancel);
+    throttle_wait (&((mirror_sync_t *)arg)->throttle, bytes, cancel);
 }
 
-/* A dfs-link that was not heard for a while has lost its lock to another one, and is
- * not told. */
+/* A daemon that was unreachable for a while can lose its lock to another daemon without
+ * any notification, so it requests the lock regularly. */
 int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_lock_t lock = {.type = DFS_LOCK_WRITE, .owner = 1, .flock = true};
-    int rc = dfs_lock (self->here, self->inode, &lock, false, false, err);
+    int rc = dfs_lock (self->local, self->inode, &lock, false, false, err);
 
     if (rc == 0)
-        self->held_at = clock_mono ();
-    if (rc == DFS_EINUSE && self->begun)
-        log_warn ("replaced", "path=%s", self->shown);
+        self->locked_at = clock_mono ();
+    if (rc == DFS_EINUSE && self->active)
+        log_warn ("replaced", "path=%s", self->quoted_path);
     if (rc == 0 || rc == DFS_EINUSE)
-        self->begun = rc == 0;
+        self->active = rc == 0;
     return rc;
 }
 
 static int on_progress (const link_progress_t *done, void *arg)
 {
     mirror_sync_t *self = arg;
-    uint64_t passed = clock_mono () - self->told_at;
+    uint64_t elapsed = clock_mono () - self->reported_at;
 
-    if (passed >= TELL) {
-        const sync_report_t news = {
+    if (elapsed >= REPORT_INTERVAL) {
+        const sync_report_t report = {
             .self = self,
             .done = done,
-            .rate = (done->fetched - self->fetched) * SEC / passed,
+            .rate = (done->fetched - self->fetched) * SEC / elapsed,
         };
         self->fetched = done->fetched;
         if (mirror_sync_lock (self, NULL) != DFS_EINUSE)
-            mirror_sync_report (self, &news);
+            mirror_sync_report (self, &report);
     }
-    return atomic_load (&self->stop) || self->gone || !self->begun;
+    return atomic_load (&self->stop) || self->obsolete || !self->active;
 }
 
-/* An empty home is no order: so many names may go in a round. */
+/* Returns the number of names that one round may remove. The limit keeps an
+ * accidentally emptied primary from emptying the mirror. */
 static uint64_t removal_max (const mirror_sync_t *self, const link_plan_t *plan)
 {
-    uint64_t most = plan->there / 3 > REMOVE_MAX ? plan->there / 3 : REMOVE_MAX;
+    uint64_t limit =
+        plan->dest_names / 3 > REMOVE_MAX ? plan->dest_names / 3 : REMOVE_MAX;
 
-    return most > self->tree.remove_max ? most : self->tree.remove_max;
+    return limit > self->record.remove_max ? limit : self->record.remove_max;
 }
 
 static int check_removal (const mirror_sync_t *self, const link_plan_t *plan,
@@ -129,27 +135,29 @@ static int check_removal (const mirror_sync_t *self, const link_plan_t *plan,
                  "%" PRIu64 " of %" PRIu64
                  " entries no longer exist on the primary; to delete them from the "
                  "mirror too, run: dfs-client admin tree go %.200s",
-                 plan->removed, plan->there, self->path);
+                 plan->removed, plan->dest_names, self->path);
 }
 
-/* A plan for some directories counts trees that go as a name each. */
+/* An incremental plan counts each removed tree as one name. This function replaces the
+ * plan's counts with the real numbers. */
 static void count_names (const mirror_sync_t *self, link_plan_t *plan)
 {
     dfs_usage_t usage = {0};
 
-    if (dfs_usage (self->here, (dfs_at_t){0, self->path}, &usage, NULL) == 0)
-        plan->there = usage.files + usage.directories + usage.others;
-    uint64_t most = removal_max (self, plan);
-    for (size_t i = 0; i < plan->n_gone && plan->removed <= most; i++) {
-        char *path = link_path_join (self->path, plan->gone[i].path);
-        if (plan->gone[i].directory &&
-            dfs_usage (self->here, (dfs_at_t){0, path}, &usage, NULL) == 0)
+    if (dfs_usage (self->local, (dfs_at_t){0, self->path}, &usage, NULL) == 0)
+        plan->dest_names = usage.files + usage.directories + usage.others;
+    uint64_t limit = removal_max (self, plan);
+    for (size_t i = 0; i < plan->n_removals && plan->removed <= limit; i++) {
+        char *path = link_path_join (self->path, plan->removals[i].path);
+        if (plan->removals[i].directory &&
+            dfs_usage (self->local, (dfs_at_t){0, path}, &usage, NULL) == 0)
             plan->removed += usage.files + usage.directories + usage.others;
         free (path);
     }
 }
 
-/* How many of N directories are listed: of others the names are known. */
+/* Returns how many of the N directories must be listed, because their changed names are
+ * unknown. */
 static size_t count_listed (const link_dir_t *dirs, size_t n)
 {
     size_t listed = 0;
@@ -161,31 +169,32 @@ static size_t count_listed (const link_dir_t *dirs, size_t n)
 
 static bool on_directory (const char *path, uint64_t inode, void *arg)
 {
-    return change_tracker_note_directory (path, inode, ((mirror_sync_t *)arg)->touched);
+    return change_tracker_note_directory (path, inode, ((mirror_sync_t *)arg)->tracker);
 }
 
 static int on_settings (const char *path, const list_extra_t *extra, void *arg)
 {
     mirror_sync_t *self = arg;
-    const link_tree_t from = {self->there, self->tree.source};
+    const link_tree_t from = {self->remote, self->record.source};
 
     return link_settings_note (self->settings, &from, path, extra, NULL);
 }
 
-/* DIRS NULL: all of it, else those N directories. */
-static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n, dfs_error_t *err)
+/* Compares and copies the N directories DIRS, or the whole tree if DIRS is NULL. */
+static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
+                 dfs_error_t *err)
 {
-    const link_tree_t from = {self->there, self->tree.source};
-    const link_tree_t to = {self->here, self->path};
+    const link_tree_t from = {self->remote, self->record.source};
+    const link_tree_t to = {self->local, self->path};
     const link_scope_t scope = {.dirs = dirs,
                                 .n = n,
-                                .most = PLAN_MAX,
+                                .max_changes = PLAN_MAX,
                                 .directory = on_directory,
                                 .settings = on_settings,
                                 .arg = self,
-                                .newest = change_tracker_max_inode (self->touched)};
+                                .max_inode = change_tracker_max_inode (self->tracker)};
     const link_apply_options_t options = {
-        .remove = true, .pace = on_fetch, .progress = on_progress, .arg = self};
+        .remove = true, .throttle = on_fetch, .progress = on_progress, .arg = self};
     link_plan_t plan;
     link_progress_t done;
 
@@ -193,9 +202,9 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n, dfs_erro
     if (!dirs)
         link_settings_begin (self->settings);
     int rc = link_compare_in (&from, &to, &scope, &plan, err);
-    self->compared = clock_mono () - began;
-    self->more = plan.more;
-    if (rc == 0 && dirs && plan.n_gone > 0)
+    self->compare_ns = clock_mono () - began;
+    self->partial = plan.partial;
+    if (rc == 0 && dirs && plan.n_removals > 0)
         count_names (self, &plan);
     if (rc == 0)
         rc = check_removal (self, &plan, err);
@@ -203,94 +212,99 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n, dfs_erro
     if (rc == 0)
         rc = link_apply (&from, &to, &plan, &options, &done, err);
     if (rc == 0) {
-        link_settings_end (self->settings, &plan, !dirs && !plan.more);
-        rc = link_settings_save (self->settings, self->here, err);
+        link_settings_end (self->settings, &plan, !dirs && !plan.partial);
+        rc = link_settings_save (self->settings, self->local, err);
     }
-    if (rc == 0 && (plan.n_changes || plan.n_gone))
+    if (rc == 0 && (plan.n_changes || plan.n_removals))
         log_info ("round",
                   "path=%s directories=%zu listed=%zu files=%" PRIu64 " bytes=%" PRIu64
                   " fetched=%" PRIu64 " removed=%" PRIu64,
-                  self->shown, n, count_listed (dirs, n), done.files, done.bytes,
+                  self->quoted_path, n, count_listed (dirs, n), done.files, done.bytes,
                   done.fetched, done.removed);
     link_plan_clear (&plan);
     return rc;
 }
 
-/* A mirror follows a path. If that leads to another directory now, no list of changes
- * tells. */
+/* A mirror follows a path. The change feed does not reveal that the path now leads to
+ * another directory, so this function checks its inode. */
 static int check_source (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    dfs_error_t why;
-    int rc = dfs_stat (self->there, self->tree.source, false, &st, &why);
+    dfs_error_t cause;
+    int rc = dfs_stat (self->remote, self->record.source, false, &st, &cause);
 
-    if (st.inode != self->top)
-        change_tracker_invalidate (self->touched);
-    self->top = st.inode;
+    if (st.inode != self->source_inode)
+        change_tracker_invalidate (self->tracker);
+    self->source_inode = st.inode;
     dfs_stat_clear (&st);
     return rc < 0 ? fail (err, rc, "%.64s:%.200s: %.200s", self->cluster,
-                          self->tree.source, why.text)
+                          self->record.source, cause.text)
                   : 0;
 }
 
-/* Makes the copy like its home is now, which *VERSION says then. */
-static int renew (mirror_sync_t *self, uint64_t *version, dfs_error_t *err)
+/* Updates the mirror to the current state of the primary, and sets *VERSION to the
+ * version of that state. */
+static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err)
 {
     link_dir_t *dirs = NULL;
     uint64_t began = clock_wall ();
     size_t n = 0;
 
-    if (self->trouble[0] || self->more || self->tree.check ||
-        clock_mono () > self->whole_at + WHOLE)
-        change_tracker_invalidate (self->touched);
+    if (self->last_error[0] || self->partial || self->record.check_ns ||
+        clock_mono () > self->full_compare_at + FULL_COMPARE_INTERVAL)
+        change_tracker_invalidate (self->tracker);
     int rc = check_source (self, err);
-    int some = rc < 0 ? rc : change_tracker_collect (self->touched, version, &dirs, &n, err);
-    const uint64_t top = self->top;
-    rc = some < 0 ? some : check_source (self, err);
-    if (rc == 0 && top != self->top) /* it was replaced just now */
-        self->more = true;
-    else if (rc == 0 && (!some || n > 0)) {
-        dfs_read_at (self->there, *version);
+    int incremental =
+        rc < 0 ? rc : change_tracker_collect (self->tracker, version, &dirs, &n, err);
+    const uint64_t source_inode = self->source_inode;
+    rc = incremental < 0 ? incremental : check_source (self, err);
+    /* the source directory has just been replaced */
+    if (rc == 0 && source_inode != self->source_inode)
+        self->partial = true;
+    else if (rc == 0 && (!incremental || n > 0)) {
+        dfs_read_at (self->remote, *version);
         rc = copy (self, dirs, n, err);
-        dfs_read_at (self->there, 0);
+        dfs_read_at (self->remote, 0);
     }
-    if (rc == 0 && !some && !self->more) {
-        self->whole_at = clock_mono ();
-        self->checked = began;
-        log_info ("compared_all", "path=%s seconds=%.1f", self->shown,
-                  (double)self->compared / (double)SEC);
+    if (rc == 0 && !incremental && !self->partial) {
+        self->full_compare_at = clock_mono ();
+        self->full_compare_began = began;
+        log_info ("compared_all", "path=%s seconds=%.1f", self->quoted_path,
+                  (double)self->compare_ns / (double)SEC);
     }
     if (rc < 0)
-        change_tracker_invalidate (self->touched);
+        change_tracker_invalidate (self->tracker);
     link_dirs_free (dirs, n);
     return rc;
 }
 
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
 {
-    dfs_moment_t moment = {0}, here = {0};
+    dfs_moment_t moment = {0}, local = {0};
     uint64_t now = clock_wall ();
-    int rc = dfs_moment (self->there, "0s", &moment, err);
+    int rc = dfs_moment (self->remote, "0s", &moment, err);
 
     if (rc < 0)
         return rc;
-    bool news = moment.version != self->tree.version || self->trouble[0] ||
-                self->more || self->tree.check || change_tracker_has_late_events (self->touched);
-    if (news) {
-        rc = renew (self, &moment.version, err);
+    bool changed = moment.version != self->record.version || self->last_error[0] ||
+                   self->partial || self->record.check_ns ||
+                   change_tracker_has_late_events (self->tracker);
+    if (changed) {
+        rc = synchronize (self, &moment.version, err);
         if (rc < 0)
             return rc;
-        if (self->more) { /* the rest comes at once */
-            self->compared = 0;
+        if (self->partial) { /* continue without a long pause */
+            self->compare_ns = 0;
             return 1;
         }
     }
     self->as_of = now;
-    self->trouble[0] = 0;
-    if (!news && clock_mono () - self->told_at < TELL)
+    self->last_error[0] = 0;
+    if (!changed && clock_mono () - self->reported_at < REPORT_INTERVAL)
         return 0;
-    if (dfs_moment (self->here, "0s", &here, err) == 0)
-        self->whole = here.version;
-    mirror_sync_report (self, &(sync_report_t){.self = self, .version = moment.version});
-    return news;
+    if (dfs_moment (self->local, "0s", &local, err) == 0)
+        self->local_version = local.version;
+    mirror_sync_report (self,
+                        &(sync_report_t){.self = self, .version = moment.version});
+    return changed;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The memory of the plans and scopes of compare.h. */
+/* Manages the memory of the plans and scopes of compare.h. The functions keep no
+ * state. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,7 @@ void link_change_clear (link_change_t *change)
 {
     free (change->path);
     free (change->target);
-    free (change->as);
+    free (change->dest_path);
 }
 
 void link_paths_add (link_paths_t *list, const char *path)
@@ -47,25 +48,25 @@ void link_dirs_free (link_dir_t *dirs, size_t n)
 void link_plan_drop (link_plan_t *plan,
                      bool (*drop) (const link_change_t *change, void *arg), void *arg)
 {
-    size_t left = 0;
+    size_t kept = 0;
 
     for (size_t i = 0; i < plan->n_changes; i++)
         if (drop (&plan->changes[i], arg))
             link_change_clear (&plan->changes[i]);
         else
-            plan->changes[left++] = plan->changes[i];
-    plan->n_changes = left;
+            plan->changes[kept++] = plan->changes[i];
+    plan->n_changes = kept;
 }
 
 void link_plan_clear (link_plan_t *plan)
 {
     for (size_t i = 0; i < plan->n_changes; i++)
         link_change_clear (&plan->changes[i]);
-    for (size_t i = 0; i < plan->n_gone; i++)
-        free (plan->gone[i].path);
+    for (size_t i = 0; i < plan->n_removals; i++)
+        free (plan->removals[i].path);
     free (plan->changes);
-    link_paths_clear (&plan->privates);
+    link_paths_clear (&plan->private_dirs);
     link_paths_clear (&plan->omitted);
-    free (plan->gone);
+    free (plan->removals);
     *plan = (link_plan_t){0};
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Nothing is cached, so each call sees the current directory of clusters. */
 #include "client/link/remote_clusters.h"
 
 #include <assert.h>
@@ -87,17 +88,17 @@ int remote_clusters_check (const char *config, const char *name, dfs_error_t *er
                  name, list);
 }
 
-dfs_t *remote_clusters_open (const char *config, const char *name, const dfs_options_t *options,
-                   dfs_error_t *err)
+dfs_t *remote_clusters_open (const char *config, const char *name,
+                             const dfs_options_t *options, dfs_error_t *err)
 {
     char *path = cluster_known (config, name), *user = cluster_user (path);
-    dfs_options_t its = *options;
+    dfs_options_t remote_options = *options;
     dfs_t *dfs = NULL;
 
-    its.config = path;
-    its.user = user;
+    remote_options.config = path;
+    remote_options.user = user;
     if (remote_clusters_check (config, name, err) == 0)
-        dfs = dfs_open (&its, err);
+        dfs = dfs_open (&remote_options, err);
     free (user);
     free (path);
     return dfs;

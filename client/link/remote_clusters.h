@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Other clusters that this one knows: each has a directory clusters/NAME beside
- * cluster.cfg, with a cluster.cfg and keys of its own. Plain functions; what they return
- * is owned. */
+/* Lists and opens the remote clusters that are configured here. Each has a directory
+ * clusters/NAME next to cluster.cfg, with its own cluster.cfg and keys. CONFIG is
+ * always the path of the local cluster.cfg. The functions keep no state, and any thread
+ * may call them. */
 #ifndef CLIENT_LINK_REMOTE_CLUSTERS_H
 #define CLIENT_LINK_REMOTE_CLUSTERS_H
 
@@ -9,18 +10,21 @@
 
 #include "client/lib/dfs.h"
 
-/* "b:/docs" names the path "/docs" of cluster "b": *NAME becomes "b", and the path is
- * returned, borrowed. NULL, and *NAME as well, when OPERAND is not of that form. */
+/* Splits an operand such as "b:/docs". Sets *NAME to "b", which the caller frees, and
+ * returns a pointer to "/docs" within OPERAND. If OPERAND has another form, the result
+ * and *NAME are NULL. */
 const char *remote_clusters_split_path (const char *operand, char **name);
 
-/* CONFIG is the path of the own cluster's cluster.cfg. DFS_ENOENT, with those that are
- * known in its text, when NAME is not. */
+/* Returns 0 if the cluster NAME is configured. Otherwise returns DFS_ENOENT, with a
+ * message that lists the configured clusters. */
 int remote_clusters_check (const char *config, const char *name, dfs_error_t *err);
-/* All names, sorted, and a NULL; each and the list are to be freed. */
+/* Returns the sorted, NULL-terminated list of cluster names. Free it with
+ * remote_clusters_free_names. */
 char **remote_clusters_names (const char *config);
 void remote_clusters_free_names (char **names);
-/* Connects; OPTIONS say all but where. NULL on failure. */
-dfs_t *remote_clusters_open (const char *config, const char *name, const dfs_options_t *options,
-                   dfs_error_t *err);
+/* Connects to the cluster NAME. The configuration and the user in OPTIONS are ignored.
+ * Returns NULL on failure. The caller closes the handle. */
+dfs_t *remote_clusters_open (const char *config, const char *name,
+                             const dfs_options_t *options, dfs_error_t *err);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each synchronization fetches the complete user lists of both clusters and compares
+ * them. */
 #include "client/link/remote_users.h"
 
 #include <assert.h>
@@ -12,28 +14,28 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-#define KEYS_MAX 64 /* that somebody has */
+#define KEYS_MAX 64 /* for each user */
 
-/* --- whose a key is --- */
+/* --- the index of keys --- */
 
-typedef struct row {
+typedef struct key_entry {
     const uint8_t *key;
-    const person_t *of;
-} row_t;
+    const person_t *owner;
+} key_entry_t;
 
-typedef struct rows {
-    row_t *all; /* by keys */
+typedef struct key_index {
+    key_entry_t *all; /* sorted by key */
     size_t n;
-} rows_t;
+} key_index_t;
 
 static int by_key (const void *a, const void *b)
 {
-    return memcmp (((const row_t *)a)->key, ((const row_t *)b)->key, 32);
+    return memcmp (((const key_entry_t *)a)->key, ((const key_entry_t *)b)->key, 32);
 }
 
-static rows_t sort_keys (const persons_t *persons)
+static key_index_t index_keys (const persons_t *persons)
 {
-    rows_t out = {0};
+    key_index_t out = {0};
     size_t n = 0;
 
     for (size_t i = 0; i < persons->n; i++)
@@ -42,70 +44,76 @@ static rows_t sort_keys (const persons_t *persons)
     assert (out.all);
     for (size_t i = 0; i < persons->n; i++)
         for (size_t k = 0; k < persons->all[i].n_keys; k++)
-            out.all[out.n++] = (row_t){persons->all[i].keys[k], &persons->all[i]};
+            out.all[out.n++] = (key_entry_t){persons->all[i].keys[k], &persons->all[i]};
     if (out.n > 1)
         qsort (out.all, out.n, sizeof *out.all, by_key);
     return out;
 }
 
-/* Who has KEY here; NULL: nobody. */
-static const person_t *owner_of (const rows_t *rows, const uint8_t key[32])
+/* Returns the local user who has KEY, or NULL. */
+static const person_t *owner_of (const key_index_t *key_index, const uint8_t key[32])
 {
-    const row_t like = {.key = key};
-    const row_t *row =
-        rows->n ? bsearch (&like, rows->all, rows->n, sizeof like, by_key) : NULL;
+    const key_entry_t wanted = {.key = key};
+    const key_entry_t *key_entry =
+        key_index->n
+            ? bsearch (&wanted, key_index->all, key_index->n, sizeof wanted, by_key)
+            : NULL;
 
-    return row ? row->of : NULL;
+    return key_entry ? key_entry->owner : NULL;
 }
 
-/* --- one of them --- */
+/* --- one user --- */
 
-/* GUEST gets the keys that THEIR one has. Who has a key as another user here comes in as that
- * one. */
-static void take_keys (const rows_t *rows, const person_t *their, person_t *guest)
+/* Gives USER the keys of ORIGINAL. A key that already belongs to another local user is
+ * skipped, so it keeps authenticating that user. */
+static void copy_keys (const key_index_t *key_index, const person_t *original,
+                       person_t *user)
 {
-    for (size_t i = 0; i < their->n_keys && guest->n_keys < KEYS_MAX; i++) {
-        const person_t *owner = owner_of (rows, their->keys[i]);
-        if (!owner || strcmp (owner->name, guest->name) == 0)
-            memcpy (guest->keys[guest->n_keys++], their->keys[i], 32);
+    for (size_t i = 0; i < original->n_keys && user->n_keys < KEYS_MAX; i++) {
+        const person_t *owner = owner_of (key_index, original->keys[i]);
+        if (!owner || strcmp (owner->name, user->name) == 0)
+            memcpy (user->keys[user->n_keys++], original->keys[i], 32);
     }
 }
 
-/* OLD, whose keys are in ROWS, has those of GUEST and no others. */
-static bool has_same_keys (const rows_t *rows, const person_t *old, const person_t *guest)
+/* Returns true if OLD, whose keys are in KEY_INDEX, has exactly the keys of USER. */
+static bool has_same_keys (const key_index_t *key_index, const person_t *old,
+                           const person_t *user)
 {
-    for (size_t i = 0; i < guest->n_keys; i++)
-        if (owner_of (rows, guest->keys[i]) != old)
+    for (size_t i = 0; i < user->n_keys; i++)
+        if (owner_of (key_index, user->keys[i]) != old)
             return false;
-    return old->n_keys == guest->n_keys;
+    return old->n_keys == user->n_keys;
 }
 
-static int renew_one (dfs_t *here, const persons_t *ours, const rows_t *rows,
-                      const person_t *their, const char *cluster, size_t *n,
-                      dfs_error_t *err)
+static int sync_user (dfs_t *local, const persons_t *local_users,
+                      const key_index_t *key_index, const person_t *original,
+                      const char *cluster, size_t *n, dfs_error_t *err)
 {
     uint8_t keys[KEYS_MAX][32];
-    person_t guest = {.origin = their->id, .keys = keys};
-    int len = snprintf (guest.name, sizeof guest.name, "%s@%s", their->name, cluster);
+    person_t user = {.origin = original->id, .keys = keys};
+    int len = snprintf (user.name, sizeof user.name, "%s@%s", original->name, cluster);
     int rc = 0;
 
-    if (len >= (int)sizeof guest.name) /* there is no room for such a name */
+    if (len >= (int)sizeof user.name) /* the name is too long */
         return 0;
-    const person_t *old = persons_find (ours, guest.name);
-    take_keys (rows, their, &guest);
-    *n += guest.n_keys > 0;
-    if (old && old->origin != guest.origin) { /* somebody else, whose rights are not theirs */
-        rc = dfs_user_remove (here, guest.name, err);
+    const person_t *old = persons_find (local_users, user.name);
+    copy_keys (key_index, original, &user);
+    *n += user.n_keys > 0;
+    /* The name now belongs to another person, who must not inherit the permissions. */
+    if (old && old->origin != user.origin) {
+        rc = dfs_user_remove (local, user.name, err);
         old = NULL;
     }
-    if (rc < 0 || (old ? has_same_keys (rows, old, &guest) : guest.n_keys == 0))
+    if (rc < 0 || (old ? has_same_keys (key_index, old, &user) : user.n_keys == 0))
         return rc;
-    return guest_set (here, &guest, err);
+    return guest_set (local, &user, err);
 }
 
-/* --- all of them --- */
+/* --- all users --- */
 
-/* NAME is of CLUSTER: "anna@b". */
+/* Returns true if NAME belongs to a remote user of CLUSTER, as "anna@b" does for
+ * "b". */
 static bool is_from (const char *name, const char *cluster)
 {
     const char *at = strchr (name, '@');
@@ -113,98 +121,104 @@ static bool is_from (const char *name, const char *cluster)
     return at && strcmp (at + 1, cluster) == 0;
 }
 
-/* Who is gone there, or (THEIRS NULL) everybody. */
-static int remove_gone (dfs_t *here, const persons_t *ours, const persons_t *theirs,
-                        const char *cluster, dfs_error_t *err)
+/* Removes the remote users of CLUSTER that are not in REMOTE_USERS, or all of them if
+ * REMOTE_USERS is NULL. */
+static int remove_stale (dfs_t *local, const persons_t *local_users,
+                         const persons_t *remote_users, const char *cluster,
+                         dfs_error_t *err)
 {
     int rc = 0;
 
-    for (size_t i = 0; rc == 0 && i < ours->n; i++) {
-        char name[sizeof ours->all[i].name];
-        snprintf (name, sizeof name, "%s", ours->all[i].name);
+    for (size_t i = 0; rc == 0 && i < local_users->n; i++) {
+        char name[sizeof local_users->all[i].name];
+        snprintf (name, sizeof name, "%s", local_users->all[i].name);
         if (!is_from (name, cluster))
             continue;
         *strchr (name, '@') = 0;
-        if (!theirs || !persons_find (theirs, name))
-            rc = dfs_user_remove (here, ours->all[i].name, err);
+        if (!remote_users || !persons_find (remote_users, name))
+            rc = dfs_user_remove (local, local_users->all[i].name, err);
         if (rc == DFS_ENOENT) /* another dfs-link was faster */
             rc = 0;
     }
     return rc;
 }
 
-/* The people of CLUSTER, and as whom we are there: that one has a key, or none are told. */
-static int ask_there (const char *config, const char *cluster, char **as,
-                      persons_t *theirs, dfs_error_t *err)
+/* Fetches the users of CLUSTER, and sets *OWN_NAME to the user as whom this cluster
+ * connects there. That user has a key, so a list without it shows that the brokers do
+ * not report keys. */
+static int fetch_users (const char *config, const char *cluster, char **own_name,
+                        persons_t *remote_users, dfs_error_t *err)
 {
     const dfs_options_t options = {0};
     char *path = cluster_known (config, cluster);
-    cluster_t *its = NULL;
-    dfs_t *there = remote_clusters_open (config, cluster, &options, err);
-    int rc = there ? 0 : err->code;
+    cluster_t *remote_config = NULL;
+    dfs_t *remote = remote_clusters_open (config, cluster, &options, err);
+    int rc = remote ? 0 : err->code;
 
-    if (rc == 0 && !(its = cluster_load_client (path, err)))
+    if (rc == 0 && !(remote_config = cluster_load_client (path, err)))
         rc = err->code;
-    if (rc == 0 && !its->secure)
+    if (rc == 0 && !remote_config->secure)
         rc = fail (
             err, DFS_EINVAL,
             "cluster %s has 'security = none', so it does not authenticate its users",
             cluster);
     if (rc == 0)
-        rc = persons_ask (there, theirs, err);
+        rc = persons_ask (remote, remote_users, err);
     if (rc == 0) {
-        const person_t *own = persons_find (theirs, its->user);
-        *as = strdup (its->user);
-        assert (*as);
+        const person_t *own = persons_find (remote_users, remote_config->user);
+        *own_name = strdup (remote_config->user);
+        assert (*own_name);
         if (!own || own->n_keys == 0)
             rc = fail (err, DFS_EVERSION,
                        "cluster %s does not report the public keys of its users: its "
                        "brokers run an older version of dfs",
                        cluster);
     }
-    cluster_destroy (&its);
-    dfs_close (&there);
+    cluster_destroy (&remote_config);
+    dfs_close (&remote);
     free (path);
     return rc;
 }
 
-/* NAME is neither one of us there, nor their dfs-link, nor a guest there. */
-static bool is_person (const char *name, const char *as)
+/* Returns false for the other cluster's own remote users, for its dfs-link user, and
+ * for the user as whom this cluster connects there. */
+static bool is_importable (const char *name, const char *own_name)
 {
-    return !strchr (name, '@') && strcmp (name, as) != 0 &&
+    return !strchr (name, '@') && strcmp (name, own_name) != 0 &&
            strcmp (name, CLUSTER_LINK_USER) != 0;
 }
 
-int remote_users_sync (dfs_t *here, const char *config, const char *cluster, size_t *n,
-                  dfs_error_t *err)
+int remote_users_sync (dfs_t *local, const char *config, const char *cluster, size_t *n,
+                       dfs_error_t *err)
 {
-    persons_t ours = {0}, theirs = {0};
-    char *as = NULL;
-    int rc = ask_there (config, cluster, &as, &theirs, err);
+    persons_t local_users = {0}, remote_users = {0};
+    char *own_name = NULL;
+    int rc = fetch_users (config, cluster, &own_name, &remote_users, err);
 
     *n = 0;
     if (rc == 0)
-        rc = persons_ask (here, &ours, err);
-    rows_t rows = sort_keys (&ours);
-    for (size_t i = 0; rc == 0 && i < theirs.n; i++)
-        if (is_person (theirs.all[i].name, as))
-            rc = renew_one (here, &ours, &rows, &theirs.all[i], cluster, n, err);
+        rc = persons_ask (local, &local_users, err);
+    key_index_t key_index = index_keys (&local_users);
+    for (size_t i = 0; rc == 0 && i < remote_users.n; i++)
+        if (is_importable (remote_users.all[i].name, own_name))
+            rc = sync_user (local, &local_users, &key_index, &remote_users.all[i],
+                            cluster, n, err);
     if (rc == 0)
-        rc = remove_gone (here, &ours, &theirs, cluster, err);
-    free (rows.all);
-    free (as);
-    persons_clear (&ours);
-    persons_clear (&theirs);
+        rc = remove_stale (local, &local_users, &remote_users, cluster, err);
+    free (key_index.all);
+    free (own_name);
+    persons_clear (&local_users);
+    persons_clear (&remote_users);
     return rc;
 }
 
-int remote_users_remove_all (dfs_t *here, const char *cluster, dfs_error_t *err)
+int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err)
 {
-    persons_t ours = {0};
-    int rc = persons_ask (here, &ours, err);
+    persons_t local_users = {0};
+    int rc = persons_ask (local, &local_users, err);
 
     if (rc == 0)
-        rc = remove_gone (here, &ours, NULL, cluster, err);
-    persons_clear (&ours);
+        rc = remove_stale (local, &local_users, NULL, cluster, err);
+    persons_clear (&local_users);
     return rc;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The record is kept in memory as a JSON object. It has entries only for directories
+ * that have a quota or permissions, or that are unreadable. */
 #include "client/link/settings.h"
 
 #include <jansson.h>
@@ -20,7 +22,7 @@
 struct link_settings {
     char *file;
     json_t *directories;
-    json_t *met; /* the keys that the running comparison of the whole tree has met */
+    json_t *visited; /* the keys that the running full comparison has visited */
     bool changed;
 };
 
@@ -60,7 +62,7 @@ link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *
         json_decref (self->directories);
         self->directories = json_object ();
     }
-    self->met = json_object ();
+    self->visited = json_object ();
     free (text);
     if (rc < 0 && rc != DFS_ENOENT)
         link_settings_destroy (&self);
@@ -74,13 +76,14 @@ void link_settings_destroy (link_settings_t **self_p)
     if (!self)
         return;
     json_decref (self->directories);
-    json_decref (self->met);
+    json_decref (self->visited);
     free (self->file);
     free (self);
     *self_p = NULL;
 }
 
-/* The record names the content of private directories. */
+/* The directory must be private, because the records reveal names inside private
+ * directories. */
 static int make_directory (dfs_t *dfs, dfs_error_t *err)
 {
     dfs_rights_t rights = {0};
@@ -123,7 +126,7 @@ int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err)
 
 void link_settings_begin (link_settings_t *self)
 {
-    json_object_clear (self->met);
+    json_object_clear (self->visited);
 }
 
 static int add_share (const dfs_grant_t *grant, void *shares)
@@ -132,10 +135,10 @@ static int add_share (const dfs_grant_t *grant, void *shares)
     return 0;
 }
 
-/* FROM is read at a past version, so PATH may be gone by now; the next comparison sees
- * that. */
-static int ask_shares (const link_tree_t *from, const char *path, json_t *entry,
-                       dfs_error_t *err)
+/* Adds the permissions of PATH to ENTRY. FROM is compared at an earlier version, so
+ * PATH may no longer exist; the next comparison finds that removal. */
+static int fetch_shares (const link_tree_t *from, const char *path, json_t *entry,
+                         dfs_error_t *err)
 {
     char *source = link_path_join (from->path, path);
     json_t *shares = json_object ();
@@ -170,46 +173,46 @@ int link_settings_note (link_settings_t *self, const link_tree_t *from,
         if (extra->shares && number (old, "hash") == extra->shares)
             json_object_set (entry, "shares", json_object_get (old, "shares"));
         else if (extra->shares)
-            rc = ask_shares (from, path, entry, err);
+            rc = fetch_shares (from, path, entry, err);
         self->changed |= !json_equal (old, entry);
         json_object_set_new (self->directories, key, entry);
-        json_object_set_new (self->met, key, json_true ());
+        json_object_set_new (self->visited, key, json_true ());
     }
     free (key);
     return rc;
 }
 
-/* Returns true if the path of KEY, or a directory above it, is one of the keys of GONE.
- */
-static bool is_gone (const json_t *gone, const char *key)
+/* Returns true if the path of KEY, or a directory above it, is a key of REMOVED. */
+static bool is_removed (const json_t *removed, const char *key)
 {
     for (size_t len = strlen (key), at = 2; at <= len; at += 2)
         if ((at == len || strncmp (key + at, "2f", 2) == 0) &&
-            json_object_getn (gone, key, at))
+            json_object_getn (removed, key, at))
             return true;
     return false;
 }
 
-void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool whole)
+void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool full)
 {
-    json_t *gone = json_object (), *entry;
+    json_t *removed = json_object (), *entry;
     const char *key;
     void *next;
 
-    for (size_t i = 0; i < plan->n_gone; i++)
-        if (plan->gone[i].directory) {
-            char *path = key_of (plan->gone[i].path);
-            json_object_set_new (gone, path, json_true ());
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].directory) {
+            char *path = key_of (plan->removals[i].path);
+            json_object_set_new (removed, path, json_true ());
             free (path);
         }
     json_object_foreach_safe (self->directories, next, key, entry)
     {
-        if ((whole && !json_object_get (self->met, key)) || is_gone (gone, key)) {
+        if ((full && !json_object_get (self->visited, key)) ||
+            is_removed (removed, key)) {
             json_object_del (self->directories, key);
             self->changed = true;
         }
     }
-    json_decref (gone);
+    json_decref (removed);
 }
 
 /* --- reading --- */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The record of a mirror about its primary's directories: their quotas and permissions,
- * and which ones the mirror may not read. A takeover needs it when the primary may be
- * lost. It is a JSON file in the private directory /.dfs/settings. One thread. */
+/* A mirror's record of its primary's directories: their quotas and permissions, and
+ * which of them the mirror may not read. A takeover needs these settings when the
+ * primary may be lost. The record is a JSON file in the private directory
+ * /.dfs/settings. One thread at a time may use a record. */
 #ifndef CLIENT_LINK_SETTINGS_H
 #define CLIENT_LINK_SETTINGS_H
 
@@ -9,22 +10,22 @@
 
 typedef struct link_settings link_settings_t;
 
-/* Loads the record of the mirror at PATH. A missing record is an empty one. */
+/* Loads the record of the mirror at PATH. A missing record is treated as empty. */
 link_settings_t *link_settings_load (dfs_t *dfs, const char *path, dfs_error_t *err);
 void link_settings_destroy (link_settings_t **self_p);
 /* Stores the record if it has changed. */
 int link_settings_save (link_settings_t *self, dfs_t *dfs, dfs_error_t *err);
 int link_settings_remove (dfs_t *dfs, const char *path, dfs_error_t *err);
 
-/* A comparison of the whole tree begins. */
+/* Begins a comparison of the whole tree. */
 void link_settings_begin (link_settings_t *self);
-/* A comparison has met the directory PATH of FROM. Asks for its permissions if they
- * have changed. */
+/* Records the settings of the directory PATH of FROM, which a comparison has visited.
+ * Fetches its permissions if they have changed. */
 int link_settings_note (link_settings_t *self, const link_tree_t *from,
                         const char *path, const list_extra_t *extra, dfs_error_t *err);
-/* Drops the directories that PLAN removes. After a complete comparison of the WHOLE
- * tree, drops all that it has not met. */
-void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool whole);
+/* Drops the directories that PLAN removes. If FULL is true, the whole tree was compared
+ * completely, and all directories that were not visited are dropped too. */
+void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool full);
 
 typedef struct link_share {
     const char *who;
@@ -33,7 +34,7 @@ typedef struct link_share {
 
 typedef struct link_setting {
     const char *path; /* relative to the mirror; "" is its top */
-    bool omitted;     /* the mirror may not read it */
+    bool omitted;     /* the mirror may not read the directory */
     uint64_t quota_bytes, quota_files;
     const link_share_t *shares;
     size_t n_shares;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The throttle is a leaky bucket. A caller waits until the bytes that were requested
+ * before its own have been released. */
 #include "client/link/throttle.h"
 
 #include <ctype.h>
@@ -8,11 +10,11 @@
 
 #include "common/clock.h"
 
-#define LOOK (100 * MS) /* at *CANCEL, and at the clock */
-#define DAY  (24 * 60)
-#define DASH "\xe2\x80\x93" /* as texts have it between hours */
+#define POLL_INTERVAL (100 * MS) /* for *CANCEL and the time of day */
+#define DAY           (24 * 60)
+#define DASH          "\xe2\x80\x93" /* an en dash, which may separate the hours */
 
-/* "8", "08" or "08:00", and spaces; *TEXT goes behind them. */
+/* Parses "8", "08" or "08:00" with surrounding spaces, and advances *TEXT past them. */
 static bool parse_time (const char **text, int *minute)
 {
     const char *p = *text + strspn (*text, " ");
@@ -47,7 +49,7 @@ int throttle_parse_hours (const char *hours, int *from, int *to, dfs_error_t *er
     return 0;
 }
 
-static bool holds_now (const throttle_t *self)
+static bool is_in_hours (const throttle_t *self)
 {
     time_t now = (time_t)(clock_wall () / SEC);
     struct tm tm;
@@ -59,17 +61,19 @@ static bool holds_now (const throttle_t *self)
                                  : minute >= self->from || minute < self->to;
 }
 
-/* Brings CARRIED up to now. */
-static void carry (throttle_t *self)
+/* Releases the bytes that the limit has allowed since the last update. */
+static void advance (throttle_t *self)
 {
     uint64_t now = clock_mono ();
-    double room = (double)self->bandwidth * (double)(now - self->at) / (double)SEC;
+    double budget =
+        (double)self->bandwidth * (double)(now - self->updated_at) / (double)SEC;
 
-    self->at = now;
-    if (self->bandwidth == 0 || !holds_now (self) || self->asked - self->carried < room)
-        self->carried = self->asked;
+    self->updated_at = now;
+    if (self->bandwidth == 0 || !is_in_hours (self) ||
+        self->requested - self->released < budget)
+        self->released = self->requested;
     else
-        self->carried += room;
+        self->released += budget;
 }
 
 void throttle_set (throttle_t *self, uint64_t bandwidth, const char *hours)
@@ -79,37 +83,39 @@ void throttle_set (throttle_t *self, uint64_t bandwidth, const char *hours)
     if (hours && throttle_parse_hours (hours, &from, &to, NULL) < 0)
         bandwidth = 0;
     pthread_mutex_lock (&self->lock);
-    carry (self);
+    advance (self);
     self->bandwidth = bandwidth;
     self->from = from;
     self->to = to;
     pthread_mutex_unlock (&self->lock);
 }
 
-/* Until the line has carried BYTES more, but not long. */
+/* Returns the time until BYTES more are released, but at most POLL_INTERVAL. */
 static uint64_t pause_for (const throttle_t *self, double bytes)
 {
     double ns = bytes / (double)(self->bandwidth + 1) * (double)SEC;
 
-    return ns < (double)LOOK ? (uint64_t)ns + 1 : LOOK;
+    return ns < (double)POLL_INTERVAL ? (uint64_t)ns + 1 : POLL_INTERVAL;
 }
 
 void throttle_wait (throttle_t *self, uint64_t bytes, const atomic_bool *cancel)
 {
     pthread_mutex_lock (&self->lock);
-    carry (self);
-    double turn = self->asked; /* what was asked for before comes first */
-    self->asked += (double)bytes;
-    while (self->carried < turn) {
+    advance (self);
+    double position = self->requested; /* earlier requests come first */
+    self->requested += (double)bytes;
+    while (self->released < position) {
         if (cancel && atomic_load (cancel)) {
-            self->carried += (double)bytes; /* they never come: others need not wait */
+            /* The bytes will not be fetched, so other callers need not wait for
+             * them. */
+            self->released += (double)bytes;
             break;
         }
-        uint64_t wait = pause_for (self, turn - self->carried);
+        uint64_t wait = pause_for (self, position - self->released);
         pthread_mutex_unlock (&self->lock);
         nanosleep (&(struct timespec){.tv_nsec = (long)wait}, NULL);
         pthread_mutex_lock (&self->lock);
-        carry (self);
+        advance (self);
     }
     pthread_mutex_unlock (&self->lock);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Bounds what is asked of another cluster: so many bytes a second, in the hours for
- * which that holds. Any thread. */
+/* Limits the rate at which data is requested from another cluster, optionally only
+ * during certain hours of the day. Waiting callers are served in order of arrival. Any
+ * thread may call these functions. */
 #ifndef CLIENT_LINK_THROTTLE_H
 #define CLIENT_LINK_THROTTLE_H
 
@@ -12,23 +13,26 @@
 #include "common/error.h"
 #include "common/units.h"
 
-#define THROTTLE_MIN_BANDWIDTH (64 * KIB) /* a second: uploads end that get no chunk for long */
+/* In bytes per second. An upload fails if it receives no chunk for a long time. */
+#define THROTTLE_MIN_BANDWIDTH (64 * KIB)
 
-typedef struct pace {
-    pthread_mutex_t lock; /* of what follows */
-    uint64_t bandwidth;   /* 0: no bound */
-    int from, to;         /* minutes of the day; the same: always */
-    double asked;         /* bytes since the start */
-    double carried;       /* of these, until AT */
-    uint64_t at;
+typedef struct throttle {
+    pthread_mutex_t lock; /* protects the following members */
+    uint64_t bandwidth;   /* bytes per second; 0: no limit */
+    int from, to;         /* minutes of the day; if equal, the limit always applies */
+    double requested;     /* bytes requested since the start */
+    double released; /* the part of them that the limit has covered by UPDATED_AT */
+    uint64_t updated_at;
 } throttle_t;
 
-/* "08:00-18:00" or "8-18", by the clock of this machine; "22-6" goes over midnight. */
+/* Parses a range of local time such as "08:00-18:00" or "8-18" into minutes of the day.
+ * A range such as "22-6" spans midnight. */
 int throttle_parse_hours (const char *hours, int *from, int *to, dfs_error_t *err);
-/* From now on, also for who waits already. HOURS NULL: always. What is wrong with them
- * is no bound. */
+/* Sets the limit, also for callers that are already waiting. If HOURS is NULL, the
+ * limit always applies. If HOURS is malformed, there is no limit. */
 void throttle_set (throttle_t *self, uint64_t bandwidth, const char *hours);
-/* Waits until BYTES more may be asked for, or *CANCEL (may be NULL). */
+/* Waits until BYTES more may be requested, or until *CANCEL is true. CANCEL may be
+ * NULL. */
 void throttle_wait (throttle_t *self, uint64_t bytes, const atomic_bool *cancel);
 
 #endif

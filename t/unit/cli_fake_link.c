@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The fake libdfs is one cluster: nothing comes from another. */
+#include "client/lib/access/invitation.h"
 #include "client/lib/internal.h"
+#include "client/lib/route/routes.h"
 #include "client/link/apply.h"
 #include "client/link/check.h"
 #include "client/link/content_compare.h"
@@ -25,7 +27,8 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
 }
 
 int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_t *plan,
-                const link_apply_options_t *options, link_progress_t *done, dfs_error_t *err)
+                const link_apply_options_t *options, link_progress_t *done,
+                dfs_error_t *err)
 {
     (void)from;
     (void)to;
@@ -47,8 +50,8 @@ int link_check (const link_tree_t *from, const link_tree_t *to,
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-int link_compare_content (const link_tree_t *from, const link_tree_t *to, link_plan_t *plan,
-                 dfs_error_t *err)
+int link_compare_content (const link_tree_t *from, const link_tree_t *to,
+                          link_plan_t *plan, dfs_error_t *err)
 {
     (void)from;
     (void)to;
@@ -114,7 +117,7 @@ int home_lead (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err
 }
 
 int remote_users_sync (dfs_t *here, const char *config, const char *cluster, size_t *n,
-                  dfs_error_t *err)
+                       dfs_error_t *err)
 {
     (void)here;
     (void)config;

@@ -30,16 +30,17 @@ static void a_copy_becomes_like_its_source (void **state)
         model_plant (&to, model_pick (8) > 0);
         const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
         assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
-        assert_int_equal (plan.there, to.n);
+        assert_int_equal (plan.dest_names, to.n);
         size_t before = to.n;
         assert_true (model_apply (&from, &to, &plan));
         changes += plan.n_changes;
-        if (from.n != to.n || memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
             fail_msg ("seed %u", i);
         assert_true (plan.removed <= before);
         link_plan_clear (&plan);
         assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
-        if (plan.n_changes || plan.n_gone)
+        if (plan.n_changes || plan.n_removals)
             fail_msg ("seed %u: a second comparison finds something", i);
         link_plan_clear (&plan);
     }
@@ -49,7 +50,7 @@ static void a_copy_becomes_like_its_source (void **state)
 /* As much at a time as one may have in memory. */
 static void a_part_after_the_other_makes_the_same (void **state)
 {
-    const link_scope_t scope = {.most = 3};
+    const link_scope_t scope = {.max_changes = 3};
     dfs_t from, to;
     link_plan_t plan;
     dfs_error_t err;
@@ -65,12 +66,13 @@ static void a_part_after_the_other_makes_the_same (void **state)
         for (int part = 0; more; part++) {
             assert_true (part < MODEL_NODES);
             assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
-            more = plan.more;
+            more = plan.partial;
             parts += more;
             assert_true (model_apply (&from, &to, &plan));
             link_plan_clear (&plan);
         }
-        if (from.n != to.n || memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
             fail_msg ("seed %u", i);
     }
     assert_true (parts > SEEDS / 10);
@@ -100,11 +102,9 @@ static void tell (told_t *told, size_t *n, const char *path, bool own)
     const char *slash = own ? path + strlen (path) : strrchr (path, '/');
     told_t *next = &told[(*n)++];
 
-    snprintf (next->dir, sizeof next->dir, "%.*s", slash ? (int)(slash - path) : 0, path);
-    snprintf (next->name, sizeof next->name, "%s",
-              own     ? ""
-              : slash ? slash + 1
-                      : path);
+    snprintf (next->dir, sizeof next->dir, "%.*s", slash ? (int)(slash - path) : 0,
+              path);
+    snprintf (next->name, sizeof next->name, "%s", own ? "" : slash ? slash + 1 : path);
 }
 
 /* Does something to TREE at random; TOLD gets what a feed would tell. */
@@ -133,7 +133,8 @@ static void change (dfs_t *tree, told_t *told, size_t *n)
             copy.type = copy.type == DFS_FILE ? DFS_DIRECTORY : DFS_FILE;
             copy.content = copy.type == DFS_FILE;
             model_set (tree, &copy);
-            if (copy.type == DFS_DIRECTORY) /* a new one, even if there was one before */
+            if (copy.type ==
+                DFS_DIRECTORY) /* a new one, even if there was one before */
                 tell (told, n, copy.path, true);
             told[*n - 1].fresh = copy.type == DFS_DIRECTORY;
         }
@@ -159,8 +160,9 @@ static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *fo
         if (i > 0 && !same)
             dir++;
         if (!same)
-            *dir = (link_dir_t){.path = strdup (told[i].dir),
-                                .names = names ? calloc (CHANGES, sizeof (char *)) : NULL};
+            *dir =
+                (link_dir_t){.path = strdup (told[i].dir),
+                             .names = names ? calloc (CHANGES, sizeof (char *)) : NULL};
         if (names && told[i].name[0] &&
             (dir->n == 0 || strcmp (dir->names[dir->n - 1], told[i].name) != 0))
             dir->names[dir->n++] = strdup (told[i].name);
@@ -197,11 +199,14 @@ static void what_changed_is_enough (bool names)
         qsort (told, n, sizeof *told, by_path);
         link_dir_t *dirs = dirs_of (told, n, names, &found);
         const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
-        const link_scope_t scope = {
-            .dirs = dirs, .n = found, .directory = names ? was_there : NULL, .arg = told};
+        const link_scope_t scope = {.dirs = dirs,
+                                    .n = found,
+                                    .directory = names ? was_there : NULL,
+                                    .arg = told};
         assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
         assert_true (model_apply (&from, &to, &plan));
-        if (from.n != to.n || memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
             fail_msg ("seed %u", i);
         link_plan_clear (&plan);
         link_dirs_free (dirs, found);
@@ -231,7 +236,7 @@ static void without_a_source_nothing_is_said (void **state)
     model_plant (&to, true);
     const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
     assert_int_equal (link_compare (&source, &dest, &plan, &err), DFS_ENOENT);
-    assert_int_equal (plan.n_gone + plan.n_changes, 0);
+    assert_int_equal (plan.n_removals + plan.n_changes, 0);
 }
 
 int main (void)

@@ -167,7 +167,8 @@ static void grow (dfs_t *dfs, const char *dir, int depth)
             continue;
         node.type = model_pick (2) ? DFS_DIRECTORY : DFS_FILE;
         node.content = node.type == DFS_FILE ? model_pick (3) : 0;
-        snprintf (node.path, sizeof node.path, "%s%s%s", dir, *dir ? "/" : "", names[i]);
+        snprintf (node.path, sizeof node.path, "%s%s%s", dir, *dir ? "/" : "",
+                  names[i]);
         model_set (dfs, &node);
         if (node.type == DFS_DIRECTORY && depth < 3)
             grow (dfs, node.path, depth + 1);
@@ -206,9 +207,11 @@ void model_move (dfs_t *dfs, const char *from, const char *to)
         return;
     for (size_t i = 0; i < before.n; i++) {
         node_t node = before.nodes[i];
-        if (strncmp (node.path, from, len) != 0 || (node.path[len] && node.path[len] != '/'))
+        if (strncmp (node.path, from, len) != 0 ||
+            (node.path[len] && node.path[len] != '/'))
             continue;
-        int n = snprintf (node.path, sizeof node.path, "%s%s", to, before.nodes[i].path + len);
+        int n = snprintf (node.path, sizeof node.path, "%s%s", to,
+                          before.nodes[i].path + len);
         if (n > PATH_MOST) { /* names that mark a conflict are longer */
             *dfs = before;
             return;
@@ -224,7 +227,8 @@ static bool make_above (dfs_t *dfs, const char *path)
 {
     node_t above = {.type = DFS_DIRECTORY};
 
-    for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/')) {
+    for (const char *slash = strchr (path, '/'); slash;
+         slash = strchr (slash + 1, '/')) {
         snprintf (above.path, sizeof above.path, "%.*s", (int)(slash - path), path);
         const node_t *there = model_find (dfs, above.path);
         if (there && there->type != DFS_DIRECTORY)
@@ -240,9 +244,10 @@ static bool change (const dfs_t *from, dfs_t *to, const link_change_t *what)
     const node_t *its = model_find ((dfs_t *)(uintptr_t)from, what->path);
     node_t node = *its;
 
-    snprintf (node.path, sizeof node.path, "%s", what->as ? what->as : what->path);
+    snprintf (node.path, sizeof node.path, "%s",
+              what->dest_path ? what->dest_path : what->path);
     const node_t *there = model_find (to, node.path);
-    if (what->act == LINK_ATTRIBUTES) {
+    if (what->action == LINK_ATTRIBUTES) {
         if (!there)
             return false;
         node = *there;
@@ -264,15 +269,15 @@ bool model_apply (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
 {
     bool done = true;
 
-    for (size_t i = 0; i < plan->n_gone; i++)
-        if (plan->gone[i].replaced)
-            model_drop (to, plan->gone[i].path);
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].replaced)
+            model_drop (to, plan->removals[i].path);
     for (int last = 0; last < 2; last++)
         for (size_t i = 0; i < plan->n_changes; i++)
-            if ((plan->changes[i].act == LINK_ATTRIBUTES) == last)
+            if ((plan->changes[i].action == LINK_ATTRIBUTES) == last)
                 done = change (from, to, &plan->changes[i]) && done;
-    for (size_t i = 0; i < plan->n_gone; i++)
-        if (!plan->gone[i].replaced)
-            model_drop (to, plan->gone[i].path);
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (!plan->removals[i].replaced)
+            model_drop (to, plan->removals[i].path);
     return done;
 }

@@ -30,11 +30,11 @@ node_t *model_find (dfs_t *dfs, const char *path);
 void model_set (dfs_t *dfs, const node_t *node);
 /* PATH and all below it go. */
 void model_drop (dfs_t *dfs, const char *path);
-/* FROM and all below it are called TO, which is free, from now on; nothing is done to what
- * would be below itself or have too long a name. */
+/* FROM and all below it are called TO, which is free, from now on; nothing is done to
+ * what would be below itself or have too long a name. */
 void model_move (dfs_t *dfs, const char *from, const char *to);
-/* Does what PLAN says to TO, as client/link/apply.c does; false when something is in the
- * way. */
+/* Does what PLAN says to TO, as client/link/apply.c does; false when something is in
+ * the way. */
 bool model_apply (const dfs_t *from, dfs_t *to, const link_plan_t *plan);
 
 #endif

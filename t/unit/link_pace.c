@@ -70,7 +70,7 @@ static void so_much_a_second (void **state)
     throttle_set (&slow, KIB, NULL);
     throttle_wait (&slow, MIB, NULL);
     throttle_wait (&slow, 3600 * MIB, &canceled); /* they are not asked for */
-    assert_true (slow.asked - slow.carried <= (double)MIB);
+    assert_true (slow.requested - slow.released <= (double)MIB);
 }
 
 static void *lift (void *arg)

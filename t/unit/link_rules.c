@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Random histories of two sites that lost sight of each other: after the return there is
- * each content that nobody who saw it deleted, and both sides are equal. */
+/* Random histories of two sites that lost sight of each other: after the return there
+ * is each content that nobody who saw it deleted, and both sides are equal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -48,7 +48,8 @@ static void work (dfs_t *dfs)
             node->mode = !node->mode;
             continue;
         }
-        if (node->path[0] == 0 || (model_pick (3) == 0 && node->type == DFS_DIRECTORY)) {
+        if (node->path[0] == 0 ||
+            (model_pick (3) == 0 && node->type == DFS_DIRECTORY)) {
             snprintf (made.path, sizeof made.path, "%.30s%sn%u", node->path,
                       node->path[0] ? "/" : "", model_pick (3));
             made.type = model_pick (4) ? DFS_FILE : DFS_DIRECTORY;
@@ -99,24 +100,27 @@ static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
     }
 }
 
-/* Both changed what is in that file, in different ways: that of the new home has the name. */
+/* Both changed what is in that file, in different ways: that of the new home has the
+ * name. */
 static bool is_conflict (const node_t *was, const node_t *a, const node_t *b)
 {
     return was->type == DFS_FILE && a->content != was->content &&
            b->content != was->content && a->content != b->content;
 }
 
-/* A mode that one SIDE changed alone is in the RESULT, whatever the OTHER did besides. */
+/* A mode that one SIDE changed alone is in the RESULT, whatever the OTHER did besides.
+ */
 static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
                          unsigned number)
 {
     for (size_t i = 0; i < base->n; i++) {
         const node_t *was = &base->nodes[i], *a = model_find (side, was->path);
-        const node_t *b = model_find (other, was->path), *now = model_find (result, was->path);
+        const node_t *b = model_find (other, was->path),
+                     *now = model_find (result, was->path);
         bool all = a && b && now && a->type == was->type && b->type == was->type &&
                    now->type == was->type;
-        if (all && a->mode != was->mode && b->mode == was->mode && now->mode != a->mode &&
-            !is_conflict (was, a, b))
+        if (all && a->mode != was->mode && b->mode == was->mode &&
+            now->mode != a->mode && !is_conflict (was, a, b))
             fail_msg ("seed %u: the mode of '%s' is as it was", number, was->path);
     }
 }
@@ -169,7 +173,7 @@ static void nothing_is_lost_in_a_return (void **state)
         plan_return (&base, &mine, &theirs, &out);
         result = theirs;
         for (size_t k = 0; k < out.n_changes; k++)
-            beside += out.changes[k].as != NULL;
+            beside += out.changes[k].dest_path != NULL;
         if (!model_apply (&mine, &result, &out))
             fail_msg ("seed %u: it cannot be done", i);
         check (&base, &mine, &theirs, &result, i);
@@ -188,18 +192,18 @@ static void nothing_is_lost_in_a_return (void **state)
     assert_true (beside > SEEDS / 100);
 }
 
-/* Only some of PLAN was done when the line broke: whatever was under way, and no removals,
- * which come last. */
+/* Only some of PLAN was done when the line broke: whatever was under way, and no
+ * removals, which come last. */
 static void do_some (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
 {
     link_change_t *some = calloc (plan->n_changes + 1, sizeof *some);
-    link_removal_t *gone = calloc (plan->n_gone + 1, sizeof *gone);
-    link_plan_t part = {.changes = some, .gone = gone};
+    link_removal_t *gone = calloc (plan->n_removals + 1, sizeof *gone);
+    link_plan_t part = {.changes = some, .removals = gone};
 
     assert_true (some && gone);
-    for (size_t i = 0; i < plan->n_gone; i++)
-        if (plan->gone[i].replaced)
-            gone[part.n_gone++] = plan->gone[i];
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].replaced)
+            gone[part.n_removals++] = plan->removals[i];
     for (size_t i = 0; i < plan->n_changes; i++)
         if (model_pick (2))
             some[part.n_changes++] = plan->changes[i];
@@ -241,8 +245,8 @@ static void a_return_that_broke_off_is_repeated (void **state)
 
 #define CONTENTS 256
 
-/* What somebody at the new home has removed or replaced, be it one of several copies, and what
- * they have made. */
+/* What somebody at the new home has removed or replaced, be it one of several copies,
+ * and what they have made. */
 static bool dropped[CONTENTS], made[CONTENTS];
 
 static void work_on (dfs_t *dfs, const dfs_t *before)
@@ -251,7 +255,8 @@ static void work_on (dfs_t *dfs, const dfs_t *before)
     assert_true (last_content < CONTENTS);
     for (size_t i = 0; i < before->n; i++)
         if (before->nodes[i].type == DFS_FILE &&
-            has (dfs, before->nodes[i].content) < has (before, before->nodes[i].content))
+            has (dfs, before->nodes[i].content) <
+                has (before, before->nodes[i].content))
             dropped[before->nodes[i].content] = true;
     for (size_t i = 0; i < dfs->n; i++)
         if (dfs->nodes[i].type == DFS_FILE && !has (before, dfs->nodes[i].content))
@@ -263,7 +268,7 @@ static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
                       const link_change_t *change)
 {
     link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
-    const char *name = change->as ? change->as : change->path;
+    const char *name = change->dest_path ? change->dest_path : change->path;
     char dest[200];
     carry_item_t item = {.dest = dest};
     dfs_error_t err;
@@ -285,21 +290,24 @@ static bool change_name (const dfs_t *mine, dfs_t *then, dfs_t *now,
     dfs_error_t err;
     char path[200];
 
-    snprintf (path, sizeof path, "/%s", change->as ? change->as : change->path);
-    int rc = change->act == LINK_ATTRIBUTES ? precondition_check_attributes (then, now, change, path, &err)
-                                             : 1;
+    snprintf (path, sizeof path, "/%s",
+              change->dest_path ? change->dest_path : change->path);
+    int rc = change->action == LINK_ATTRIBUTES
+                 ? precondition_check_attributes (then, now, change, path, &err)
+                 : 1;
     return rc < 0 ? false : rc == 0 || model_apply (mine, now, &plan);
 }
 
-static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan, bool replaced)
+static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan,
+                         bool replaced)
 {
     bool done = true;
 
-    for (size_t i = 0; i < plan->n_gone; i++) {
+    for (size_t i = 0; i < plan->n_removals; i++) {
         dfs_error_t err;
         char path[200];
-        snprintf (path, sizeof path, "/%s", plan->gone[i].path);
-        if (plan->gone[i].replaced == replaced)
+        snprintf (path, sizeof path, "/%s", plan->removals[i].path);
+        if (plan->removals[i].replaced == replaced)
             done = precondition_remove (then, now, path, true, &err) == 0 && done;
     }
     return done;
@@ -318,7 +326,7 @@ static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
     for (int act = LINK_MAKE; act <= LINK_ATTRIBUTES; act++) {
         for (size_t i = 0; i < plan->n_changes; i++) {
             const link_change_t *change = &plan->changes[i];
-            if ((int)change->act == act)
+            if ((int)change->action == act)
                 done = (act == LINK_FILE ? put_file : change_name) (mine, then, now,
                                                                     change) &&
                        done;
@@ -361,7 +369,8 @@ static void what_others_do_meanwhile_stays (void **state)
             assert_true (tries < 5);
             then = now;
             plan_return (&base, &mine, &then, &out);
-            done = carry_out (&mine, &then, &now, &out, tries < 2 ? model_pick (16) : 0);
+            done =
+                carry_out (&mine, &then, &now, &out, tries < 2 ? model_pick (16) : 0);
             again += !done;
             link_plan_clear (&out);
         }
@@ -380,8 +389,8 @@ static void a_large_tree_takes_no_longer_for_each_name (void **state)
     enum { MANY = 200000 };
     link_names_t base = {calloc (MANY, sizeof *base.paths), MANY};
     link_removal_t *gone = calloc (MANY, sizeof *gone);
-    link_plan_t mine = {.gone = gone, .n_gone = MANY / 2};
-    link_plan_t theirs = {.gone = gone + MANY / 4, .n_gone = MANY / 2}, out;
+    link_plan_t mine = {.removals = gone, .n_removals = MANY / 2};
+    link_plan_t theirs = {.removals = gone + MANY / 4, .n_removals = MANY / 2}, out;
 
     (void)state;
     assert_true (base.paths && gone);
@@ -395,7 +404,7 @@ static void a_large_tree_takes_no_longer_for_each_name (void **state)
     setitimer (ITIMER_PROF, &most, NULL);
     link_merge (&base, &mine, &theirs, "b", &out);
     setitimer (ITIMER_PROF, &none, NULL);
-    assert_int_equal (out.n_gone, MANY / 4); /* those that were still there */
+    assert_int_equal (out.n_removals, MANY / 4); /* those that were still there */
     link_plan_clear (&out);
     free (gone);
     link_names_clear (&base);

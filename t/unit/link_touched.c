@@ -127,7 +127,8 @@ static void assert_taken (change_tracker_t *touched, int n)
     uint64_t at;
     size_t found;
 
-    assert_int_equal (change_tracker_collect (touched, &at, &dirs, &found, &err), n >= 0);
+    assert_int_equal (change_tracker_collect (touched, &at, &dirs, &found, &err),
+                      n >= 0);
     assert_int_equal (at, version);
     assert_int_equal (found, n > 0 ? n : 0);
     if (n > 0)

@@ -24,7 +24,7 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
 
 /* This is the progress callback for link_apply_options_t. It updates the progress bar,
  * and returns nonzero if the user has interrupted the command. */
-struct link_done;
-int copy_remote_progress (const struct link_done *done, void *arg);
+struct link_progress;
+int copy_remote_progress (const struct link_progress *done, void *arg);
 
 #endif
