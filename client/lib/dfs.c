@@ -4,7 +4,7 @@
 #include "client/lib/file/file.h"
 #include "client/lib/file/lock.h"
 #include "client/lib/get/get.h"
-#include "client/lib/put/put.h"
+#include "client/lib/put/store.h"
 #include "client/lib/route/routes.h"
 #include "config.h"
 

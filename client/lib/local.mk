@@ -35,6 +35,7 @@ libdfs_sources = \
 	client/lib/get/get.c client/lib/get/get.h \
 	client/lib/get/get_check.c \
 	client/lib/get/get_cut.c \
+	client/lib/get/get_decode.c \
 	client/lib/get/get_fetch.c \
 	client/lib/get/get_frames.c \
 	client/lib/get/get_late.c \
@@ -60,14 +61,18 @@ libdfs_sources = \
 	client/lib/put/put_again.c \
 	client/lib/put/put_chunk.c \
 	client/lib/put/put_commit.c \
+	client/lib/put/put_encode.c \
 	client/lib/put/put_inline.c \
 	client/lib/put/put_open.c \
 	client/lib/put/put_place.c \
 	client/lib/put/put_policy.c \
 	client/lib/put/put_quota.c \
 	client/lib/put/put_read.c \
+	client/lib/put/put_rules.c \
 	client/lib/put/put_send.c \
+	client/lib/put/put_source.c \
 	client/lib/put/split.c client/lib/put/split.h \
+	client/lib/put/store.c client/lib/put/store.h \
 	client/lib/remote/changed_dirs.c \
 	client/lib/remote/read_window.c client/lib/remote/read_window.h \
 	client/lib/remote/remote_copy.c \

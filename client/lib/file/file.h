@@ -9,6 +9,7 @@
 
 #include "client/lib/file/overlay.h"
 #include "client/lib/file/read_ahead.h"
+#include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/buffer_cache.h"
 #include "client/lib/util/extents.h"
@@ -135,16 +136,12 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 /* file_write.c. With the lock: its memory has changed. */
 void file_count (dfs_file_t *self);
 
-/* file_store.c: how the bytes of a file are kept */
-typedef struct file_place {
-    uint32_t policy, replicas;
-    bool no_inline; /* the namespace has no room for any */
-} file_place_t;
+/* file_store.c */
 /* With the lock: a whole chunk was written. It is brought to workers while others are
  * written; the commit finds it there. */
 void file_store_early (dfs_file_t *self);
 /* Brings the bytes of all runs of SENDING to where they will stay. */
-int file_store (dfs_file_t *self, const file_place_t *place, dfs_error_t *err);
+int file_store (dfs_file_t *self, const put_placement_t *place, dfs_error_t *err);
 
 /* file_commit.c: commits what was written before the call. LATER: only about FILE_EARLY
  * of it, and nothing that may yet grow. */

@@ -9,7 +9,6 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/file/pending_change.h"
-#include "client/lib/put/put.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/thread/thread.h"
@@ -18,8 +17,7 @@
 #define RANGES_MAX 512 /* in one entry; so many extents as well */
 #define INLINE_SUM (256 * KIB)
 #define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */
-#define AGAIN_MAX                                                                      \
-    8 /* times that chunks may be gone, or the policy another, in between */
+#define EXPIRED_MAX 8          /* sessions that may expire during one commit */
 
 /* One entry, while it is asked for. */
 typedef struct entry {
@@ -41,7 +39,7 @@ typedef struct entry {
 struct writing {
     dfs_file_t *file;
     overlay_t *runs; /* those being committed */
-    file_place_t place;
+    put_placement_t place;
     uint64_t if_version; /* 0: whatever was there */
     bool merge;          /* with if_version: the cluster is to hide the change */
     int set_fields;
@@ -170,8 +168,8 @@ static void fill (writing_t *self)
     entry->body.expected_generation = generation;
     entry->body.has_placed_index = index != UINT64_MAX;
     entry->body.placed_index = index;
-    entry->body.has_placed_policy = self->place.policy != 0;
-    entry->body.placed_policy = self->place.policy;
+    entry->body.has_placed_policy = self->place.policy.id != 0;
+    entry->body.placed_policy = self->place.policy.id;
     dfs__op_setattr__init (&entry->set);
     attr_set (&self->set, self->set_fields, &entry->set);
     if (self->set_fields && !self->merge)
@@ -228,25 +226,21 @@ static bool mend (writing_t *self, int code)
 {
     dfs_attr_t attr;
 
-    if ((code == DFS_EQUOTA || code == DFS_ETOOBIG) && !self->place.no_inline) {
-        self->place.no_inline = true;
-        forget_stored (self, true);
-        return true;
-    }
     if (code == DFS_EVERSION && self->merge) { /* below level 3: an ordinary write */
         self->merge = false;
         return true;
     }
-    if (code != DFS_EMISSING && code != DFS_EPOLICY)
+    enum put_remedy remedy =
+        put_recover (&self->place, code, self->entry.body.n_inline_ > 0);
+    if (remedy == PUT_REMEDY_NONE)
         return false;
-    forget_stored (self, false);
-    if (code == DFS_EMISSING)
+    forget_stored (self, remedy == PUT_REMEDY_NO_INLINE);
+    if (remedy != PUT_REMEDY_NEW_POLICY)
         return true;
     if (dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
                      NULL) < 0)
         return false;
-    self->place.policy = attr.policy;
-    self->place.replicas = attr.replicas;
+    self->place.policy = (put_policy_t){attr.policy, attr.replicas};
     return true;
 }
 
@@ -267,7 +261,7 @@ static int look_whether_done (writing_t *self, dfs_error_t *err)
 
 static int commit_all (writing_t *self, dfs_error_t *err)
 {
-    unsigned again = 0;
+    unsigned expired = 0;
     int rc;
 
     do {
@@ -275,11 +269,11 @@ static int commit_all (writing_t *self, dfs_error_t *err)
         if (rc == 0)
             rc = commit_some (self, err);
         bool done = rc == 0; /* an entry may have attributes alone */
-        if (rc == DFS_EEXPIRED && !self->entry.open && again++ < AGAIN_MAX) {
+        if (rc == DFS_EEXPIRED && !self->entry.open && expired++ < EXPIRED_MAX) {
             rc = look_whether_done (self, err);
             done = rc > 0;
         }
-        if (rc < 0 && !self->entry.open && again++ < AGAIN_MAX && mend (self, rc))
+        if (rc < 0 && !self->entry.open && mend (self, rc))
             rc = 0;
         if (done && self->runs->n == 0)
             return 0;
@@ -359,8 +353,7 @@ int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
     memset (writing, 0, offsetof (writing_t, entry.ranges));
     writing->file = self;
     writing->runs = &self->sending;
-    writing->place.policy = self->attr.policy;
-    writing->place.replicas = self->attr.replicas;
+    writing->place.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
     writing->if_version = if_version;
     if (if_version != 0) { /* nobody has written anything */
         writing->merge = true;

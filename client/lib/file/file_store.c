@@ -1,76 +1,48 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Bytes that were written go to workers: whole chunks as soon as they are there, so
  * that some are always on their way, and the rest with the commit that needs them. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/file/file.h"
-#include "client/lib/put/put.h"
 #include "client/lib/session/async.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
 #define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */
 
-/* Runs on their way, with their bytes shared. */
+/* Runs that are being stored. The batch holds a reference to the bytes of each. */
 typedef struct load {
     size_t n;
-    dfs_put_item_t *items;
-    put_extra_t *extras;
+    put_content_t *contents;
 } load_t;
 
-static bool fits_inline (const dfs_file_t *self, const file_place_t *place,
-                         uint64_t length)
+static void stored (run_t *run, const put_content_t *content, uint32_t policy)
 {
-    const conn_facts_t facts = client_facts (self->dfs);
-
-    return !place->no_inline && length <= facts.inline_max && place->replicas > 0 &&
-           place->replicas <= facts.replicas;
-}
-
-static void stored (run_t *run, enum extent_kind kind, const uint8_t digest[32],
-                    uint64_t index, uint32_t policy)
-{
-    run->extent = (extent_t){.kind = kind,
+    run->extent = (extent_t){.kind = content->is_inline ? EXTENT_INLINE : EXTENT_CHUNK,
                              .offset = run->offset,
                              .length = run->length,
                              .chunk_length = run->length};
-    memcpy (run->extent.digest, digest, 32);
-    run->index = index;
+    memcpy (run->extent.digest, content->digest, 32);
+    run->index = content->index;
     run->policy = policy;
     run->stored = true;
 }
 
 static load_t new_load (const overlay_t *runs)
 {
-    load_t load = {.items = calloc (runs->n + 1, sizeof *load.items),
-                   .extras = calloc (runs->n + 1, sizeof *load.extras)};
-
-    assert (load.items && load.extras);
-    return load;
+    return (load_t){.contents = memory_zalloc (runs->n * sizeof (put_content_t))};
 }
 
 static void add (load_t *load, run_t *run)
 {
+    static const source_sharing_t sharing = {overlay_share, overlay_unshare};
+    put_source_t *source = &load->contents[load->n++].source;
+
     run->leaving = true;
-    load->items[load->n].dest = "/";
-    load->extras[load->n++] = (put_extra_t){.data = overlay_share (run->data),
-                                            .size = run->length,
-                                            .shared = true,
-                                            .no_file = true};
-}
-
-static int bring (dfs_file_t *self, load_t *load, const file_place_t *place,
-                  dfs_error_t *err)
-{
-    dfs_put_options_t options = {.chunk_size = CHUNK_SIZE_MAX, /* a run is one chunk */
-                                 .policy = place->policy,
-                                 .replicas = place->replicas};
-
-    return load->n == 0 ? 0
-                        : put_until (self->dfs, load->items, load->extras, load->n,
-                                     &options, err);
+    *source = put_source_memory (overlay_share (run->data), run->length);
+    source->memory.sharing = &sharing;
 }
 
 /* With the lock: what is still as it was is stored now, unless that has failed. */
@@ -79,20 +51,20 @@ static void arrive (dfs_file_t *self, load_t *load, uint32_t policy)
     size_t next = 0, later = 0;
 
     for (size_t i = 0; i < load->n; i++) {
-        const put_extra_t *extra = &load->extras[i];
-        run_t *run = overlay_find (&self->sending, extra->data, extra->size, &next);
+        const put_content_t *content = &load->contents[i];
+        const uint8_t *data = content->source.memory.data;
+        run_t *run = overlay_find (&self->sending, data, content->source.size, &next);
         if (!run)
-            run = overlay_find (&self->dirty, extra->data, extra->size, &later);
+            run = overlay_find (&self->dirty, data, content->source.size, &later);
         if (run && run->leaving) {
             run->leaving = false;
-            if (load->items[i].code == 0 && extra->index > 0)
-                stored (run, EXTENT_CHUNK, extra->digest, extra->index, policy);
+            if (content->stored)
+                stored (run, content, policy);
         }
-        overlay_unshare (extra->data);
+        overlay_unshare (data);
     }
     pthread_cond_broadcast (&self->calm);
-    free (load->items);
-    free (load->extras);
+    free (load->contents);
 }
 
 /* --- before the commit --- */
@@ -109,17 +81,16 @@ static int store_whole (dfs_t *dfs, void *arg, dfs_error_t *err)
     dfs_file_t *self = arg;
     (void)dfs;
     pthread_mutex_lock (&self->lock);
-    const file_place_t place = {.policy = self->attr.policy,
-                                .replicas = self->attr.replicas};
+    const put_placement_t place = {.policy = {self->attr.policy, self->attr.replicas}};
     load_t load = new_load (&self->dirty);
     self->store_queued = false;
     for (size_t i = 0; i < self->dirty.n; i++)
         if (is_whole (self, &self->dirty.runs[i]))
             add (&load, &self->dirty.runs[i]);
     pthread_mutex_unlock (&self->lock);
-    int rc = bring (self, &load, &place, err);
+    int rc = put_store_chunks (self->dfs, load.contents, load.n, &place, err);
     pthread_mutex_lock (&self->lock);
-    arrive (self, &load, place.policy);
+    arrive (self, &load, place.policy.id);
     pthread_mutex_unlock (&self->lock);
     file_unref (&self);
     return rc;
@@ -127,9 +98,10 @@ static int store_whole (dfs_t *dfs, void *arg, dfs_error_t *err)
 
 void file_store_early (dfs_file_t *self)
 {
-    const file_place_t place = {.replicas = self->attr.replicas};
+    const put_placement_t place = {.policy = {self->attr.policy, self->attr.replicas}};
+    const conn_facts_t facts = client_facts (self->dfs);
 
-    if (self->store_queued || fits_inline (self, &place, self->chunk_size))
+    if (self->store_queued || put_fits_inline (&facts, &place, self->chunk_size))
         return;
     file_ref (self);
     self->store_queued = async_run (self->dfs, store_whole, self);
@@ -152,10 +124,8 @@ static int wait_for_others (dfs_file_t *self, dfs_error_t *err)
 }
 
 /* Only the thread that commits changes SENDING, once nothing of it is on its way. */
-int file_store (dfs_file_t *self, const file_place_t *place, dfs_error_t *err)
+int file_store (dfs_file_t *self, const put_placement_t *place, dfs_error_t *err)
 {
-    uint8_t digest[32];
-
     pthread_mutex_lock (&self->lock);
     int rc = wait_for_others (self, err);
     pthread_mutex_unlock (&self->lock);
@@ -164,17 +134,12 @@ int file_store (dfs_file_t *self, const file_place_t *place, dfs_error_t *err)
     load_t load = new_load (&self->sending);
     for (size_t i = 0; i < self->sending.n; i++) {
         run_t *run = &self->sending.runs[i];
-        if (run->kind != RUN_DATA || (run->stored && run->policy == place->policy))
-            continue;
-        if (fits_inline (self, place, run->length)) {
-            digest_sha256 (run->data, run->length, digest);
-            stored (run, EXTENT_INLINE, digest, UINT64_MAX, place->policy);
-        } else
+        if (run->kind == RUN_DATA && !(run->stored && run->policy == place->policy.id))
             add (&load, run);
     }
-    rc = bring (self, &load, place, err);
+    rc = put_store_chunks (self->dfs, load.contents, load.n, place, err);
     pthread_mutex_lock (&self->lock);
-    arrive (self, &load, place->policy);
+    arrive (self, &load, place->policy.id);
     pthread_mutex_unlock (&self->lock);
     return rc;
 }

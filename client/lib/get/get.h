@@ -278,6 +278,12 @@ bool get_second_takes_over (get_piece_t *piece);
 /* All of PIECE is here: whoever still sends it need not. */
 void get_second_done (get_piece_t *piece);
 
+/* get_decode.c: from the bytes of workers to verified bytes; for jobs */
+/* Decodes FRAME in place, and verifies it unless PIECE is a whole chunk. */
+int get_decode_frame (const get_piece_t *piece, get_frame_t *frame, dfs_error_t *err);
+/* Verifies a whole chunk, after DIGEST has been fed all its bytes. */
+int get_decode_verify (const get_piece_t *piece, digest_t *digest, dfs_error_t *err);
+
 /* get_check.c */
 /* BYTES of PIECE can be hashed beside those of others. */
 bool get_goes_beside (const get_piece_t *piece, uint64_t bytes);

@@ -2,7 +2,6 @@
 /* Frames of chunks are checked, hashed and written by the pool's threads. */
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/lib/get/get.h"
 
@@ -19,27 +18,6 @@ void get_piece_remember (get_piece_t *piece, int code, bool local, const char *t
     piece->local = local;
 }
 
-static int check_crcs (const get_frame_t *frame, const uint8_t *data, dfs_error_t *err)
-{
-    uint32_t crcs[FRAME_BLOCKS];
-    size_t n = digest_blocks (data, frame->length, crcs);
-
-    if (n != frame->n_crcs || memcmp (crcs, frame->crcs, n * sizeof *crcs) != 0)
-        return fail (err, DFS_EDAMAGED, "CRC mismatch at offset %llu of the chunk",
-                     (unsigned long long)frame->offset);
-    return 0;
-}
-
-static int open_bytes (const get_frame_t *frame, uint8_t *data, dfs_error_t *err)
-{
-    if (frame->seal.key.cipher == AEAD_NONE ||
-        aead_open_body (&frame->seal, data, frame->length, NULL) == 0)
-        return 0;
-    return fail (err, DFS_EDAMAGED,
-                 "the data at offset %llu of the chunk was altered in transit",
-                 (unsigned long long)frame->offset);
-}
-
 static void restart (get_piece_t *piece)
 {
     piece->next = piece->begin;
@@ -54,12 +32,8 @@ static int take_bytes (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
 {
     get_file_t *file = piece->file;
     uint64_t end = frame->offset + frame->length;
-    uint8_t *data = zmq_msg_data (&frame->bytes);
-    int rc = piece->kind == EXTENT_CHUNK ? open_bytes (frame, data, err) : 0;
-
-    /* The SHA-256 of a whole chunk says that all of it is right. */
-    if (rc == 0 && piece->kind == EXTENT_CHUNK && !piece->whole)
-        rc = check_crcs (frame, data, err);
+    const uint8_t *data = zmq_msg_data (&frame->bytes);
+    int rc = get_decode_frame (piece, frame, err);
 
     if (rc < 0) {
         get_piece_remember (piece, rc, false, err->text);
@@ -226,19 +200,13 @@ static void hash (check_t *self, bool more)
 static void finish (check_t *self)
 {
     get_piece_t *piece = self->piece;
-    uint8_t sha[32];
 
     if (piece->code != 0 || piece->next < piece->end)
         return;
-    if (piece->whole) {
-        digest_finish (self->digest, sha);
-        if (memcmp (sha, piece->key.digest, 32) != 0) {
-            get_piece_remember (
-                piece, DFS_EDAMAGED, false,
-                "the SHA-256 of the received data does not match the chunk ID");
-            restart (piece);
-            return;
-        }
+    if (piece->whole && get_decode_verify (piece, self->digest, &self->err) < 0) {
+        get_piece_remember (piece, self->err.code, false, self->err.text);
+        restart (piece);
+        return;
     }
     if (piece->alone)
         end_of_file (piece, &self->err);

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "common/clock.h"
 #include "common/rng.h"
@@ -53,9 +52,9 @@ static void flush_jobs (put_t *put)
 
 void put_file_failed (put_file_t *file, int code, const char *text)
 {
-    if (file->item->code < 0)
+    if (file->task->code < 0)
         return;
-    file->item->code = fail (&file->item->error, code, "%.500s", text);
+    file->task->code = fail (file->task->error, code, "%.500s", text);
     file->ended = true;
 }
 
@@ -75,13 +74,13 @@ static void file_free (put_file_t *file)
 }
 
 /* An item has its result. */
-static void item_ended (put_t *put, dfs_put_item_t *item)
+static void item_ended (put_t *put, const put_task_t *task)
 {
     put->done_items++;
     put->progress.files++;
-    if (item->code < 0 && put->code == 0) {
-        put->code = item->code;
-        put->error = item->error;
+    if (task->code < 0 && put->code == 0) {
+        put->code = task->code;
+        put->error = *task->error;
     }
 }
 
@@ -102,17 +101,16 @@ void put_file_read (put_file_t *file, uint64_t offset, uint64_t length,
 static void close_source (put_file_t *file)
 {
     const source_t *source = &file->source;
-    put_seen_t *seen = &file->extra->seen;
-    dfs_put_item_t *item = file->item;
+    put_seen_t *seen = &file->task->seen;
 
     if (file->checked)
         return;
     file->checked = true;
     source_look (&file->source);
-    if (item->code == 0 && (source->changed || file->part)) {
+    if (file->task->code == 0 && (source->changed || file->part)) {
         if (file->part && source->size_after >= seen->size_after &&
             seen->sum == file->sum)
-            fail (&item->error, DFS_ECHANGED,
+            fail (file->task->error, DFS_ECHANGED,
                   "stored the content that the file had when it was opened");
         else
             put_file_failed (file, DFS_ECHANGED, dfs_error_text (DFS_ECHANGED));
@@ -138,11 +136,11 @@ void put_file_step (put_file_t *file)
         close_source (file);
     if (!file->finished && !file->first)
         put_commit_step (file);
-    bool failed = file->item->code < 0 && file->stages == 0 && file->upload == 0;
+    bool failed = file->task->code < 0 && file->stages == 0 && file->upload == 0;
     if (file->committing || file->chunks > 0 || file->reading ||
         !(file->finished || failed))
         return;
-    item_ended (file->put, file->item);
+    item_ended (file->put, file->task);
     file_free (file);
 }
 
@@ -294,13 +292,13 @@ static void give_up (put_t *put)
         return;
     while ((file = TAILQ_FIRST (&put->files)) || (file = TAILQ_FIRST (&put->big))) {
         put_file_failed (file, put->why.code, put->why.text);
-        item_ended (put, file->item);
+        item_ended (put, file->task);
         file_free (file);
     }
     for (; put->next_item < put->n_items; put->next_item++) {
-        dfs_put_item_t *item = &put->items[put->next_item];
-        item->code = fail (&item->error, put->why.code, "%.500s", put->why.text);
-        item_ended (put, item);
+        put_task_t *task = put->tasks[put->next_item];
+        task->code = fail (task->error, put->why.code, "%.500s", put->why.text);
+        item_ended (put, task);
     }
     put_end (put);
 }
@@ -380,24 +378,17 @@ static void put_turn (op_t *op, uint64_t now)
 
 static void count_total (put_t *put)
 {
-    struct stat st;
+    uint64_t size;
 
     put->progress.files_total = put->n_items;
     if (!put->options->progress)
         return;
     for (size_t i = 0; i < put->n_items; i++) {
-        const dfs_put_item_t *item = &put->items[i];
-        const put_extra_t *extra = &put->extras[i];
-        put->progress.bytes_total += extra->size;
-        if (extra->data || extra->known)
-            continue;
-        int rc = item->source ? stat (item->source, &st) : fstat (item->fd, &st);
-        if (rc == 0 && !S_ISREG (st.st_mode)) {
+        if (put_source_size (&put->tasks[i]->source, &size) == 0) {
             put->progress.bytes_total = 0;
             return;
         }
-        if (rc == 0)
-            put->progress.bytes_total += (uint64_t)st.st_size;
+        put->progress.bytes_total += size;
     }
 }
 
@@ -416,8 +407,6 @@ static void put_begin (op_t *op)
 
 static int prepare (put_t *put, dfs_error_t *err)
 {
-    put->flags =
-        put->options->flags ? put->options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
     put->chunk_size = put->options->chunk_size ? put->options->chunk_size
                                                : client_facts (put->dfs).chunk_size;
     if (put->chunk_size < CHUNK_SIZE_MIN || put->chunk_size > CHUNK_SIZE_MAX)
@@ -430,15 +419,17 @@ static int prepare (put_t *put, dfs_error_t *err)
     while (!put->upload)
         put->upload = rng_secret_u64 ();
     for (size_t i = 0; i < put->n_items; i++) {
-        put->items[i].code = 0;
-        memset (&put->items[i].error, 0, sizeof put->items[i].error);
-        put->items[i].version = put->items[i].size = put->items[i].copies = 0;
+        put_task_t *task = put->tasks[i];
+        task->code = 0;
+        memset (task->error, 0, sizeof *task->error);
+        if (task->item)
+            task->item->version = task->item->size = task->item->copies = 0;
     }
     count_total (put);
     return 0;
 }
 
-int put_run (dfs_t *dfs, dfs_put_item_t *items, put_extra_t *extras, size_t n,
+int put_run (dfs_t *dfs, put_task_t *const *tasks, size_t n,
              const dfs_put_options_t *options, dfs_error_t *err)
 {
     static const op_kind_t kind = {
@@ -449,35 +440,22 @@ int put_run (dfs_t *dfs, dfs_put_item_t *items, put_extra_t *extras, size_t n,
         .uplink_broken = put_uplink_broken,
         .reconnected = put_reconnected,
     };
-    put_policy_t *policies;
     call_t call;
-    bool repeatable = true;
+    int rc = call_begin (&call, dfs, err);
 
-    for (size_t i = 0; i < n; i++)
-        repeatable =
-            repeatable && put_is_repeatable (&items[i], extras ? &extras[i] : NULL);
-    int rc = put_policies (dfs, items, n, repeatable, options, &policies, err);
-    if (rc == 0)
-        rc = call_begin (&call, dfs, err);
-
-    if (rc < 0) {
-        free (policies);
+    if (rc < 0)
         return rc;
-    }
     put_t *put = calloc (1, sizeof *put);
     assert (put);
     put->dfs = dfs;
-    put->items = items;
+    put->tasks = tasks;
     put->n_items = n;
     put->options = options;
-    put->policies = policies;
-    put->extras = extras;
     put->op.progress = options->progress;
     put->op.progress_arg = options->progress_arg;
     rc = prepare (put, err);
     if (rc == 0)
         rc = call_run (&call, &put->op, &kind, err);
-    free (policies);
     free (put);
     call_end (&call);
     return rc;

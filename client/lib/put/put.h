@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Inside of dfs_put: files, their pages of extents, their chunks, and the way a chunk
  * goes: read and hashed, placed, sent, durable; then the commit. Everything belongs to
- * the I/O thread, but for a job while the pool has it. */
+ * the I/O thread, but for a job while the pool has it. Other parts of the library use
+ * store.h. */
 #ifndef CLIENT_LIB_PUT_PUT_H
 #define CLIENT_LIB_PUT_PUT_H
 
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-#include "client/lib/put/split.h"
+#include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/job_batch.h"
 #include "common/map.h"
 #include "msgs/copykey.h"
 #include "msgs/frames/frame.h"
 
-#define PUT_PAGE    512          /* extents in a page */
 #define PUT_SMALL   (256 * 1024) /* files up to here are read when opened */
 #define PUT_BESIDE  (256 * 1024) /* chunks from here on are hashed beside others */
 #define PUT_FILES   512          /* in flight */
@@ -104,12 +104,6 @@ struct put_page {
     put_extent_t *extents;
 };
 
-/* What a file is placed under. */
-typedef struct put_policy {
-    uint32_t id;       /* 0: the default */
-    uint32_t replicas; /* 0: not known */
-} put_policy_t;
-
 /* What was read of a file that grew meanwhile: when it is never seen shorter, and the
  * same is read once more, that is a state in which the file was. */
 typedef struct put_seen {
@@ -118,26 +112,25 @@ typedef struct put_seen {
     uint64_t sum; /* over its chunks and holes */
 } put_seen_t;
 
-/* What goes with an item besides what the caller of dfs_put sees. */
-typedef struct put_extra {
-    put_seen_t seen;
-    /* DATA, FEED or KNOWN not NULL: the source, instead of a file */
-    const void *data;
-    uint64_t size;
-    bool shared; /* DATA is from overlay_share, and need not be copied */
-    feed_t *feed;
-    const source_known_t *known;
-    /* It is one chunk, to which no file refers yet: */
-    bool no_file;
-    uint8_t digest[32]; /* out */
-    uint64_t index;     /* out: log index since which it is known to be there */
-    /* Why it is not even read: a quota has no room for it, or it goes to another
-     * cluster. NULL: it is; owned. */
+/* One source, from the request to its result. A task may take several runs. */
+typedef struct put_task {
+    put_source_t source;
+    put_placement_t placement;
+    /* A task of put_store_chunks has CONTENT, which receives the result. */
+    put_content_t *content;
+    /* A task of put_commit_files has the members of its request instead. */
+    dfs_put_item_t *item;
+    const char *dest; /* the item's destination, as this cluster names it */
+    Dfs__OpSetattr *attributes;
+
+    int code;
+    dfs_error_t *error; /* borrowed; may hold a warning if CODE is 0 */
+    /* The reason not to read the source at all: a quota has no space for it, or the
+     * destination is in another cluster. Owned, or NULL. */
     dfs_error_t *refused;
-    bool untouched; /* out: the first run has read nothing of it */
-    /* Attributes that go with the commit; looked at only then. NULL: none. */
-    Dfs__OpSetattr *set;
-} put_extra_t;
+    bool unread;     /* the first run was refused */
+    put_seen_t seen; /* by the previous run, and then by this one */
+} put_task_t;
 
 TAILQ_HEAD (page_queue, put_page);
 
@@ -145,9 +138,8 @@ struct put_file {
     job_t job;       /* open, and read when small */
     change_t change; /* OpCommit */
     put_t *put;
-    dfs_put_item_t *item;
-    put_policy_t policy;
-    put_extra_t *extra;          /* what was seen by the run before; then by this one */
+    put_task_t *task;
+    put_policy_t policy;         /* that of the task */
     TAILQ_ENTRY (put_file) link; /* in files or big */
     source_t source;
     uint64_t sum; /* as in put_seen_t */
@@ -165,7 +157,6 @@ struct put_file {
     size_t rereading; /* chunks that are read once more */
     size_t chunks;    /* in flight */
     size_t stages;    /* in flight */
-    unsigned missing; /* times that a commit or page had to be placed again */
     struct page_queue pages;
     size_t n_pages; /* in the queue */
     uint32_t next_page;
@@ -187,13 +178,10 @@ struct put {
     op_t op;
     dfs_t *dfs;
     TAILQ_ENTRY (put) link; /* in the engine */
-    dfs_put_item_t *items;
+    put_task_t *const *tasks;
     size_t n_items, next_item, done_items;
     const dfs_put_options_t *options;
-    int flags;
     uint64_t chunk_size;
-    put_policy_t *policies;  /* of each item */
-    put_extra_t *extras;     /* of each item */
     uint64_t upload;         /* pins of all chunks, with the policy's number added */
     struct file_queue files; /* all in flight, but big ones */
     struct file_queue big;   /* being split */
@@ -227,8 +215,6 @@ struct put_engine {
 };
 
 /* put.c */
-/* Submits the batch of hash jobs if it is due. Returns its deadline otherwise. */
-uint64_t put_submit_due (dfs_t *dfs, uint64_t now);
 void put_submit (put_t *put, job_t *job);
 void put_file_failed (put_file_t *file, int code, const char *text);
 /* Something of FILE ended: goes on with it, or ends it. */
@@ -248,8 +234,6 @@ int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *di
 void put_read_job (put_chunk_t *chunk);
 
 /* put_chunk.c: from the source to Placed */
-struct put_engine *put_engine_new (void);
-void put_engine_destroy (struct put_engine **self_p);
 put_chunk_t *put_chunk_new (put_t *put, put_file_t *file);
 void put_chunk_free (put_chunk_t *chunk);
 void put_chunk_move (put_chunk_t *chunk, enum chunk_state state);
@@ -272,41 +256,19 @@ void put_chunk_failed (put_chunk_t *chunk, int code, const char *text);
 void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
                       const char *text);
 
+/* put_encode.c: from the bytes of the source to the bytes that workers store */
+/* Encodes SLICE, which was just read and starts at OFFSET of CHUNK. For jobs. */
+void put_encode_slice (put_chunk_t *chunk, const slice_t *slice, uint64_t offset);
+/* Describes the next frame of CHUNK in FRAME, and returns the slice with its bytes. */
+slice_t *put_encode_frame (const put_chunk_t *chunk, frame_t *frame);
+
 /* put_inline.c */
 /* FILE, of LENGTH bytes, may go with its commit. */
 bool put_inline_fits (const put_file_t *file, uint64_t length);
 /* FILE, read whole into CHUNK (taken), goes with its commit. */
 void put_inline_keep (put_file_t *file, put_chunk_t *chunk);
-/* The commit of FILE was refused with CODE: true when its content goes to workers now,
- * as there was no room for it. */
-bool put_inline_refused (put_file_t *file, int code);
-
-/* put.c: dfs_put once, with the policies as they are looked up now. EXTRAS has an
- * element for each item. */
-int put_run (dfs_t *dfs, dfs_put_item_t *items, put_extra_t *extras, size_t n,
-             const dfs_put_options_t *options, dfs_error_t *err);
-/* put_again.c: dfs_put with EXTRAS. */
-int put_until (dfs_t *dfs, dfs_put_item_t *items, put_extra_t *extras, size_t n,
-               const dfs_put_options_t *options, dfs_error_t *err);
-
-/* put_policy.c: the policy of each of N files; *POLICIES is owned. In the caller's
- * thread. Returns 0, or the error of a look-up that found no answer. If the cluster had
- * only the default policy when the session began, REPEATABLE uploads skip the look-up:
- * the broker refuses a wrong guess, and they run again. */
-int put_policies (dfs_t *dfs, const dfs_put_item_t *items, size_t n, bool repeatable,
-                  const dfs_put_options_t *options, put_policy_t **policies,
-                  dfs_error_t *err);
-
-/* Returns false for a stream, whose bytes can be read only once. */
-static inline bool put_is_repeatable (const dfs_put_item_t *item,
-                                      const put_extra_t *extra)
-{
-    return item->source || (extra && (extra->data || extra->known));
-}
-
-/* put_quota.c: EXTRAS say which of N items no quota has room for, or go elsewhere. */
-void put_quotas (dfs_t *dfs, const dfs_put_item_t *items, put_extra_t *extras, size_t n,
-                 const dfs_put_options_t *options);
+/* Sends the content of FILE to workers, after the brokers have refused it inline. */
+void put_inline_refused (put_file_t *file);
 
 /* put_place.c */
 void put_place (put_t *put, uint64_t now);
@@ -330,8 +292,38 @@ void put_page_free (put_page_t *page);
 /* Stages complete pages and commits a complete file. */
 void put_commit_step (put_file_t *file);
 
-/* Sets the mode of COMMIT from ITEM, or to FALLBACK if that names none. */
-void put_commit_mode (const dfs_put_item_t *item, uint32_t fallback,
-                      Dfs__OpCommit *commit);
+/* --- these functions run in the calling thread --- */
+
+/* put.c: runs N tasks once, under the policies that they name. Each gets its result,
+ * unless the run fails before it has looked at any. */
+int put_run (dfs_t *dfs, put_task_t *const *tasks, size_t n,
+             const dfs_put_options_t *options, dfs_error_t *err);
+
+/* put_again.c: stores and commits N files in the cluster of DFS. It runs a task again
+ * if its source or its policy has changed during the run. */
+int put_with_retries (dfs_t *dfs, put_task_t *const *tasks, size_t n,
+                      const dfs_put_options_t *options, dfs_error_t *err);
+/* Returns the result of the first task that has failed, or 0. */
+int put_first_failure (put_task_t *const *tasks, size_t n, dfs_error_t *err);
+
+/* put_policy.c: sets the policy of N tasks. Returns 0, or the error of a lookup that
+ * got no reply. If the cluster had only the default policy when the session began,
+ * REPEATABLE uploads skip the lookup: the broker refuses a wrong guess, and they run
+ * again. */
+int put_policies (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
+                  const dfs_put_options_t *options, dfs_error_t *err);
+
+/* put_quota.c: marks the tasks that exceed a quota, or belong in another cluster. */
+void put_quotas (dfs_t *dfs, put_task_t *const *tasks, size_t n,
+                 const dfs_put_options_t *options);
+
+/* --- put_source.c; any thread --- */
+
+/* Returns false for a stream or a descriptor, which may be readable only once. */
+bool put_source_is_repeatable (const put_source_t *source);
+/* Returns 1 if SOURCE has a known *SIZE. Otherwise *SIZE is 0, and the result is 0 for
+ * a stream or a pipe, and -1 for a file that cannot be examined. */
+int put_source_size (const put_source_t *source, uint64_t *size);
+int put_source_open (const put_source_t *source, source_t *opened, dfs_error_t *err);
 
 #endif

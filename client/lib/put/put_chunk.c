@@ -196,9 +196,9 @@ static void first_done (put_chunk_t *chunk)
 
     if (of_stream)
         file->reading = false;
-    if (chunk->why || file->item->code < 0) {
+    if (chunk->why || file->task->code < 0) {
         if (!chunk->why)
-            put_chunk_remember (chunk, file->item->code, file->item->error.text);
+            put_chunk_remember (chunk, file->task->code, file->task->error->text);
         file->hashing--;
         put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
         return;

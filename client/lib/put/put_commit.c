@@ -8,8 +8,6 @@
 #include "client/lib/put/put.h"
 #include "common/rng.h"
 
-#define MISSING_MAX 8
-
 static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op);
 static void stage_done (change_t *change, int code, const Dfs__OpResult *result,
                         const dfs_error_t *err);
@@ -101,11 +99,30 @@ static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op)
     op->stage = stage;
 }
 
-void put_commit_mode (const dfs_put_item_t *item, uint32_t fallback,
-                      Dfs__OpCommit *commit)
+void put_commit_init (Dfs__OpCommit *commit, const char *dest,
+                      const dfs_put_item_t *item, const dfs_put_options_t *options,
+                      uint32_t mode, uint64_t mtime_ns)
 {
-    const uint32_t mode = item->mode != UINT32_MAX ? item->mode : fallback;
+    int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
 
+    dfs__op_commit__init (commit);
+    commit->path.data = (uint8_t *)(uintptr_t)dest;
+    commit->path.len = strlen (dest);
+    commit->has_create = commit->has_replace = commit->has_append = true;
+    commit->create = (flags & DFS_PUT_CREATE) != 0;
+    commit->replace = (flags & DFS_PUT_REPLACE) != 0;
+    commit->append = (flags & DFS_PUT_APPEND) != 0;
+    commit->has_make_parents = true;
+    commit->make_parents = (flags & DFS_PUT_PARENTS) != 0;
+    commit->has_object = commit->object = (flags & DFS_PUT_OBJECT) != 0;
+    commit->has_expected_version = item->if_version != 0;
+    commit->expected_version = item->if_version;
+    commit->mtime_ns = item->mtime_ns != UINT64_MAX ? item->mtime_ns : mtime_ns;
+    commit->has_mtime_ns = commit->mtime_ns != UINT64_MAX;
+    commit->has_policy = options->policy != 0;
+    commit->policy = options->policy;
+    if (item->mode != UINT32_MAX)
+        mode = item->mode;
     commit->mode = mode & 07777;
     commit->has_keep_mode = commit->keep_mode = (mode & DFS_MODE_IF_NEW) != 0;
     /* A request without a mode means the same, also below format level 3. */
@@ -117,37 +134,23 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
     put_file_t *file = (put_file_t *)((char *)change - offsetof (put_file_t, change));
     put_page_t *page = TAILQ_LAST (&file->pages, page_queue);
     Dfs__OpCommit *commit = arena_alloc (arena, sizeof *commit);
-    const dfs_put_item_t *item = file->item;
-    int flags = file->put->flags;
+    const put_task_t *task = file->task;
+    const dfs_put_options_t *options = file->put->options;
+    const bool has_own = file->source.inode && !file->source.stream &&
+                         !(options->flags & DFS_PUT_APPEND);
 
     assert (commit);
-    dfs__op_commit__init (commit);
-    commit->path.data = (uint8_t *)(uintptr_t)item->dest;
-    commit->path.len = strlen (item->dest);
-    commit->has_create = commit->has_replace = commit->has_append = true;
-    commit->create = (flags & DFS_PUT_CREATE) != 0;
-    commit->replace = (flags & DFS_PUT_REPLACE) != 0;
-    commit->append = (flags & DFS_PUT_APPEND) != 0;
-    commit->has_make_parents = true;
-    commit->make_parents = (flags & DFS_PUT_PARENTS) != 0;
-    commit->has_object = commit->object = (flags & DFS_PUT_OBJECT) != 0;
-    commit->has_expected_version = item->if_version != 0;
-    commit->expected_version = item->if_version;
+    put_commit_init (commit, task->dest, task->item, options,
+                     file->source.mode | (has_own ? 0 : DFS_MODE_IF_NEW),
+                     file->source.mtime_ns);
     commit->size = file->source.size;
     commit->has_upload = file->upload != 0;
     commit->upload = file->upload;
-    const bool has_own = file->source.inode && !file->source.stream && !commit->append;
-    put_commit_mode (item, file->source.mode | (has_own ? 0 : DFS_MODE_IF_NEW), commit);
-    commit->mtime_ns =
-        item->mtime_ns != UINT64_MAX ? item->mtime_ns : file->source.mtime_ns;
-    commit->has_mtime_ns = commit->mtime_ns != UINT64_MAX;
-    commit->has_policy = file->put->options->policy != 0;
-    commit->policy = file->put->options->policy;
     commit->has_placed_policy = file->policy.id != 0;
     commit->placed_policy = file->policy.id;
-    const Dfs__OpSetattr *set = file->extra->set;
+    const Dfs__OpSetattr *set = task->attributes;
     if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid))
-        commit->set = file->extra->set;
+        commit->set = task->attributes;
     if (!page)
         return (void)(op->op_case = DFS__OP__OP_COMMIT, op->commit = commit);
     commit->extents = build_extents (page, arena, file->inline_data != NULL);
@@ -175,8 +178,7 @@ static bool place_again (put_page_t *page, const Dfs__OpResult *result)
 {
     put_file_t *file = page->file;
 
-    if (!result || result->n_missing == 0 || file->inline_data ||
-        file->missing++ == MISSING_MAX)
+    if (!result || result->n_missing == 0 || file->inline_data)
         return false;
     page->index = UINT64_MAX;
     for (size_t i = 0; i < page->n; i++) {
@@ -196,6 +198,22 @@ static bool place_again (put_page_t *page, const Dfs__OpResult *result)
     return true;
 }
 
+/* Returns true if the refusal of PAGE, or of the commit that ends with it, is being
+ * repaired in this run. A new policy needs a new run (put_again.c). */
+static bool recover (put_page_t *page, int code, const Dfs__OpResult *result)
+{
+    put_file_t *file = page->file;
+
+    if (code == DFS_EPOLICY)
+        return false;
+    enum put_remedy remedy =
+        put_recover (&file->task->placement, code, file->inline_data != NULL);
+    if (remedy == PUT_REMEDY_NO_INLINE)
+        put_inline_refused (file);
+    return remedy == PUT_REMEDY_NO_INLINE ||
+           (remedy == PUT_REMEDY_STORE_AGAIN && place_again (page, result));
+}
+
 static void stage_done (change_t *change, int code, const Dfs__OpResult *result,
                         const dfs_error_t *err)
 {
@@ -206,11 +224,11 @@ static void stage_done (change_t *change, int code, const Dfs__OpResult *result,
     op_progress (&file->put->op);
     if (code == 0) {
         page->state = PAGE_STAGED;
-        file->missing = 0;
+        file->task->placement.missing_retries = 0;
         free (page->extents);
         page->extents = NULL;
         put_page_free (page);
-    } else if (code == DFS_EMISSING && place_again (page, result))
+    } else if (recover (page, code, result))
         page->state = PAGE_OPEN;
     else
         put_file_failed (file, code, err->text);
@@ -250,16 +268,15 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
 
     file->committing = false;
     if (code == 0 && result) {
-        file->item->version = result->version;
-        file->item->size = result->has_size ? result->size : file->source.size;
-        file->item->copies = file->copies != UINT32_MAX
-                                 ? file->copies
-                                 : conn_facts (file->put->dfs->conn)->replicas;
-        file->item->wanted = file->policy.replicas;
+        file->task->item->version = result->version;
+        file->task->item->size = result->has_size ? result->size : file->source.size;
+        file->task->item->copies = file->copies != UINT32_MAX
+                                       ? file->copies
+                                       : conn_facts (file->put->dfs->conn)->replicas;
+        file->task->item->wanted = file->policy.replicas;
         file->finished = true;
         file->upload = 0;
-    } else if (!put_inline_refused (file, code) &&
-               (code != DFS_EMISSING || !page || !place_again (page, result)))
+    } else if (!page || !recover (page, code, result))
         put_file_failed (file, code, err->text);
     put_file_step (file);
 }
@@ -267,10 +284,12 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
 static void commit (put_file_t *file)
 {
     const put_page_t *page = TAILQ_FIRST (&file->pages);
+    put_content_t *content = file->task->content;
 
-    if (file->extra->no_file) {
-        memcpy (file->extra->digest, page->extents[0].digest, 32);
-        file->extra->index = page->index;
+    if (content) { /* the caller commits it */
+        memcpy (content->digest, page->extents[0].digest, 32);
+        content->index = page->index;
+        content->stored = page->index > 0;
         file->finished = true;
         return;
     }
@@ -286,7 +305,7 @@ void put_commit_step (put_file_t *file)
 
     if (file->committing)
         return;
-    if (file->item->code < 0) {
+    if (file->task->code < 0) {
         if (file->upload && file->stages == 0 && file->chunks == 0) {
             file->committing = true;
             file->change.build = drop_build;

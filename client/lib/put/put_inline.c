@@ -7,15 +7,13 @@
 
 #include "client/lib/put/put.h"
 
-/* The voters hold it: they are enough for the default policy, not for a stricter one.
- */
 bool put_inline_fits (const put_file_t *file, uint64_t length)
 {
-    const conn_facts_t *facts = conn_facts (file->put->dfs->conn);
+    const put_t *put = file->put;
 
-    return !file->extra->no_file && !file->put->inline_full &&
-           length <= facts->inline_max &&
-           file->policy.replicas > 0 && file->policy.replicas <= facts->replicas;
+    return file->task->item && !put->inline_full &&
+           put_fits_inline (conn_facts (put->dfs->conn), &file->task->placement,
+                            length);
 }
 
 void put_inline_keep (put_file_t *file, put_chunk_t *chunk)
@@ -31,13 +29,11 @@ void put_inline_keep (put_file_t *file, put_chunk_t *chunk)
     put_chunk_free (chunk);
 }
 
-bool put_inline_refused (put_file_t *file, int code)
+void put_inline_refused (put_file_t *file)
 {
     put_t *put = file->put;
     put_page_t *page = TAILQ_FIRST (&file->pages);
 
-    if (!file->inline_data || (code != DFS_EQUOTA && code != DFS_ETOOBIG))
-        return false;
     put->inline_full = true; /* no need to be told so for each of the others */
     free (file->inline_data);
     file->inline_data = NULL;
@@ -48,5 +44,4 @@ bool put_inline_refused (put_file_t *file, int code)
     page->open++;
     put->progress.bytes -= chunk->length;
     put_chunk_hashed (chunk);
-    return true;
 }

@@ -12,37 +12,31 @@ static void open_run (job_t *job, digest_t *digest)
 {
     put_file_t *file = (put_file_t *)job;
     put_t *put = file->put;
-    dfs_put_item_t *item = file->item;
+    put_task_t *task = file->task;
     put_chunk_t *chunk = file->first;
-    dfs_error_t *err = &item->error;
+    dfs_error_t *err = task->error;
 
-    const put_extra_t *extra = file->extra;
-    if (extra->refused) {
-        item->code = fail (err, extra->refused->code, "%.500s", extra->refused->text);
+    if (task->refused) {
+        task->code = fail (err, task->refused->code, "%.500s", task->refused->text);
         return;
     }
-    if (extra->data || extra->feed) {
-        source_bytes (&file->source, extra->data, extra->size, extra->feed);
-        file->source.shared = extra->shared;
-        if (item->mode == UINT32_MAX)
-            file->source.mode = 0666 & ~io_umask ();
-    } else if (extra->known)
-        source_contents (&file->source, extra->known, extra->size);
-    else
-        item->code = source_open (&file->source, item->source, item->fd, err);
+    task->code = put_source_open (&task->source, &file->source, err);
+    if ((file->source.memory || file->source.feed) && task->item &&
+        task->item->mode == UINT32_MAX)
+        file->source.mode = 0666 & ~io_umask ();
     /* Of a file that grows, what was there the first time is read again. */
-    file->part = extra->seen.grew && file->source.size >= extra->seen.size_after;
+    file->part = task->seen.grew && file->source.size >= task->seen.size_after;
     if (file->part)
-        file->source.size = extra->seen.size;
-    if (item->code < 0 || file->source.stream || file->source.known ||
+        file->source.size = task->seen.size;
+    if (task->code < 0 || file->source.stream || file->source.known ||
         file->source.size > PUT_SMALL || file->source.size > put->chunk_size ||
         file->source.size == 0)
         return;
     chunk->length = file->source.size;
     int64_t n = put_chunk_read (chunk, &file->source, digest, err);
-    item->code = n < 0 ? (int)n : 0;
+    task->code = n < 0 ? (int)n : 0;
     source_look (&file->source);
-    if (item->source)
+    if (file->source.own)
         source_close (&file->source);
 }
 
@@ -56,7 +50,7 @@ static void open_done (job_t *job)
     file->first = NULL;
     file->reading = false;
     if (put->aborting) {
-        file->item->code = 0;
+        file->task->code = 0;
         put_chunk_free (chunk);
         return;
     }
@@ -65,8 +59,8 @@ static void open_done (job_t *job)
         slice_unreserve (put->dfs->slices, chunk->reserved);
         chunk->reserved = 0;
     }
-    bool whole = chunk->held && file->item->code == 0;
-    file->ended = whole || file->item->code < 0 ||
+    bool whole = chunk->held && file->task->code == 0;
+    file->ended = whole || file->task->code < 0 ||
                   (!file->source.stream && file->source.size == 0);
     if (!whole) {
         put_chunk_free (chunk);
@@ -97,9 +91,9 @@ bool put_open (put_t *put)
     put_file_t *file = calloc (1, sizeof *file);
     assert (file);
     file->put = put;
-    file->policy = put->policies[put->next_item];
-    file->extra = &put->extras[put->next_item];
-    file->item = &put->items[put->next_item++];
+    file->task = put->tasks[put->next_item++];
+    file->task->placement.missing_retries = 0;
+    file->policy = file->task->placement.policy;
     file->source.fd = -1;
     file->index = UINT64_MAX;
     file->copies = UINT32_MAX;

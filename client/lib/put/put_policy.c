@@ -12,7 +12,7 @@
 #include "client/lib/session/at.h"
 
 typedef struct look {
-    size_t item;
+    put_policy_t *policy;
     char *path; /* owned: itself, then what is above it */
 } look_t;
 
@@ -28,8 +28,7 @@ static bool go_up (char *path)
 }
 
 /* One level of all that is not known: keeps in LOOKS what must be looked for above. */
-static size_t look_once (dfs_t *dfs, look_t *looks, size_t n, put_policy_t *policies,
-                         dfs_error_t *err)
+static size_t look_once (dfs_t *dfs, look_t *looks, size_t n, dfs_error_t *err)
 {
     const char **paths = calloc (n, sizeof *paths);
     size_t *answer = calloc (n, sizeof *answer);
@@ -48,7 +47,7 @@ static size_t look_once (dfs_t *dfs, look_t *looks, size_t n, put_policy_t *poli
     for (size_t i = 0; i < n; i++) {
         int code = codes[answer[i]];
         if (code == 0)
-            policies[looks[i].item] =
+            *looks[i].policy =
                 (put_policy_t){st[answer[i]].policy, st[answer[i]].replicas};
         else if (dfs_error_status (code) == dfs_error_status (DFS_EUNAVAIL))
             err->code = code; /* what else is wrong the put itself will find */
@@ -66,34 +65,41 @@ static size_t look_once (dfs_t *dfs, look_t *looks, size_t n, put_policy_t *poli
     return left;
 }
 
-int put_policies (dfs_t *dfs, const dfs_put_item_t *items, size_t n, bool repeatable,
-                  const dfs_put_options_t *options, put_policy_t **policies,
-                  dfs_error_t *err)
+int put_policies (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
+                  const dfs_put_options_t *options, dfs_error_t *err)
 {
-    put_policy_t *list = *policies = calloc (n ? n : 1, sizeof *list);
     dfs_error_t local = {0};
 
-    assert (list);
     for (size_t i = 0; i < n; i++)
-        list[i] = (put_policy_t){options->policy, options->replicas};
+        tasks[i]->placement.policy = (put_policy_t){options->policy, options->replicas};
     if (options->policy || !dfs || dfs->pid != getpid ())
         return 0;
     const conn_facts_t facts = client_facts (dfs);
     for (size_t i = 0; i < n; i++)
-        list[i].replicas = facts.replicas;
+        tasks[i]->placement.policy.replicas = facts.replicas;
     if (!facts.policies && repeatable)
         return 0;
     look_t *looks = calloc (n ? n : 1, sizeof *looks);
     assert (looks);
     for (size_t i = 0; i < n; i++) {
-        looks[i] = (look_t){i, strdup (items[i].dest)};
+        looks[i] = (look_t){&tasks[i]->placement.policy, strdup (tasks[i]->dest)};
         assert (looks[i].path);
     }
     size_t left = n;
     while (left > 0 && local.code == DFS_OK)
-        left = look_once (dfs, looks, left, list, &local);
+        left = look_once (dfs, looks, left, &local);
     for (size_t i = 0; i < left; i++)
         free (looks[i].path);
     free (looks);
     return local.code ? fail (err, local.code, "%s", local.text) : 0;
+}
+
+int put_find_policy (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+                     put_policy_t *policy, dfs_error_t *err)
+{
+    put_task_t task = {.dest = dest};
+    int rc = put_policies (dfs, &(put_task_t *){&task}, 1, false, options, err);
+
+    *policy = task.placement.policy;
+    return rc;
 }

@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "client/lib/namespace/quota.h"
 #include "client/lib/put/put.h"
@@ -117,16 +116,6 @@ static size_t place_of (plan_t *plan, const char *dest)
     return plan->n_places++;
 }
 
-static uint64_t size_of (const dfs_put_item_t *item, const put_extra_t *extra)
-{
-    struct stat st;
-
-    if (extra->data || extra->feed || extra->known)
-        return extra->size;
-    int rc = item->source ? stat (item->source, &st) : fstat (item->fd, &st);
-    return rc == 0 && S_ISREG (st.st_mode) ? (uint64_t)st.st_size : 0;
-}
-
 static dfs_error_t *refusal (plan_t *plan, const char *dest, const room_t *room,
                              uint64_t size)
 {
@@ -164,28 +153,29 @@ static const room_t *find_full (const plan_t *plan, const place_t *place, uint64
     return NULL;
 }
 
-/* ITEM goes to PLACE, if there is room. */
-static void check (plan_t *plan, const place_t *place, const dfs_put_item_t *item,
-                   put_extra_t *extra, bool append)
+/* TASK goes to PLACE, if there is room. */
+static void check (plan_t *plan, const place_t *place, put_task_t *task, bool append)
 {
-    uint64_t size = size_of (item, extra);
+    uint64_t size;
+
+    put_source_size (&task->source, &size);
     const room_t *full = find_full (plan, place, size, true);
     dfs_stat_t st = {0};
 
-    if (place->elsewhere || route_leaves (plan->dfs, DFS_EROFS, item->dest)) {
-        extra->refused = calloc (1, sizeof *extra->refused);
-        assert (extra->refused);
-        fail (extra->refused, DFS_EELSEWHERE, "%s", dfs_error_text (DFS_EELSEWHERE));
+    if (place->elsewhere || route_leaves (plan->dfs, DFS_EROFS, task->dest)) {
+        task->refused = calloc (1, sizeof *task->refused);
+        assert (task->refused);
+        fail (task->refused, DFS_EELSEWHERE, "%s", dfs_error_text (DFS_EELSEWHERE));
         return;
     }
     /* In the place of another it may need less. */
-    if (full && dfs_stat (plan->dfs, item->dest, false, &st, NULL) == 0) {
+    if (full && dfs_stat (plan->dfs, task->dest, false, &st, NULL) == 0) {
         size -= append ? 0 : st.size < size ? st.size : size;
         full = find_full (plan, place, size, false);
     }
     dfs_stat_clear (&st);
     if (full)
-        extra->refused = refusal (plan, item->dest, full, size);
+        task->refused = refusal (plan, task->dest, full, size);
     else
         for (size_t i = 0; i < place->n; i++) {
             room_t *room = &plan->rooms[place->rooms[i]];
@@ -193,8 +183,8 @@ static void check (plan_t *plan, const place_t *place, const dfs_put_item_t *ite
         }
 }
 
-static void look (dfs_t *dfs, const dfs_put_item_t *items, put_extra_t *extras,
-                  size_t n, bool append, bool above)
+static void look (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool append,
+                  bool above)
 {
     plan_t plan = {.dfs = dfs, .above = above};
     size_t *place;
@@ -206,12 +196,10 @@ static void look (dfs_t *dfs, const dfs_put_item_t *items, put_extra_t *extras,
     place = calloc (n + 1, sizeof *place);
     assert (plan.places && place);
     for (size_t i = 0; i < n; i++)
-        if (!extras[i].no_file)
-            place[i] = place_of (&plan, items[i].dest);
+        place[i] = place_of (&plan, tasks[i]->dest);
     int rc = ask (&plan, NULL); /* what is wrong the put itself will find */
     for (size_t i = 0; rc == 0 && i < n; i++)
-        if (!extras[i].no_file)
-            check (&plan, &plan.places[place[i]], &items[i], &extras[i], append);
+        check (&plan, &plan.places[place[i]], tasks[i], append);
     for (size_t i = 0; i < plan.n_places; i++)
         free (plan.places[i].path);
     free (plan.places);
@@ -219,24 +207,23 @@ static void look (dfs_t *dfs, const dfs_put_item_t *items, put_extra_t *extras,
     free (place);
 }
 
-void put_quotas (dfs_t *dfs, const dfs_put_item_t *items, put_extra_t *extras, size_t n,
+void put_quotas (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                  const dfs_put_options_t *options)
 {
-    look (dfs, items, extras, n, options->flags & DFS_PUT_APPEND, false);
+    look (dfs, tasks, n, options->flags & DFS_PUT_APPEND, false);
 }
 
 int dfs_quota_fits (dfs_t *dfs, const char *path, uint64_t size, bool above,
                     dfs_error_t *err)
 {
-    const dfs_put_item_t item = {.dest = path};
-    put_extra_t extra = {.data = "", .size = size};
+    put_task_t task = {.source = put_source_memory (NULL, size), .dest = path};
     int rc = client_check (dfs, err);
 
     if (rc < 0)
         return rc;
-    look (dfs, &item, &extra, 1, false, above);
-    if (extra.refused)
-        rc = fail (err, extra.refused->code, "%s", extra.refused->text);
-    free (extra.refused);
+    look (dfs, &(put_task_t *){&task}, 1, false, above);
+    if (task.refused)
+        rc = fail (err, task.refused->code, "%s", task.refused->text);
+    free (task.refused);
     return rc;
 }

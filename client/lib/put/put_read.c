@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/file/overlay.h"
 #include "client/lib/put/put.h"
 
 _Static_assert(SLICE_MAX == FEED_BLOCK, "a slice has what a block of a stream has");
@@ -16,9 +15,10 @@ static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t
     slice_pool_t *pool = chunk->put->dfs->slices;
     uint64_t cost = slice_cost (len), offset = chunk->offset + got;
 
-    if (source->shared)
+    if (source->sharing)
         return slice_borrow (pool, source->memory + (offset - source->base), len,
-                             overlay_unshare, overlay_share (source->memory));
+                             source->sharing->release,
+                             source->sharing->retain (source->memory));
     bool reserved = chunk->reserved >= cost;
     slice_t *slice = slice_new (pool, len, reserved, &chunk->put->cancel);
     if (!slice) {
@@ -87,7 +87,7 @@ static const slice_t *next_slice (reading_t *self)
         return NULL;
     }
     chunk->slices[chunk->n_slices++] = slice;
-    digest_blocks (slice->data, slice->len, chunk->crcs + self->got / DIGEST_BLOCK);
+    put_encode_slice (chunk, slice, self->got);
     self->got += slice->len;
     self->ended = slice->len < len;
     return slice;
@@ -154,7 +154,8 @@ static void open_source (reading_t *self, job_t *job, digest_t *digest)
                                     &chunk->put->cancel, &self->err);
         self->code = self->loaded ? 0 : self->err.code;
     } else if (self->again && self->source.fd < 0 && !self->source.memory) {
-        self->code = source_reopen (&self->source, file->item->source, &self->err);
+        self->code =
+            source_reopen (&self->source, file->task->source.file.path, &self->err);
         self->reopened = self->code == 0;
     }
     if (self->code == 0)

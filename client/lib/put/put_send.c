@@ -83,18 +83,13 @@ static bool others_follow (const put_chunk_t *chunk)
 static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
 {
     put_t *put = chunk->put;
-    size_t i = chunk->sent / SLICE_MAX;
-    slice_t *slice = chunk->slices[i];
     frame_t frame = {
         .kind = FRAME_DATA,
         .session = put->dfs->session,
         .trace = put->op.call->number,
-        .key = chunk->key,
-        .offset = chunk->sent,
-        .length = slice->len,
-        .true_len = chunk->length,
-        .stored_len = chunk->length,
     };
+    slice_t *slice = put_encode_frame (chunk, &frame);
+    size_t i = chunk->sent / SLICE_MAX;
     zmq_msg_t bytes;
 
     if (chunk->credit > 0 &&
@@ -102,8 +97,6 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         chunk->sent > chunk->consumed)
         return 0;
     frame.seq = put->dfs->puts->frames_sent + 1;
-    if (chunk->sent + slice->len == chunk->length)
-        frame.flags |= FRAME_LAST;
     if (chunk->credit > 0)
         frame.flags |= FRAME_CREDIT;
     if (chunk->n_slices == 1)
@@ -112,8 +105,6 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         frame.flags |= FRAME_MORE;
     if (op_hops (&put->op))
         frame.flags |= FRAME_TRACED;
-    frame.n_crcs = (slice->len + DIGEST_BLOCK - 1) / DIGEST_BLOCK;
-    memcpy (frame.crcs, chunk->crcs + chunk->sent / DIGEST_BLOCK, 4 * frame.n_crcs);
     if (chunk->sent == 0) {
         frame.grant_len = (uint32_t)chunk->grant_len;
         memcpy (frame.grant, chunk->grant, chunk->grant_len);

@@ -29,10 +29,17 @@ typedef struct source_known {
     void *arg;
 } source_known_t;
 
+/* Reference counting for a buffer, so that frames can point into it instead of copying
+ * it. ZeroMQ may release the last reference after the upload has ended. */
+typedef struct source_sharing {
+    const uint8_t *(*retain) (const uint8_t *data);
+    void (*release) (const uint8_t *data);
+} source_sharing_t;
+
 typedef struct source {
     int fd;                /* -1: closed, or none */
     const uint8_t *memory; /* not NULL: the bytes themselves, borrowed */
-    bool shared;           /* … of an overlay: they need not be copied */
+    const source_sharing_t *sharing; /* of MEMORY; NULL if it must be copied */
     feed_t *feed; /* not NULL: a stream that the program writes to, for feed_read */
     const source_known_t *known; /* not NULL: only source_load reads it; borrowed */
     bool own;                    /* ours to close */

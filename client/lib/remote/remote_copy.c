@@ -9,7 +9,7 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/get/get.h"
-#include "client/lib/put/put.h"
+#include "client/lib/put/store.h"
 #include "client/lib/remote/read_window.h"
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/util/attr.h"
@@ -284,27 +284,26 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
 }
 
 /* What is to be stored, and how. */
-static void prepare (carried_t *self, dfs_put_item_t *item, put_extra_t *extra)
+static put_request_t prepare (carried_t *self, dfs_put_item_t *item)
 {
     version_t *source = &self->source;
     const extent_t *first = source->extents.n > 0 ? source->extents.list : NULL;
 
-    *item = (dfs_put_item_t){.fd = -1,
-                             .dest = self->item->dest,
+    *item = (dfs_put_item_t){.dest = self->item->dest,
                              .mode = source->mode,
                              .mtime_ns = source->mtime_ns,
                              .if_version = self->item->if_version};
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;
-    extra->set = &source->set;
-    extra->size = source->at.size;
-    if (!first)
-        extra->data = "";
-    else if (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
-             first->chunk_offset == 0)
-        extra->data = first->data;
+    put_request_t request = {.item = item, .attributes = &source->set};
+    if (!first || (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
+                   first->chunk_offset == 0))
+        request.source =
+            put_source_memory (first ? first->data : NULL, source->at.size);
     else
-        extra->known = &self->known;
+        request.source = (put_source_t){
+            .kind = PUT_SOURCE_REMOTE, .size = source->at.size, .remote = &self->known};
+    return request;
 }
 
 /* Those that may replace something, or those that may not. */
@@ -316,19 +315,19 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
                              .progress = on_progress,
                              .progress_arg = (void *)(uintptr_t)options->cancel};
     dfs_put_item_t *items = calloc (n + 1, sizeof *items);
-    put_extra_t *extras = calloc (n + 1, sizeof *extras);
+    put_request_t *requests = calloc (n + 1, sizeof *requests);
     carried_t **which = calloc (n + 1, sizeof *which);
     dfs_error_t err = {0};
     size_t asked = 0;
 
-    assert (items && extras && which);
+    assert (items && requests && which);
     for (size_t i = 0; i < n; i++)
         if (files[i].item->code == 0 && !files[i].item->same &&
             files[i].item->no_replace == no_replace) {
-            prepare (&files[i], &items[asked], &extras[asked]);
+            requests[asked] = prepare (&files[i], &items[asked]);
             which[asked++] = &files[i];
         }
-    int rc = asked > 0 ? put_until (to, items, extras, asked, &put, &err) : 0;
+    int rc = asked > 0 ? put_commit_files (to, requests, asked, &put, &err) : 0;
     for (size_t i = 0; i < asked; i++) {
         carry_item_t *item = which[i]->item;
         if (items[i].code < 0)
@@ -337,7 +336,7 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
             item->code = fail (&item->error, rc, "%s", err.text);
     }
     free (items);
-    free (extras);
+    free (requests);
     free (which);
 }
 

@@ -118,12 +118,10 @@ static int add_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_
 
 static int find_target_policy (dfs_upload_t *self, dfs_error_t *err)
 {
-    put_policy_t *policy;
-    int rc =
-        put_policies (self->dfs, &self->item, 1, false, &self->options, &policy, err);
+    put_policy_t policy;
+    int rc = put_find_policy (self->dfs, self->item.dest, &self->options, &policy, err);
 
-    self->composed.target = policy->id;
-    free (policy);
+    self->composed.target = policy.id;
     return rc;
 }
 
@@ -155,32 +153,18 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
 int compose_commit (dfs_upload_t *self, dfs_error_t *err)
 {
     dfs_put_item_t *item = &self->item;
-    int flags =
-        self->options.flags ? self->options.flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
     Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpCommit body = DFS__OP_COMMIT__INIT;
+    Dfs__OpCommit body;
     dfs_at_t at = {0, item->dest};
     dfs_attr_t attr;
 
     if (item->code < 0)
         return item->code;
-    AT_PUT (body, path, at);
-    body.has_create = body.has_replace = body.has_append = body.has_make_parents = true;
-    body.create = (flags & DFS_PUT_CREATE) != 0;
-    body.replace = (flags & DFS_PUT_REPLACE) != 0;
-    body.append = (flags & DFS_PUT_APPEND) != 0;
-    body.make_parents = (flags & DFS_PUT_PARENTS) != 0;
-    body.has_object = body.object = (flags & DFS_PUT_OBJECT) != 0;
-    body.has_expected_version = item->if_version != 0;
-    body.expected_version = item->if_version;
+    put_commit_init (&body, item->dest, item, &self->options,
+                     (0666 & ~io_umask ()) | DFS_MODE_IF_NEW, UINT64_MAX);
     body.size = self->composed.size;
     body.has_upload = self->composed.id != 0;
     body.upload = self->composed.id;
-    put_commit_mode (item, (0666 & ~io_umask ()) | DFS_MODE_IF_NEW, &body);
-    body.has_mtime_ns = item->mtime_ns != UINT64_MAX;
-    body.mtime_ns = item->mtime_ns;
-    body.has_policy = self->options.policy != 0;
-    body.policy = self->options.policy;
     body.has_placed_policy = true;
     body.placed_policy =
         self->composed.weakest.id ? self->composed.weakest.id : self->composed.target;

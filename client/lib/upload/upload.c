@@ -35,12 +35,12 @@ dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
 static void *store (void *arg)
 {
     dfs_upload_t *self = arg;
-    put_extra_t extra = {.feed = self->feed, .set = &self->set};
-    dfs_error_t err = {0};
-    int rc = put_until (self->dfs, &self->item, &extra, 1, &self->options, &err);
+    const put_request_t request = {
+        .source = {.kind = PUT_SOURCE_STREAM, .stream = self->feed},
+        .item = &self->item,
+        .attributes = &self->set};
 
-    if (rc < 0 && self->item.code == 0)
-        self->item.code = fail (&self->item.error, rc, "%s", err.text);
+    put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     feed_refuse (self->feed);
     return NULL;
 }
@@ -143,11 +143,11 @@ int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_
     else if (self->compose)
         self->item.code = compose_commit (self, &self->item.error);
     else if (self->item.code == 0) {
-        put_extra_t extra = {.data =
-                                 self->gathered ? self->gathered : (const uint8_t *)"",
-                             .size = self->n_gathered,
-                             .set = &self->set};
-        put_until (self->dfs, &self->item, &extra, 1, &self->options, NULL);
+        const put_request_t request = {
+            .source = put_source_memory (self->gathered, self->n_gathered),
+            .item = &self->item,
+            .attributes = &self->set};
+        put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     }
     int rc = self->item.code;
     if (rc < 0)

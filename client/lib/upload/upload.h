@@ -3,7 +3,7 @@
 #ifndef CLIENT_LIB_UPLOAD_UPLOAD_H
 #define CLIENT_LIB_UPLOAD_UPLOAD_H
 
-#include "client/lib/put/put.h"
+#include "client/lib/put/store.h"
 #include "client/lib/session/client.h"
 
 /* What of other files is staged to become this one. */

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The decisions that uploads of whole files and writes to open files share: which data
+ * is inline, and how to recover from a refused commit. These are plain functions. */
+#include "client/lib/put/store.h"
+
+#define RETRIES_MAX 8 /* for each kind of refusal */
+
+/* Inline data is stored by the brokers. They count as enough replicas for the default
+ * policy, but not for a policy with more replicas. */
+bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placement,
+                      uint64_t length)
+{
+    return !placement->no_inline && length <= facts->inline_max &&
+           placement->policy.replicas > 0 &&
+           placement->policy.replicas <= facts->replicas;
+}
+
+enum put_remedy put_recover (put_placement_t *placement, int code, bool had_inline)
+{
+    /* The metadata has no space for more inline data. */
+    if (had_inline && !placement->no_inline &&
+        (code == DFS_EQUOTA || code == DFS_ETOOBIG)) {
+        placement->no_inline = true;
+        return PUT_REMEDY_NO_INLINE;
+    }
+    /* Reclaim has marked a chunk for deletion since it was placed. */
+    if (code == DFS_EMISSING && placement->missing_retries++ < RETRIES_MAX)
+        return PUT_REMEDY_STORE_AGAIN;
+    /* The policy of the file needs more replicas than were stored. */
+    if (code == DFS_EPOLICY && placement->policy_retries++ < RETRIES_MAX)
+        return PUT_REMEDY_NEW_POLICY;
+    return PUT_REMEDY_NONE;
+}

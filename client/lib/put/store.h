@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The interface of the upload engine. Every byte that libdfs stores goes through one of
+ * two functions:
+ *
+ * - put_store_chunks stores chunks, and leaves the commit to its caller. Open files use
+ *   it, because they commit ranges of an existing file.
+ * - put_commit_files stores the content of whole files and commits each of them.
+ *   dfs_put, streaming uploads and copies from other clusters use it.
+ *
+ * Both block the calling thread, which may be any thread, while the I/O thread does the
+ * work (put.h). A chunk counts as stored only when all its replicas are durable. */
+#ifndef CLIENT_LIB_PUT_STORE_H
+#define CLIENT_LIB_PUT_STORE_H
+
+#include "client/lib/dfs.h"
+#include "client/lib/put/split.h"
+#include "client/lib/session/conn.h"
+
+/* --- the engine of a handle, for dfs.c --- */
+
+struct put_engine *put_engine_new (void);
+void put_engine_destroy (struct put_engine **self_p);
+/* Submits the batch of hash jobs if it is due. Returns its deadline otherwise. This
+ * runs in the I/O thread. */
+uint64_t put_submit_due (dfs_t *dfs, uint64_t now);
+
+/* --- sources --- */
+
+enum put_source_kind {
+    PUT_SOURCE_FILE,   /* a local file, or a pipe */
+    PUT_SOURCE_MEMORY, /* a buffer */
+    PUT_SOURCE_STREAM, /* data that another thread is still producing */
+    PUT_SOURCE_REMOTE, /* a file of another cluster; only missing chunks are read */
+};
+
+/* A source borrows everything that it points to. */
+typedef struct put_source {
+    enum put_source_kind kind;
+    uint64_t size; /* of a buffer or a remote file */
+    union {
+        struct {
+            const char *path; /* NULL selects FD */
+            int fd;
+        } file;
+        struct {
+            const void *data;
+            const source_sharing_t *sharing; /* if this is NULL, DATA is copied */
+        } memory;
+        feed_t *stream;
+        const source_known_t *remote;
+    };
+} put_source_t;
+
+/* DATA may be NULL if SIZE is 0. */
+static inline put_source_t put_source_memory (const void *data, uint64_t size)
+{
+    return (put_source_t){
+        .kind = PUT_SOURCE_MEMORY, .size = size, .memory.data = data ? data : ""};
+}
+
+/* --- placement --- */
+
+typedef struct put_policy {
+    uint32_t id;       /* 0 selects the default policy */
+    uint32_t replicas; /* 0 if the number is not known */
+} put_policy_t;
+
+/* Says how to store the content of one file. Only POLICY needs an initial value, and
+ * put_recover maintains the other members. */
+typedef struct put_placement {
+    put_policy_t policy;
+    bool no_inline; /* the brokers have refused inline data */
+    unsigned missing_retries, policy_retries;
+} put_placement_t;
+
+/* Returns true if LENGTH bytes travel with the commit and are kept in the metadata,
+ * instead of being sent to workers. */
+bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placement,
+                      uint64_t length);
+
+enum put_remedy {
+    PUT_REMEDY_NONE,        /* the refusal is final */
+    PUT_REMEDY_NO_INLINE,   /* store the inline data on workers */
+    PUT_REMEDY_STORE_AGAIN, /* store the chunks again; only the missing ones are sent */
+    PUT_REMEDY_NEW_POLICY, /* look up the policy again, and store the chunks under it */
+};
+
+/* Decides how to recover from a commit that was refused with CODE, and counts the retry
+ * in PLACEMENT. HAD_INLINE says whether the commit carried inline data. */
+enum put_remedy put_recover (put_placement_t *placement, int code, bool had_inline);
+
+/* Looks up the policy that a file at DEST will have. */
+int put_find_policy (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+                     put_policy_t *policy, dfs_error_t *err);
+
+/* --- storing chunks --- */
+
+typedef struct put_content {
+    put_source_t source; /* becomes one chunk: its size is 1 to CHUNK_SIZE_MAX bytes */
+    /* The results: */
+    bool stored;
+    bool is_inline; /* the caller must send the bytes with its commit */
+    uint8_t digest[32];
+    uint64_t index; /* the chunk is known to exist since this log index */
+} put_content_t;
+
+/* Stores N chunks. Returns 0 or the first failure; the other chunks are still stored.
+ */
+int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
+                      const put_placement_t *placement, dfs_error_t *err);
+
+/* --- committing files --- */
+
+#define PUT_PAGE 512 /* extents in one staged page of a long file */
+
+typedef struct put_request {
+    put_source_t source;
+    /* Names the destination and its attributes, and receives the result. The engine
+     * ignores its members `source` and `fd`. */
+    dfs_put_item_t *item;
+    /* Further attributes, or NULL. They are not read before the source has ended. */
+    Dfs__OpSetattr *attributes;
+} put_request_t;
+
+/* Stores and commits N files, as dfs_put describes. OPTIONS may be NULL. */
+int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
+                      const dfs_put_options_t *options, dfs_error_t *err);
+
+/* Initializes COMMIT for a file at DEST with everything but its content. MODE and
+ * MTIME_NS apply if ITEM names none. COMMIT borrows DEST. */
+void put_commit_init (Dfs__OpCommit *commit, const char *dest,
+                      const dfs_put_item_t *item, const dfs_put_options_t *options,
+                      uint32_t mode, uint64_t mtime_ns);
+
+#endif
