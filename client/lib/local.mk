@@ -3,7 +3,7 @@ libdfs_sources = \
 	client/lib/dfs.c \
 	client/lib/internal.h \
 	client/lib/access/invitation.h \
-	client/lib/access/join.c \
+	client/lib/join.c \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \
 	client/lib/access/program_keys.c \
