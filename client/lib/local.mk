@@ -2,8 +2,8 @@ libdfs_sources = \
 	client/lib/abi.c \
 	client/lib/dfs.c \
 	client/lib/internal.h \
-	client/lib/access/invitation.h \
 	client/lib/join.c \
+	client/lib/access/invitation.h \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \
 	client/lib/access/program_keys.c \
