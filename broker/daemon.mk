@@ -68,36 +68,36 @@ broker_dfs_broker_SOURCES = broker/main.c broker/broker.c broker/broker.h \
 	broker/restore.c broker/restore.h broker/peerlist.c broker/peerlist.h broker/context.c broker/context.h
 broker_dfs_broker_LDADD = common/libmetrics_server.a $(broker_libs) $(MICROHTTPD_LIBS)
 
-broker_rig = t/unit/broker_rig.c t/unit/broker_rig.h t/unit/broker_tcp.c
+broker_rig = t/unit/broker/broker_rig.c t/unit/broker/broker_rig.h t/unit/broker/broker_tcp.c
 broker_rig_libs = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker_feed t/unit/broker_links t/unit/broker_workers t/unit/broker_files \
-	t/unit/broker_parts t/unit/broker_storage t/unit/broker_state_check \
-	t/unit/broker_removed t/unit/broker_near
-t_unit_broker_removed_SOURCES = t/unit/broker_removed.c $(ns_fixture)
-t_unit_broker_removed_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-t_unit_broker_state_check_SOURCES = t/unit/broker_state_check.c
-t_unit_broker_state_check_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-t_unit_broker_files_SOURCES = t/unit/broker_files.c $(broker_rig)
-t_unit_broker_files_LDADD = $(broker_rig_libs)
-t_unit_broker_near_SOURCES = t/unit/broker_near.c
-t_unit_broker_near_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-t_unit_broker_parts_SOURCES = t/unit/broker_parts.c
-t_unit_broker_parts_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker_messages
-t_unit_broker_messages_SOURCES = t/unit/broker_messages.c t/unit/any_message.c \
-	t/unit/any_message.h $(broker_rig)
-t_unit_broker_messages_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker_people
-t_unit_broker_people_SOURCES = t/unit/broker_people.c $(broker_rig)
-t_unit_broker_people_LDADD = $(journal_libs) $(CMOCKA_LIBS)
-t_unit_broker_storage_SOURCES = t/unit/broker_storage.c
-t_unit_broker_storage_LDADD = $(broker_libs) $(CMOCKA_LIBS)
-t_unit_broker_feed_SOURCES = t/unit/broker_feed.c $(broker_rig)
-t_unit_broker_feed_LDADD = $(broker_rig_libs)
-t_unit_broker_links_SOURCES = t/unit/broker_links.c $(broker_rig)
-t_unit_broker_links_LDADD = $(broker_rig_libs)
-t_unit_broker_workers_SOURCES = t/unit/broker_workers.c $(broker_rig)
-t_unit_broker_workers_LDADD = $(broker_rig_libs)
+UNIT_TESTS += t/unit/broker/links/broker_feed t/unit/broker/links/broker_links t/unit/broker/links/broker_workers t/unit/broker/links/broker_files \
+	t/unit/broker/links/broker_parts t/unit/broker/state/broker_storage t/unit/broker/links/broker_state_check \
+	t/unit/broker/state/broker_removed t/unit/broker/links/broker_near
+t_unit_broker_state_broker_removed_SOURCES = t/unit/broker/state/broker_removed.c $(ns_fixture)
+t_unit_broker_state_broker_removed_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_links_broker_state_check_SOURCES = t/unit/broker/links/broker_state_check.c
+t_unit_broker_links_broker_state_check_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_links_broker_files_SOURCES = t/unit/broker/links/broker_files.c $(broker_rig)
+t_unit_broker_links_broker_files_LDADD = $(broker_rig_libs)
+t_unit_broker_links_broker_near_SOURCES = t/unit/broker/links/broker_near.c
+t_unit_broker_links_broker_near_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_links_broker_parts_SOURCES = t/unit/broker/links/broker_parts.c
+t_unit_broker_links_broker_parts_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/broker/links/broker_messages
+t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c t/unit/broker/any_message.c \
+	t/unit/broker/any_message.h $(broker_rig)
+t_unit_broker_links_broker_messages_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/broker/links/broker_users
+t_unit_broker_links_broker_users_SOURCES = t/unit/broker/links/broker_users.c $(broker_rig)
+t_unit_broker_links_broker_users_LDADD = $(journal_libs) $(CMOCKA_LIBS)
+t_unit_broker_state_broker_storage_SOURCES = t/unit/broker/state/broker_storage.c
+t_unit_broker_state_broker_storage_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_links_broker_feed_SOURCES = t/unit/broker/links/broker_feed.c $(broker_rig)
+t_unit_broker_links_broker_feed_LDADD = $(broker_rig_libs)
+t_unit_broker_links_broker_links_SOURCES = t/unit/broker/links/broker_links.c $(broker_rig)
+t_unit_broker_links_broker_links_LDADD = $(broker_rig_libs)
+t_unit_broker_links_broker_workers_SOURCES = t/unit/broker/links/broker_workers.c $(broker_rig)
+t_unit_broker_links_broker_workers_LDADD = $(broker_rig_libs)
 
 # Figures, not a test: make t/bench/broker_bench && ./t/bench/broker_bench …
 check_PROGRAMS += t/bench/broker_bench
@@ -107,5 +107,5 @@ EXTRA_PROGRAMS += t/bench/time
 t_bench_time_SOURCES = t/bench/time.c t/bench/time_lmdb.c t/bench/time_lmdb.h broker/restore.c
 t_bench_time_LDADD = $(broker_libs)
 check_PROGRAMS += t/bench/listing_bench
-t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker_rig.c
+t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker/broker_rig.c
 t_bench_listing_bench_LDADD = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)

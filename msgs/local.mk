@@ -54,25 +54,25 @@ msgs/%.pb-c.c: msgs/%.proto
 	$(AM_V_GEN)$(MKDIR_P) msgs && $(PROTOC_C) --proto_path=$(top_srcdir)/msgs --c_out=msgs $<
 msgs/%.pb-c.h: msgs/%.pb-c.c
 	@:
-UNIT_TESTS += t/unit/cluster_config
-t_unit_cluster_config_SOURCES = t/unit/cluster_config.c
-t_unit_cluster_config_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/backup
-t_unit_backup_SOURCES = t/unit/backup.c
-t_unit_backup_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/levels
-t_unit_levels_SOURCES = t/unit/levels.c
-t_unit_levels_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/msgs t/unit/sockets t/unit/sock_poll
-t_unit_msgs_SOURCES = t/unit/msgs.c
-t_unit_msgs_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-t_unit_sockets_SOURCES = t/unit/sockets.c t/unit/broker_tcp.c
-t_unit_sockets_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-t_unit_sock_poll_SOURCES = t/unit/sock_poll.c t/unit/broker_tcp.c
-t_unit_sock_poll_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/aead t/fuzz/frame t/fuzz/invitation t/fuzz/unpack
-t_unit_aead_SOURCES = t/unit/aead.c
-t_unit_aead_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/cluster_config
+t_unit_msgs_cluster_config_SOURCES = t/unit/msgs/cluster_config.c
+t_unit_msgs_cluster_config_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/backup
+t_unit_msgs_backup_SOURCES = t/unit/msgs/backup.c
+t_unit_msgs_backup_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/levels
+t_unit_msgs_levels_SOURCES = t/unit/msgs/levels.c
+t_unit_msgs_levels_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/msgs t/unit/msgs/sockets t/unit/msgs/sock_poll
+t_unit_msgs_msgs_SOURCES = t/unit/msgs/msgs.c
+t_unit_msgs_msgs_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_sockets_SOURCES = t/unit/msgs/sockets.c t/unit/broker/broker_tcp.c
+t_unit_msgs_sockets_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_sock_poll_SOURCES = t/unit/msgs/sock_poll.c t/unit/broker/broker_tcp.c
+t_unit_msgs_sock_poll_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/aead t/fuzz/frame t/fuzz/invitation t/fuzz/unpack
+t_unit_msgs_aead_SOURCES = t/unit/msgs/aead.c
+t_unit_msgs_aead_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_fuzz_frame_SOURCES = t/fuzz/frame.c
 t_fuzz_frame_LDADD = msgs/libmsgs.la
 t_fuzz_invitation_SOURCES = t/fuzz/invitation.c

@@ -26,7 +26,7 @@ test_expect_success 'policy create obeys the options for the history' '
     test_expect_code 2 dfs-client admin policy create q --replicas 2 --history 1h --lock 7d && test_expect_code 3 dfs-client admin policy remove q
 '
 
-# t/unit/cli_help tries every option on every subcommand.
+# t/unit/client/cli/cli_help tries every option on every subcommand.
 test_expect_success 'admin refuses the options that an action would ignore' '
     test_expect_code 2 dfs-client admin user add box --add /backup 2>err && grep "share DIR USER --add" err && dfs-client admin user list >out && ! grep box out &&
     for action in "drain w1" "group list" "policy list" "user disable x" "cluster list" "tree go /x" "brokers" "backup check x"; do

@@ -38,34 +38,34 @@ worker_dfs_worker_LDADD = common/libmetrics_server.a worker/libworker.a $(store_
 
 dist_man_MANS += doc/man/dfs-worker.8
 
-worker_tests = t/unit/worker_fake.c t/unit/worker_fake.h
+worker_tests = t/unit/worker/worker_fake.c t/unit/worker/worker_fake.h
 
-UNIT_TESTS += t/unit/worker_parts
-t_unit_worker_parts_SOURCES = t/unit/worker_parts.c $(worker_tests)
-t_unit_worker_parts_LDADD = $(worker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/worker_hasher
-t_unit_worker_hasher_SOURCES = t/unit/worker_hasher.c
-t_unit_worker_hasher_LDADD = $(worker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/worker_metadata_backup
-t_unit_worker_metadata_backup_SOURCES = t/unit/worker_metadata_backup.c
-t_unit_worker_metadata_backup_LDADD = $(worker_libs) $(CMOCKA_LIBS)
-worker_rig = t/unit/worker_rig.c t/unit/worker_rig.h t/unit/worker_rig_broker.c \
-	t/unit/worker_rig_client.c t/unit/worker_rig_private.h $(worker_tests)
+UNIT_TESTS += t/unit/worker/worker_parts
+t_unit_worker_worker_parts_SOURCES = t/unit/worker/worker_parts.c $(worker_tests)
+t_unit_worker_worker_parts_LDADD = $(worker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/worker/flow/worker_hasher
+t_unit_worker_flow_worker_hasher_SOURCES = t/unit/worker/flow/worker_hasher.c
+t_unit_worker_flow_worker_hasher_LDADD = $(worker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/worker/links/worker_metadata_backup
+t_unit_worker_links_worker_metadata_backup_SOURCES = t/unit/worker/links/worker_metadata_backup.c
+t_unit_worker_links_worker_metadata_backup_LDADD = $(worker_libs) $(CMOCKA_LIBS)
+worker_rig = t/unit/worker/worker_rig.c t/unit/worker/worker_rig.h t/unit/worker/worker_rig_broker.c \
+	t/unit/worker/worker_rig_client.c t/unit/worker/worker_rig_private.h $(worker_tests)
 worker_rig_libs = $(worker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/worker_ingest t/unit/worker_chain t/unit/worker_streams \
-	t/unit/worker_broker t/unit/worker_refused t/unit/worker_sealed
-t_unit_worker_ingest_SOURCES = t/unit/worker_ingest.c $(worker_rig)
-t_unit_worker_ingest_LDADD = $(worker_rig_libs)
-t_unit_worker_chain_SOURCES = t/unit/worker_chain.c $(worker_rig)
-t_unit_worker_chain_LDADD = $(worker_rig_libs)
-t_unit_worker_streams_SOURCES = t/unit/worker_streams.c $(worker_rig)
-t_unit_worker_streams_LDADD = $(worker_rig_libs)
-t_unit_worker_broker_SOURCES = t/unit/worker_broker.c $(worker_rig)
-t_unit_worker_broker_LDADD = $(worker_rig_libs)
-t_unit_worker_refused_SOURCES = t/unit/worker_refused.c $(worker_rig)
-t_unit_worker_refused_LDADD = $(worker_rig_libs)
-t_unit_worker_sealed_SOURCES = t/unit/worker_sealed.c t/unit/worker_tcp.c $(worker_rig)
-t_unit_worker_sealed_LDADD = $(worker_rig_libs)
+UNIT_TESTS += t/unit/worker/flow/worker_ingest t/unit/worker/flow/worker_chain t/unit/worker/flow/worker_streams \
+	t/unit/worker/links/worker_broker t/unit/worker/links/worker_refused t/unit/worker/flow/worker_encryption
+t_unit_worker_flow_worker_ingest_SOURCES = t/unit/worker/flow/worker_ingest.c $(worker_rig)
+t_unit_worker_flow_worker_ingest_LDADD = $(worker_rig_libs)
+t_unit_worker_flow_worker_chain_SOURCES = t/unit/worker/flow/worker_chain.c $(worker_rig)
+t_unit_worker_flow_worker_chain_LDADD = $(worker_rig_libs)
+t_unit_worker_flow_worker_streams_SOURCES = t/unit/worker/flow/worker_streams.c $(worker_rig)
+t_unit_worker_flow_worker_streams_LDADD = $(worker_rig_libs)
+t_unit_worker_links_worker_broker_SOURCES = t/unit/worker/links/worker_broker.c $(worker_rig)
+t_unit_worker_links_worker_broker_LDADD = $(worker_rig_libs)
+t_unit_worker_links_worker_refused_SOURCES = t/unit/worker/links/worker_refused.c $(worker_rig)
+t_unit_worker_links_worker_refused_LDADD = $(worker_rig_libs)
+t_unit_worker_flow_worker_encryption_SOURCES = t/unit/worker/flow/worker_encryption.c t/unit/worker/worker_tcp.c $(worker_rig)
+t_unit_worker_flow_worker_encryption_LDADD = $(worker_rig_libs)
 
 # Not run by itself: prints figures (t/bench).
 check_PROGRAMS += t/bench/worker_bench

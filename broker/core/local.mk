@@ -31,50 +31,50 @@ broker_libcore_a_SOURCES = $(core_sources)
 core_libs = broker/libcore.a msgs/libmsgs.la
 
 sim_world = \
-	t/sim/world.c t/sim/world.h t/sim/world_private.h \
-	t/sim/world_clients.c t/sim/world_reclaim.c t/sim/world_storage.c \
-	t/sim/world_workers.c t/sim/world_workers.h t/sim/world_faults.c \
-	t/sim/world_chunks.c t/sim/world_files.c t/sim/world_orders.c t/sim/cases.c t/sim/cases.h
-UNIT_TESTS += t/sim/put_sim t/sim/repair_sim
-t_sim_put_sim_SOURCES = t/sim/put_sim.c $(sim_world)
-t_sim_put_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_sim_repair_sim_SOURCES = t/sim/repair_sim.c $(sim_world)
-t_sim_repair_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
+	t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
+	t/sim/core/world_clients.c t/sim/core/world_reclaim.c t/sim/core/world_storage.c \
+	t/sim/core/world_workers.c t/sim/core/world_workers.h t/sim/core/world_faults.c \
+	t/sim/core/world_chunks.c t/sim/core/world_files.c t/sim/core/world_orders.c t/sim/core/cases.c t/sim/core/cases.h
+UNIT_TESTS += t/sim/core/put_sim t/sim/core/repair_sim
+t_sim_core_put_sim_SOURCES = t/sim/core/put_sim.c $(sim_world)
+t_sim_core_put_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_sim_core_repair_sim_SOURCES = t/sim/core/repair_sim.c $(sim_world)
+t_sim_core_repair_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 
 # A core of its own, in which bugs can be planted.
 UNIT_TESTS += t/sim/reclaim_sim
-t_sim_reclaim_sim_SOURCES = t/sim/reclaim_sim.c t/sim/reclaim_sim.h \
-	t/sim/reclaim_cases.c t/sim/reclaim_storm.c $(sim_world) $(core_sources)
+t_sim_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim.h \
+	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(core_sources)
 t_sim_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 
-core_tests = t/unit/core_parts t/unit/core_members t/unit/core_place t/unit/core_repair \
-	t/unit/core_route t/unit/core_reclaim t/unit/core_retry t/unit/core_counts \
-	t/unit/core_listing t/unit/core_sorting t/unit/core_balance
+core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members t/unit/broker/core/core_place t/unit/broker/core/core_repair \
+	t/unit/broker/core/core_route t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry t/unit/broker/core/core_counts \
+	t/unit/broker/core/core_listing t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
-core_help = t/unit/core_cluster.c t/unit/core_cluster.h
-t_unit_core_parts_SOURCES = t/unit/core_parts.c
-t_unit_core_parts_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_members_SOURCES = t/unit/core_members.c $(core_help)
-t_unit_core_members_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_place_SOURCES = t/unit/core_place.c $(core_help)
-t_unit_core_place_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_repair_SOURCES = t/unit/core_repair.c $(core_help)
-t_unit_core_repair_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_reclaim_SOURCES = t/unit/core_reclaim.c $(core_help)
-t_unit_core_reclaim_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_retry_SOURCES = t/unit/core_retry.c $(core_help)
-t_unit_core_retry_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_counts_SOURCES = t/unit/core_counts.c $(core_help)
-t_unit_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_listing_SOURCES = t/unit/core_listing.c $(core_help)
-t_unit_core_listing_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_sorting_SOURCES = t/unit/core_sorting.c $(core_help)
-t_unit_core_sorting_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_balance_SOURCES = t/unit/core_balance.c $(core_help)
-t_unit_core_balance_LDADD = $(core_libs) $(CMOCKA_LIBS)
-t_unit_core_route_SOURCES = t/unit/core_route.c $(core_help)
-t_unit_core_route_LDADD = $(core_libs) $(CMOCKA_LIBS)
+core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h
+t_unit_broker_core_core_parts_SOURCES = t/unit/broker/core/core_parts.c
+t_unit_broker_core_core_parts_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_members_SOURCES = t/unit/broker/core/core_members.c $(core_help)
+t_unit_broker_core_core_members_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_place_SOURCES = t/unit/broker/core/core_place.c $(core_help)
+t_unit_broker_core_core_place_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_repair_SOURCES = t/unit/broker/core/core_repair.c $(core_help)
+t_unit_broker_core_core_repair_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_reclaim_SOURCES = t/unit/broker/core/core_reclaim.c $(core_help)
+t_unit_broker_core_core_reclaim_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_retry_SOURCES = t/unit/broker/core/core_retry.c $(core_help)
+t_unit_broker_core_core_retry_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_counts_SOURCES = t/unit/broker/core/core_counts.c $(core_help)
+t_unit_broker_core_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)
+t_unit_broker_core_core_listing_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_sorting_SOURCES = t/unit/broker/core/core_sorting.c $(core_help)
+t_unit_broker_core_core_sorting_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_balance_SOURCES = t/unit/broker/core/core_balance.c $(core_help)
+t_unit_broker_core_core_balance_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_route_SOURCES = t/unit/broker/core/core_route.c $(core_help)
+t_unit_broker_core_core_route_LDADD = $(core_libs) $(CMOCKA_LIBS)
 
 # Figures, not a test: make t/bench/core_scale && ./t/bench/core_scale
 check_PROGRAMS += t/bench/core_scale

@@ -76,28 +76,28 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/commands_status.c \
 	client/cli/verbs.c client/cli/verbs.h
 
-cli_fake = t/unit/cli_fake.c t/unit/cli_fake.h t/unit/cli_fake_private.h \
-	t/unit/cli_fake_admin.c t/unit/cli_fake_data.c t/unit/cli_fake_link.c \
-	t/unit/cli_fake_names.c
-UNIT_TESTS += t/unit/cli_verbs
-t_unit_cli_verbs_SOURCES = t/unit/cli_verbs.c $(cli_fake) \
-	t/unit/cli_client.c t/unit/cli_client.h t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a msgs/libmsgs.la \
+cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
+	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c t/unit/client/cli_fake_remote.c \
+	t/unit/client/cli_fake_names.c
+UNIT_TESTS += t/unit/client/cli/cli_verbs
+t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+t_unit_client_cli_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
-UNIT_TESTS += t/unit/cli_habits
-t_unit_cli_habits_SOURCES = t/unit/cli_habits.c $(cli_fake) \
-	t/unit/cli_client.c t/unit/cli_client.h t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_habits_LDADD = $(t_unit_cli_verbs_LDADD)
-UNIT_TESTS += t/unit/cli_help
-t_unit_cli_help_SOURCES = t/unit/cli_help.c $(cli_fake) \
-	t/unit/cli_client.c t/unit/cli_client.h t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_help_LDADD = $(t_unit_cli_verbs_LDADD)
-UNIT_TESTS += t/unit/cli_monitor
-t_unit_cli_monitor_SOURCES = t/unit/cli_monitor.c $(cli_fake)
-t_unit_cli_monitor_LDADD = $(t_unit_cli_verbs_LDADD)
-UNIT_TESTS += t/unit/cli_output
-t_unit_cli_output_SOURCES = t/unit/cli_output.c $(cli_fake)
-t_unit_cli_output_LDADD = $(t_unit_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_conventions
+t_unit_client_cli_cli_conventions_SOURCES = t/unit/client/cli/cli_conventions.c $(cli_fake) \
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+t_unit_client_cli_cli_conventions_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_help
+t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_fake) \
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+t_unit_client_cli_cli_help_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_monitor
+t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)
+t_unit_client_cli_cli_monitor_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_output
+t_unit_client_cli_cli_output_SOURCES = t/unit/client/cli/cli_output.c $(cli_fake)
+t_unit_client_cli_cli_output_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).
 bin_PROGRAMS += client/dfs-client

@@ -27,8 +27,8 @@ client_dfs_cluster_SOURCES = client/cluster/main.c
 client_dfs_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm
 
-UNIT_TESTS += t/unit/cli_cluster
-t_unit_cli_cluster_SOURCES = t/unit/cli_cluster.c $(cli_fake) \
-	t/unit/cli_run.c t/unit/cli_run.h
-t_unit_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
+UNIT_TESTS += t/unit/client/cluster/cli_cluster
+t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_fake) \
+	t/unit/client/cli_run.c t/unit/client/cli_run.h
+t_unit_client_cluster_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
 	msgs/libmsgs.la $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm

@@ -99,15 +99,15 @@ client_dfs_gateway_LDADD = $(gateway_libs)
 gateway_libs = client/gateway/libgateway.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
-UNIT_TESTS += t/unit/gateway_http
-t_unit_gateway_http_SOURCES = t/unit/gateway_http.c
-t_unit_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/gateway_s3
-t_unit_gateway_s3_SOURCES = t/unit/gateway_s3.c
-t_unit_gateway_s3_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/gateway_checksums
-t_unit_gateway_checksums_SOURCES = t/unit/gateway_checksums.c
-t_unit_gateway_checksums_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_http
+t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c
+t_unit_client_gateway_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_s3
+t_unit_client_gateway_gateway_s3_SOURCES = t/unit/client/gateway/gateway_s3.c
+t_unit_client_gateway_gateway_s3_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_checksums
+t_unit_client_gateway_gateway_checksums_SOURCES = t/unit/client/gateway/gateway_checksums.c
+t_unit_client_gateway_gateway_checksums_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
 
 # The fuzzer is an ordinary test, too; with --enable-fuzz it searches.
 UNIT_TESTS += t/fuzz/gateway

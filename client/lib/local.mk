@@ -124,56 +124,56 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
 	client/lib/dfs_people.h
-lib_fake = t/unit/lib_world.c t/unit/lib_world.h \
-	t/unit/lib_fake.c t/unit/lib_fake.h t/unit/lib_fake_data.c \
-	t/unit/lib_fake_names.c t/unit/lib_fake_door.c t/unit/lib_fake_write.c
-UNIT_TESTS += t/unit/lib_put
-t_unit_lib_put_SOURCES = t/unit/lib_put.c $(lib_fake)
-t_unit_lib_put_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_put_source
-t_unit_lib_put_source_SOURCES = t/unit/lib_put_source.c $(lib_fake)
-t_unit_lib_put_source_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_get
-t_unit_lib_get_SOURCES = t/unit/lib_get.c $(lib_fake)
-t_unit_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_file
-t_unit_lib_file_SOURCES = t/unit/lib_file.c t/unit/lib_model.c t/unit/lib_model.h $(lib_fake)
-t_unit_lib_file_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_ahead
-t_unit_lib_ahead_SOURCES = t/unit/lib_ahead.c $(lib_fake)
-t_unit_lib_ahead_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_looks
-t_unit_lib_looks_SOURCES = t/unit/lib_looks.c $(lib_fake)
-t_unit_lib_looks_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
+	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h t/unit/client/lib/fake/lib_fake_data.c \
+	t/unit/client/lib/fake/lib_fake_names.c t/unit/client/lib/fake/lib_fake_door.c t/unit/client/lib/fake/lib_fake_write.c
+UNIT_TESTS += t/unit/client/lib/lib_put
+t_unit_client_lib_lib_put_SOURCES = t/unit/client/lib/lib_put.c $(lib_fake)
+t_unit_client_lib_lib_put_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_put_source
+t_unit_client_lib_lib_put_source_SOURCES = t/unit/client/lib/lib_put_source.c $(lib_fake)
+t_unit_client_lib_lib_put_source_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_get
+t_unit_client_lib_lib_get_SOURCES = t/unit/client/lib/lib_get.c $(lib_fake)
+t_unit_client_lib_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_file
+t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h $(lib_fake)
+t_unit_client_lib_lib_file_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_read_ahead
+t_unit_client_lib_lib_read_ahead_SOURCES = t/unit/client/lib/lib_read_ahead.c $(lib_fake)
+t_unit_client_lib_lib_read_ahead_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_lookup_batch
+t_unit_client_lib_lib_lookup_batch_SOURCES = t/unit/client/lib/lib_lookup_batch.c $(lib_fake)
+t_unit_client_lib_lib_lookup_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 check_PROGRAMS += t/lib/files
-t_lib_files_SOURCES = t/lib/files.c t/unit/lib_model.c t/unit/lib_model.h
+t_lib_files_SOURCES = t/lib/files.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h
 t_lib_files_LDADD = client/libdfs-internal.la
-UNIT_TESTS += t/unit/lib_level
-t_unit_lib_level_SOURCES = t/unit/lib_level.c $(lib_fake)
-t_unit_lib_level_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_memory
-t_unit_lib_memory_SOURCES = t/unit/lib_memory.c $(lib_fake)
-t_unit_lib_memory_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_session
-t_unit_lib_session_SOURCES = t/unit/lib_session.c $(lib_fake)
-t_unit_lib_session_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_threads
-t_unit_lib_threads_SOURCES = t/unit/lib_threads.c $(lib_fake)
-t_unit_lib_threads_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_when
-t_unit_lib_when_SOURCES = t/unit/lib_when.c
-t_unit_lib_when_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_job_batch
-t_unit_lib_job_batch_SOURCES = t/unit/lib_job_batch.c
-t_unit_lib_job_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_level
+t_unit_client_lib_lib_level_SOURCES = t/unit/client/lib/lib_level.c $(lib_fake)
+t_unit_client_lib_lib_level_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_memory
+t_unit_client_lib_lib_memory_SOURCES = t/unit/client/lib/lib_memory.c $(lib_fake)
+t_unit_client_lib_lib_memory_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_session
+t_unit_client_lib_lib_session_SOURCES = t/unit/client/lib/lib_session.c $(lib_fake)
+t_unit_client_lib_lib_session_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_threads
+t_unit_client_lib_lib_threads_SOURCES = t/unit/client/lib/lib_threads.c $(lib_fake)
+t_unit_client_lib_lib_threads_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_time_spec
+t_unit_client_lib_lib_time_spec_SOURCES = t/unit/client/lib/lib_time_spec.c
+t_unit_client_lib_lib_time_spec_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_job_batch
+t_unit_client_lib_lib_job_batch_SOURCES = t/unit/client/lib/lib_job_batch.c
+t_unit_client_lib_lib_job_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
-UNIT_TESTS += t/unit/lib_streams
-t_unit_lib_streams_SOURCES = t/unit/lib_streams.c
-t_unit_lib_streams_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/lib_parts
-t_unit_lib_parts_SOURCES = t/unit/lib_parts.c \
-	t/unit/lib_lookups.c t/unit/lib_lookups.h
-t_unit_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_streams
+t_unit_client_lib_lib_streams_SOURCES = t/unit/client/lib/lib_streams.c
+t_unit_client_lib_lib_streams_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_parts
+t_unit_client_lib_lib_parts_SOURCES = t/unit/client/lib/lib_parts.c \
+	t/unit/client/lib/lib_lookups.c t/unit/client/lib/lib_lookups.h
+t_unit_client_lib_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \

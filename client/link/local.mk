@@ -16,15 +16,15 @@ client_link_liblink_a_SOURCES = \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/settings.c client/link/settings.h \
 	client/link/throttle.c client/link/throttle.h
-UNIT_TESTS += t/unit/link_compare t/unit/link_rules t/unit/link_pace t/unit/link_touched
-t_unit_link_compare_SOURCES = t/unit/link_compare.c t/unit/link_model.c t/unit/link_model.h
-t_unit_link_rules_SOURCES = t/unit/link_rules.c t/unit/link_model.c t/unit/link_model.h
-t_unit_link_pace_SOURCES = t/unit/link_pace.c
-t_unit_link_touched_SOURCES = t/unit/link_touched.c t/unit/link_model.c t/unit/link_model.h
-t_unit_link_touched_LDADD = $(t_unit_link_compare_LDADD)
-t_unit_link_pace_LDADD = $(t_unit_link_compare_LDADD)
-t_unit_link_rules_LDADD = $(t_unit_link_compare_LDADD)
-t_unit_link_compare_LDADD = client/link/liblink.a msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
+t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+t_unit_client_link_link_merge_SOURCES = t/unit/client/link/link_merge.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+t_unit_client_link_link_throttle_SOURCES = t/unit/client/link/link_throttle.c
+t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_tracker.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+t_unit_client_link_link_change_tracker_LDADD = $(t_unit_client_link_link_compare_LDADD)
+t_unit_client_link_link_throttle_LDADD = $(t_unit_client_link_link_compare_LDADD)
+t_unit_client_link_link_merge_LDADD = $(t_unit_client_link_link_compare_LDADD)
+t_unit_client_link_link_compare_LDADD = client/link/liblink.a msgs/libmsgs.la $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
 client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
 	client/link/mirror_sync_private.h client/link/mirror_sync_round.c

@@ -18,7 +18,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/check.h"
-#include "t/unit/broker_rig.h"
+#include "t/unit/broker/broker_rig.h"
 
 #define WORKERS_MAX 16
 #define PAGE        512

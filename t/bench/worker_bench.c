@@ -15,7 +15,7 @@
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
-#include "t/unit/worker_rig.h"
+#include "t/unit/worker/worker_rig.h"
 #include "worker/context.h"
 
 typedef struct bench {

@@ -17,7 +17,7 @@
 
 #include "common/clock.h"
 #include "common/rng.h"
-#include "t/unit/lib_model.h"
+#include "t/unit/client/lib/lib_model.h"
 
 static dfs_error_t err;
 

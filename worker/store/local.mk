@@ -39,36 +39,36 @@ worker_store_libstore_a_SOURCES = \
 store_libs = worker/store/libstore.a msgs/libmsgs.la $(URING_LIBS)
 
 store_test_common = t/lib/storetest.c t/lib/storetest.h
-UNIT_TESTS += t/unit/store_record t/unit/store_basic t/unit/store_tend t/unit/store_fault \
-	t/unit/store_damage t/unit/store_golden t/unit/store_order t/unit/store_space \
-	t/unit/store_full t/unit/store_trouble t/unit/store_errors t/unit/store_read \
+UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic t/unit/worker/store/store_tend t/unit/worker/store/store_fault \
+	t/unit/worker/store/store_damage t/unit/worker/store/store_golden t/unit/worker/store/store_order t/unit/worker/store/store_space \
+	t/unit/worker/store/store_full t/unit/worker/store/store_trouble t/unit/worker/store/store_errors t/unit/worker/store/store_read \
 	t/fuzz/record
-t_unit_store_record_SOURCES = t/unit/store_record.c
-t_unit_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_basic_SOURCES = t/unit/store_basic.c $(store_test_common)
-t_unit_store_basic_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_tend_SOURCES = t/unit/store_tend.c $(store_test_common)
-t_unit_store_tend_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_order_SOURCES = t/unit/store_order.c $(store_test_common)
-t_unit_store_order_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_space_SOURCES = t/unit/store_space.c $(store_test_common)
-t_unit_store_space_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_trouble_SOURCES = t/unit/store_trouble.c $(store_test_common)
-t_unit_store_trouble_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_read_SOURCES = t/unit/store_read.c $(store_test_common)
-t_unit_store_read_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_errors_SOURCES = t/unit/store_errors.c t/lib/iofault.c t/lib/iofault.h \
+t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
+t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
+t_unit_worker_store_store_basic_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_tend_SOURCES = t/unit/worker/store/store_tend.c $(store_test_common)
+t_unit_worker_store_store_tend_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_order_SOURCES = t/unit/worker/store/store_order.c $(store_test_common)
+t_unit_worker_store_store_order_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_space_SOURCES = t/unit/worker/store/store_space.c $(store_test_common)
+t_unit_worker_store_store_space_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_trouble_SOURCES = t/unit/worker/store/store_trouble.c $(store_test_common)
+t_unit_worker_store_store_trouble_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_read_SOURCES = t/unit/worker/store/store_read.c $(store_test_common)
+t_unit_worker_store_store_read_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c t/lib/iofault.h \
 	$(store_test_common)
-t_unit_store_errors_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_full_SOURCES = t/unit/store_full.c $(store_test_common)
-t_unit_store_full_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_fault_SOURCES = t/unit/store_fault.c t/lib/iofault.c t/lib/iofault.h \
+t_unit_worker_store_store_errors_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_full_SOURCES = t/unit/worker/store/store_full.c $(store_test_common)
+t_unit_worker_store_store_full_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_fault_SOURCES = t/unit/worker/store/store_fault.c t/lib/iofault.c t/lib/iofault.h \
 	$(store_test_common)
-t_unit_store_fault_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_damage_SOURCES = t/unit/store_damage.c $(store_test_common)
-t_unit_store_damage_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_store_golden_SOURCES = t/unit/store_golden.c $(store_test_common)
-t_unit_store_golden_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_fault_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_damage_SOURCES = t/unit/worker/store/store_damage.c $(store_test_common)
+t_unit_worker_store_store_damage_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_golden_SOURCES = t/unit/worker/store/store_golden.c $(store_test_common)
+t_unit_worker_store_store_golden_LDADD = $(store_libs) $(CMOCKA_LIBS)
 EXTRA_DIST += t/data/store-1/dfs-mark t/data/store-1/store-state \
 	t/data/store-1/volumes/00000001.vol
 # The fuzzer is an ordinary test, too; with --enable-fuzz it searches.

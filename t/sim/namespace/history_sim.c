@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Chunks that only the past needs, on virtual time: files come, go and come back,
+ * history is pruned, snapshots are made, also of moments that have passed, and removed,
+ * while workers die, disks are lost, copies are repaired, evened out and reclaimed, and
+ * leaders change. No chunk that a kept moment needs is ever dropped, and none stays
+ * that no moment needs. SIM_BUG plants one of enum planted_history. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+
+#include "broker/namespace/history/planted.h"
+#include "t/sim/core/reclaim_sim.h"
+#include "t/sim/namespace/history_model.h"
+
+int namespace_planted;
+
+static void run (uint64_t seed, kept_stats_t *sum)
+{
+    world_config_t config = reclaim_config (seed);
+    kept_t *kept = kept_new (seed);
+
+    config.files = kept_files (kept);
+    config.clients = 30;
+    config.chunks = 8;
+    config.shared = 50;
+    config.remove = 80;
+    config.think = 60 * SEC;
+    config.lost = 5;
+    config.dropped = seed % 3 ? 0 : 5;
+    world_t *world = world_new (&config);
+    for (int i = 0; i < 40; i++) {
+        world_run (world, world_now (world) + rng_below (world_rng (world), 3 * SEC));
+        kept_change (kept, world);
+        if (i % 2)
+            reclaim_fault (world, &config);
+    }
+    for (size_t w = 0; w < config.workers; w++) {
+        world_full (world, w, false);
+        world_slow (world, w, 1);
+    }
+    world_policy (world, 2);
+    world_finish (world, world_now (world) + 300 * SEC);
+    kept_settle (kept, world);
+    reclaim_settle_as (world, 2, true);
+    const kept_stats_t *stats = kept_stats (kept);
+    sum->pruned += stats->pruned;
+    sum->snapshots += stats->snapshots;
+    sum->removed += stats->removed;
+    sum->restored += stats->restored;
+    sum->needed += stats->needed;
+    world_destroy (&world);
+    kept_destroy (&kept);
+}
+
+static void test_kept (void **state)
+{
+    kept_stats_t sum = {0};
+
+    (void)state;
+    FOR_SEEDS (20)
+    {
+        run (seed, &sum);
+    }
+    print_message ("# %llu prunes, %llu snapshots, %llu removed, %llu files brought "
+                   "back, %llu times the past needed a chunk of which a copy went\n",
+                   (unsigned long long)sum.pruned, (unsigned long long)sum.snapshots,
+                   (unsigned long long)sum.removed, (unsigned long long)sum.restored,
+                   (unsigned long long)sum.needed);
+    EXPECT (sum.restored > 0 && sum.removed > 0 && sum.needed > 0);
+}
+
+/* One copy after the other goes, and nobody sees it before somebody asks for the file:
+ * a simulation that does not see it proves nothing. */
+static void assert_found (enum planted_history bug)
+{
+    int status = 0;
+    pid_t child = fork ();
+
+    assert_true (child >= 0);
+    if (child == 0) {
+        void *none = NULL;
+        namespace_planted = bug;
+        if (!freopen ("/dev/null", "w", stderr) || !freopen ("/dev/null", "w", stdout))
+            _exit (3);
+        unsetenv ("SIM_SEED");
+        world_hunts = true;
+        test_kept (&none);
+        _exit (0);
+    }
+    assert_int_equal (waitpid (child, &status, 0), child);
+    assert_true (WIFEXITED (status));
+    assert_int_equal (WEXITSTATUS (status), 1);
+}
+
+static void test_planted (void **state)
+{
+    (void)state;
+    assert_found (HISTORY_BUG_RETAINS_TOO_FEW);
+    assert_found (HISTORY_BUG_SHORT_INDEX);
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test (test_kept),
+        cmocka_unit_test (test_planted),
+    };
+
+    namespace_planted = (int)cases_number ("SIM_BUG", 0);
+    if (getenv ("SIM_CASE"))
+        cmocka_set_test_filter (getenv ("SIM_CASE"));
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("past_sim", tests, NULL, NULL);
+}

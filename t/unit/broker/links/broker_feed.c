@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What a broker tells clients of each other: inodes that others changed, and locks that
+ * a silent one lost. */
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/units.h"
+#include "t/unit/broker/broker_rig.h"
+
+#include <cmocka.h> /* last: its macro fail () is not ours */
+
+#define set_field(msg, field, val) ((msg)->has_##field = 1, (msg)->field = (val))
+
+static Dfs__Touched *watch (peer_t *peer)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Watch watch = DFS__WATCH__INIT;
+
+    env.body_case = DFS__ENVELOPE__BODY_WATCH;
+    env.watch = &watch;
+    Dfs__Envelope *answer = peer_ask (peer, &env);
+    assert_int_equal (answer->body_case, DFS__ENVELOPE__BODY_TOUCHED);
+    return answer->touched;
+}
+
+/* What PEER is told next, but for results of its own. */
+static Dfs__Touched *told (peer_t *peer)
+{
+    for (;;) {
+        Dfs__Envelope *env = peer_recv (peer, 600000);
+        assert_non_null (env);
+        if (env->body_case == DFS__ENVELOPE__BODY_TOUCHED)
+            return env->touched;
+    }
+}
+
+static void watchers_hear_what_others_change (void **state)
+{
+    rig_t *rig = rig_new (false, 1, 1);
+
+    (void)state;
+    rig_start (rig);
+    peer_t *a = peer_new (rig, "user", "admin"), *b = peer_new (rig, "user", "admin");
+    peer_hello (a, 0);
+    peer_hello (b, 0);
+    uint64_t index = watch (a)->index;
+    assert_int_equal (peer_mkdir (a, 1, "/mine", NULL), 0); /* known to who did it */
+    assert_int_equal (peer_mkdir (b, 1, "/other", NULL), 0);
+    Dfs__Touched *touched = told (a);
+    assert_true (touched->index > index);
+    assert_false (touched->all);
+    assert_int_equal (touched->n_inodes, 1);
+    assert_int_equal (touched->inodes[0], 1); /* the root has a new name */
+    peer_destroy (&a);
+    peer_destroy (&b);
+    rig_destroy (&rig);
+}
+
+static Dfs__OpResult *lock (peer_t *peer, uint64_t request)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Change change = DFS__CHANGE__INIT;
+    Dfs__Request r = DFS__REQUEST__INIT, *list[] = {&r};
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLock what = DFS__OP_LOCK__INIT;
+    Dfs__Lock lock = DFS__LOCK__INIT;
+
+    lock.type = DFS__LOCK_TYPE__LOCK_WRITE;
+    lock.owner = 1;
+    what.inode = 1;
+    what.lock = &lock;
+    op.op_case = DFS__OP__OP_LOCK;
+    op.lock = &what;
+    r.request = request;
+    r.op = &op;
+    change.requests = list;
+    change.n_requests = 1;
+    env.body_case = DFS__ENVELOPE__BODY_CHANGE;
+    env.change = &change;
+    return peer_ask (peer, &env)->changed->results[0]->result;
+}
+
+/* The broker stands still for that long, as in a machine that is suspended. */
+static void suspend (const rig_t *rig, unsigned seconds)
+{
+    assert_int_equal (kill (rig->pid, SIGSTOP), 0);
+    sleep (seconds);
+    assert_int_equal (kill (rig->pid, SIGCONT), 0);
+}
+
+/* A client that hangs keeps its connection, but not its locks; who waits is told. While
+ * the broker did not listen nobody was silent. */
+static void a_silent_client_loses_its_locks (void **state)
+{
+    rig_t *rig = rig_new (false, 1, 1);
+
+    (void)state;
+    rig_start (rig);
+    peer_t *silent = peer_new (rig, "user", "admin");
+    peer_t *waits = peer_new (rig, "user", "admin");
+    peer_hello (silent, 0);
+    peer_hello (waits, 0);
+    watch (waits);
+    uint64_t began = clock_mono ();
+    assert_int_equal (lock (silent, 1)->code, 0);
+    assert_int_equal (told (waits)->inodes[0], 1);
+    assert_int_equal (lock (waits, 1)->code, DFS_EINUSE);
+    suspend (rig, 8);
+    assert_int_equal (told (waits)->inodes[0], 1);
+    assert_true (clock_mono () - began >= 37 * SEC);
+    assert_int_equal (lock (waits, 2)->code, 0);
+    assert_int_equal (lock (silent, 2)->code, DFS_EINUSE);
+    peer_destroy (&silent);
+    peer_destroy (&waits);
+    rig_destroy (&rig);
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown (watchers_hear_what_others_change, rig_cleanup),
+        cmocka_unit_test_teardown (a_silent_client_loses_its_locks, rig_cleanup),
+    };
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("broker feed", tests, NULL, NULL);
+}

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Who may send what: each message to a broker, from each kind of user. (Operations,
+ * which Change carries, are in ns_operations.) */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/links/clients/frontend.h"
+#include "t/unit/broker/any_message.h"
+#include "t/unit/broker/broker_rig.h"
+
+#include <cmocka.h> /* last: its macro fail () is not ours */
+
+enum who {
+    NOBODY,  /* no client */
+    ANYBODY, /* before a hello as well */
+    USERS,
+    CHANGERS, /* each operation has its own right */
+    READERS,  /* of the path that it names */
+    OPENERS,  /* who opened the file */
+    ADMINS,
+};
+
+/* One without a row is an error of the build. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+static enum who may_send (Dfs__Envelope__BodyCase body)
+{
+    switch (body) {
+    case DFS__ENVELOPE__BODY_HELLO:
+    case DFS__ENVELOPE__BODY_PING:
+        return ANYBODY;
+    case DFS__ENVELOPE__BODY_CHANGE:
+        return CHANGERS;
+    case DFS__ENVELOPE__BODY_MOMENT:
+    case DFS__ENVELOPE__BODY_SNAPSHOTS:
+    case DFS__ENVELOPE__BODY_USERS:
+    case DFS__ENVELOPE__BODY_WATCH:
+    case DFS__ENVELOPE__BODY_CANCEL:
+    case DFS__ENVELOPE__BODY_PLACE:
+    case DFS__ENVELOPE__BODY_CLUSTER_STATUS:
+        return USERS;
+    case DFS__ENVELOPE__BODY_STAT:
+    case DFS__ENVELOPE__BODY_LIST:
+    case DFS__ENVELOPE__BODY_OPEN:
+    case DFS__ENVELOPE__BODY_HISTORY:
+    case DFS__ENVELOPE__BODY_RIGHTS:
+        return READERS;
+    case DFS__ENVELOPE__BODY_EXTENTS:
+    case DFS__ENVELOPE__BODY_LOCATE:
+    case DFS__ENVELOPE__BODY_VERIFY:
+    case DFS__ENVELOPE__BODY_FETCH:
+        return OPENERS;
+    case DFS__ENVELOPE__BODY_AUDIT:
+    case DFS__ENVELOPE__BODY_BACKUP:
+    case DFS__ENVELOPE__BODY_ADMIN:
+    case DFS__ENVELOPE__BODY_SCRUB:
+        return ADMINS;
+    case DFS__ENVELOPE__BODY__NOT_SET: /* answers, and what workers and brokers send */
+    case DFS__ENVELOPE__BODY_WELCOME:
+    case DFS__ENVELOPE__BODY_DIRECTORY:
+    case DFS__ENVELOPE__BODY_CHANGED:
+    case DFS__ENVELOPE__BODY_STAT_REPLY:
+    case DFS__ENVELOPE__BODY_LISTING:
+    case DFS__ENVELOPE__BODY_OPENED:
+    case DFS__ENVELOPE__BODY_EXTENTS_REPLY:
+    case DFS__ENVELOPE__BODY_FETCHING:
+    case DFS__ENVELOPE__BODY_SEND_ORDER:
+    case DFS__ENVELOPE__BODY_CANCEL_ORDER:
+    case DFS__ENVELOPE__BODY_STREAM_READY:
+    case DFS__ENVELOPE__BODY_SEND_REFUSED:
+    case DFS__ENVELOPE__BODY_PLACED:
+    case DFS__ENVELOPE__BODY_DURABLE:
+    case DFS__ENVELOPE__BODY_CREDIT:
+    case DFS__ENVELOPE__BODY_REFUSED:
+    case DFS__ENVELOPE__BODY_CHANGES:
+    case DFS__ENVELOPE__BODY_CHANGES_ACK:
+    case DFS__ENVELOPE__BODY_REPLICATE:
+    case DFS__ENVELOPE__BODY_VERIFY_ORDER:
+    case DFS__ENVELOPE__BODY_ORDER_RESULT:
+    case DFS__ENVELOPE__BODY_HEARTBEAT:
+    case DFS__ENVELOPE__BODY_ANNOUNCEMENT:
+    case DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY:
+    case DFS__ENVELOPE__BODY_LOCATED:
+    case DFS__ENVELOPE__BODY_VERIFY_REPLY:
+    case DFS__ENVELOPE__BODY_ADMIN_REPLY:
+    case DFS__ENVELOPE__BODY_SCRUB_REPLY:
+    case DFS__ENVELOPE__BODY_SCRUB_ORDER:
+    case DFS__ENVELOPE__BODY_DROP_ORDER:
+    case DFS__ENVELOPE__BODY_YIELD_ORDER:
+    case DFS__ENVELOPE__BODY_YIELDED:
+    case DFS__ENVELOPE__BODY_TRACED_STEPS:
+    case DFS__ENVELOPE__BODY_TOUCHED:
+    case DFS__ENVELOPE__BODY_MOMENT_REPLY:
+    case DFS__ENVELOPE__BODY_HISTORY_REPLY:
+    case DFS__ENVELOPE__BODY_SNAPSHOTS_REPLY:
+    case DFS__ENVELOPE__BODY_BACKUP_REPLY:
+    case DFS__ENVELOPE__BODY_USERS_REPLY:
+    case DFS__ENVELOPE__BODY_ACCESS:
+    case DFS__ENVELOPE__BODY_RIGHTS_REPLY:
+    case DFS__ENVELOPE__BODY_AUDIT_REPLY:
+    case _DFS__ENVELOPE__BODY__CASE_IS_INT_SIZE:
+        return NOBODY;
+    }
+    return NOBODY;
+}
+#pragma GCC diagnostic pop
+
+/* What PEER gets to hear; 0 also when there is no answer, as to some that are not
+ * REFUSED. */
+static int send_one (peer_t *peer, const ProtobufCFieldDescriptor *field,
+                     const any_fields_t *fields, bool refused)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *answer;
+    arena_t *arena = arena_new (1 << 20);
+
+    any_choose (arena, &env.base, field, fields);
+    uint64_t seq = peer_send (peer, &env);
+    while ((answer = peer_recv (peer, refused ? RIG_WAIT_MS : 500)) &&
+           answer->seq != seq)
+        ;
+    arena_destroy (&arena);
+    if (!answer)
+        return 0;
+    if (answer->status)
+        return answer->status->code;
+    if (answer->body_case == DFS__ENVELOPE__BODY_STAT_REPLY)
+        return answer->stat_reply->results[0]->code;
+    return answer->body_case == DFS__ENVELOPE__BODY_OPENED
+               ? answer->opened->results[0]->code
+               : 0;
+}
+
+static void change (peer_t *admin, Dfs__Op__OpCase kind, void *body)
+{
+    static uint64_t request;
+    Dfs__Op op = DFS__OP__INIT;
+
+    op.op_case = kind;
+    op.make = body; /* all are pointers */
+    assert_int_equal (peer_change (admin, ++request, &op, NULL), 0);
+}
+
+/* A user who comes in by a key, or (INVITED) may only join by it. */
+static peer_t *add_user (rig_t *rig, peer_t *admin, char *name, bool invited)
+{
+    Dfs__OpUserEdit edit = DFS__OP_USER_EDIT__INIT;
+    keypair_t pair;
+
+    assert_int_equal (keys_generate (&pair), 0);
+    assert_int_equal (keys_save (rig->cluster->keys_dir, "user", name, &pair, NULL), 0);
+    edit.name = name;
+    edit.step = DFS__USER_STEP__USER_ADD;
+    edit.has_key = true;
+    edit.key = (ProtobufCBinaryData){32, pair.public_key};
+    edit.has_for_ns = invited;
+    edit.for_ns = 60000000000ULL;
+    change (admin, DFS__OP__OP_USER_EDIT, &edit);
+    peer_t *peer = peer_new (rig, "user", name);
+    assert_int_equal (peer_hello_code (peer, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, name, 0),
+                      0);
+    return peer;
+}
+
+static ProtobufCBinaryData text (char *path)
+{
+    return (ProtobufCBinaryData){strlen (path), (uint8_t *)path};
+}
+
+/* A file in a directory of its own; returns an administrator's handle of it. */
+static ProtobufCBinaryData make_file (peer_t *admin, uint8_t handle[256])
+{
+    Dfs__OpMkdir dir = DFS__OP_MKDIR__INIT;
+    Dfs__OpMake file = DFS__OP_MAKE__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Open open = DFS__OPEN__INIT;
+    char at[] = "/d", name[] = "/d/f";
+    ProtobufCBinaryData path = text (name);
+
+    dir.path = text (at);
+    change (admin, DFS__OP__OP_MKDIR, &dir);
+    file.path = path;
+    file.type = DFS__FILE_TYPE__FILE_REGULAR;
+    change (admin, DFS__OP__OP_MAKE, &file);
+    open.paths = &path;
+    open.n_paths = 1;
+    env.body_case = DFS__ENVELOPE__BODY_OPEN;
+    env.open = &open;
+    const Dfs__OpenResult *opened = peer_ask (admin, &env)->opened->results[0];
+    assert_int_equal (opened->code, 0);
+    memcpy (handle, opened->handle.data, opened->handle.len);
+    return (ProtobufCBinaryData){opened->handle.len, handle};
+}
+
+static void each_message_has_its_senders (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char name[] = "anna", guest[] = "guest", at[] = "/d";
+    uint8_t handle[256];
+    any_fields_t fields = {.path = "/d/f"};
+
+    (void)state;
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin");
+    peer_hello (admin, 0);
+    peer_t *anna = add_user (rig, admin, name, false);
+    peer_t *invited = add_user (rig, admin, guest, true);
+    fields.handle = make_file (admin, handle);
+    for (int shared = 0; shared < 2; shared++) {
+        for (unsigned i = 0; i < dfs__envelope__descriptor.n_fields; i++) {
+            const ProtobufCFieldDescriptor *field =
+                &dfs__envelope__descriptor.fields[i];
+            Dfs__Envelope__BodyCase body = (Dfs__Envelope__BodyCase)field->id;
+            if (!(field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
+                continue;
+            enum who who = may_send (body);
+            assert_int_equal (frontend_find_handler (body) != NULL, who != NOBODY);
+            if (who <= ANYBODY || who == CHANGERS)
+                continue;
+            fields.path =
+                body == DFS__ENVELOPE__BODY_LIST || body == DFS__ENVELOPE__BODY_RIGHTS
+                    ? "/d"
+                    : "/d/f";
+            bool may = who == USERS || (who == READERS && shared);
+            int code = send_one (anna, field, &fields, !may);
+            if ((code == DFS_EPERM) == may)
+                print_message ("# %s: %s\n", field->name, dfs_error_name (code));
+            assert_int_equal (code == DFS_EPERM, !may);
+            assert_int_equal (send_one (invited, field, &fields, true), DFS_EPERM);
+            if (!shared)
+                assert_int_not_equal (send_one (admin, field, &fields, false),
+                                      DFS_EPERM);
+        }
+        Dfs__OpShare share = DFS__OP_SHARE__INIT;
+        share.path = text (at);
+        share.who = name;
+        share.has_right = true;
+        share.right = DFS__RIGHT__RIGHT_MANAGE;
+        change (admin, DFS__OP__OP_SHARE, &share);
+    }
+    peer_destroy (&invited);
+    peer_destroy (&anna);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown (each_message_has_its_senders, rig_cleanup),
+    };
+
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("broker_messages", tests, NULL, NULL);
+}

@@ -1,0 +1,443 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Who gets in, and what the log says of who asked. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "broker/journal/log/wal.h"
+#include "common/clock.h"
+#include "common/io.h"
+#include "common/units.h"
+#include "t/unit/broker/broker_rig.h"
+
+#include <cmocka.h> /* last: its macro fail () is not ours */
+
+#define OTHER 2 /* number of the user "other", the second by name */
+
+static int hello_of (peer_t *peer, const char *name)
+{
+    return peer_hello_code (peer, peer->rig->cluster->id, ENVELOPE_VERSION,
+                            DFS__ROLE__ROLE_CLIENT, name, 0);
+}
+
+static peer_t *other_user (rig_t *rig)
+{
+    peer_t *peer = peer_new (rig, "user", "other");
+
+    assert_int_equal (hello_of (peer, "other"), 0);
+    return peer;
+}
+
+static void ask_admin (peer_t *peer, Dfs__Admin *ask)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
+    env.admin = ask;
+    const Dfs__Envelope *answer = peer_ask (peer, &env);
+    if (answer->status)
+        fail_msg ("%s", answer->status->text);
+    assert_int_equal (answer->body_case, DFS__ENVELOPE__BODY_ADMIN_REPLY);
+}
+
+/* How many entries of KIND the log has; each says that USER asked for it (0: nobody).
+ */
+static size_t asked_by (const rig_t *rig, Dfs__Op__OpCase kind, uint32_t user)
+{
+    wal_entries_t read;
+    dfs_error_t err;
+    char dir[300];
+    size_t n = 0;
+
+    snprintf (dir, sizeof dir, "%s/data/b1/journal", rig->dir);
+    wal_t *wal = wal_open (
+        &(wal_config_t){.dir = dir, .segment_size = 1 << 20, .exists = true}, &err);
+    if (!wal)
+        fail_msg ("%s", err.text);
+    assert_int_equal (
+        wal_read (wal, wal_first (wal), wal_last (wal), SIZE_MAX, &read, &err), 0);
+    for (size_t i = 0; i < read.n; i++) {
+        const wal_entry_t *e = &read.entries[i];
+        if (e->type != RECORD_COMMAND || e->len == 0)
+            continue;
+        Dfs__Entry *entry = dfs__entry__unpack (NULL, e->len, e->data);
+        assert_non_null (entry);
+        if (entry->op->op_case == kind) {
+            assert_int_equal (entry->has_user ? entry->user : 0, user);
+            n++;
+        }
+        dfs__entry__free_unpacked (entry, NULL);
+    }
+    wal_entries_free (&read);
+    wal_close (&wal);
+    return n;
+}
+
+static void log_says_who_asked (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    Dfs__Admin ask = DFS__ADMIN__INIT;
+    Dfs__Policy policy = DFS__POLICY__INIT;
+    char name[] = "cold", worker[] = "w1";
+
+    (void)state;
+    rig_start (rig);
+    peer_t *peer = other_user (rig);
+    policy.name = name;
+    policy.replicas = policy.min_replicas = 1;
+    policy.chunk_size = 64 << 20;
+    ask.policy = &policy;
+    ask.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
+    ask_admin (peer, &ask);
+    ask.policy = NULL;
+    ask.worker = worker;
+    ask.action = DFS__ADMIN_ACTION__ADMIN_DRAIN;
+    ask_admin (peer, &ask);
+    ask.worker = NULL;
+    ask.action = DFS__ADMIN_ACTION__ADMIN_RECLAIM_UNDO;
+    ask_admin (peer, &ask);
+    ask.action = DFS__ADMIN_ACTION__ADMIN_RECLAIM_RESUME;
+    ask_admin (peer, &ask);
+    peer_destroy (&peer);
+    rig_stop (rig, SIGTERM);
+    assert_int_equal (asked_by (rig, DFS__OP__OP_POLICY_SET, OTHER), 1);
+    assert_int_equal (asked_by (rig, DFS__OP__OP_MEMBER_SET, OTHER), 1);
+    assert_int_equal (asked_by (rig, DFS__OP__OP_UNCONDEMN, OTHER), 1);
+    assert_int_equal (asked_by (rig, DFS__OP__OP_RECLAIM_HOLD, OTHER), 2);
+    assert_int_equal (asked_by (rig, DFS__OP__OP_SEED, 0), 1);
+    rig_destroy (&rig);
+}
+
+static void key_path (const rig_t *rig, const char *suffix, char path[400])
+{
+    snprintf (path, 400, "%s/keys/user-other%s", rig->dir, suffix);
+}
+
+/* The broker reads its keys again, N times by now. */
+static void reread (rig_t *rig, unsigned n)
+{
+    uint64_t end = clock_mono () + RIG_WAIT_MS * MS;
+
+    assert_int_equal (kill (rig->pid, SIGHUP), 0);
+    while (rig_count (rig, " reloaded ") < n && clock_mono () < end)
+        usleep (5000);
+    assert_int_equal (rig_count (rig, " reloaded "), n);
+}
+
+/* What NAME gets to hear who says hello with the key of the file ROLE-NAME. */
+static int hello_anew (rig_t *rig, const char *name)
+{
+    peer_t *peer = peer_new (rig, "user", name);
+    int code = hello_of (peer, name);
+
+    peer_destroy (&peer);
+    return code;
+}
+
+/* From level 2 on the log says who there is: files that come or go change nothing. */
+static void files_count_no_more (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char path[400];
+    keypair_t pair;
+    dfs_error_t err;
+
+    (void)state;
+    rig_start (rig);
+    peer_t *other = other_user (rig);
+    key_path (rig, "", path);
+    assert_int_equal (unlink (path), 0);
+    assert_int_equal (keys_generate (&pair), 0);
+    assert_int_equal (keys_save (rig->cluster->keys_dir, "user", "late", &pair, &err),
+                      0);
+    reread (rig, 1);
+    assert_int_equal (peer_stat (other, "/"), 0);
+    assert_int_equal (hello_anew (rig, "other"), 0);
+    peer_t *late = peer_new (rig, "user", "late");
+    assert_null (peer_recv (late, 1000));
+    rig_await_log (rig, "handshake_refused");
+    peer_destroy (&late);
+    peer_destroy (&other);
+    rig_destroy (&rig);
+}
+
+static int edit (peer_t *admin, uint64_t request, char *name, Dfs__UserStep step)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.name = name;
+    body.step = step;
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = &body;
+    return peer_change (admin, request, &op, NULL);
+}
+
+/* Who is disabled is out by the time at which it is said to be done, whatever they hold
+ * open; the others notice nothing. */
+static void disabled_users_are_out (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char name[] = "other";
+
+    (void)state;
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin");
+    peer_hello (admin, 0);
+    peer_t *other = other_user (rig);
+    assert_int_equal (peer_mkdir (other, 1, "/a", NULL), 0);
+    assert_int_equal (edit (admin, 1, name, DFS__USER_STEP__USER_DISABLE), 0);
+    assert_int_equal (hello_anew (rig, "other"), DFS_EAUTH);
+    rig_await_log (rig, "user_shut_out");
+    assert_int_equal (peer_stat (admin, "/a"), 0);
+    assert_int_equal (edit (admin, 2, name, DFS__USER_STEP__USER_ENABLE), 0);
+    assert_int_equal (hello_anew (rig, "other"), 0);
+    peer_destroy (&other);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
+/* --- when the last key is lost --- */
+
+/* The new administrator takes the place of nobody else who is called so. */
+static void rescue_replaces_no_group (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char name[] = "admin", other[] = "other", *members[] = {other};
+    Dfs__OpGroupEdit body = DFS__OP_GROUP_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Users ask = DFS__USERS__INIT;
+    keypair_t pair;
+    dfs_error_t err;
+    size_t groups = 0;
+
+    (void)state;
+    rig_start (rig);
+    peer_t *peer = other_user (rig);
+    assert_int_equal (edit (peer, 1, name, DFS__USER_STEP__USER_REMOVE), 0);
+    body.name = name;
+    body.members = members;
+    body.n_members = 1;
+    op.op_case = DFS__OP__OP_GROUP_EDIT;
+    op.group_edit = &body;
+    assert_int_equal (peer_change (peer, 2, &op, NULL), 0);
+    const char *keys = rig->cluster->keys_dir;
+    assert_int_equal (keys_generate (&pair), 0);
+    assert_int_equal (keys_save (keys, "user", name, &pair, &err), 0);
+    assert_int_equal (keys_save_public (keys, "rescue", name, pair.public_key, &err), 0);
+    reread (rig, 1);
+    uint64_t end = clock_mono () + RIG_WAIT_MS * MS;
+    while (keys_load_public (keys, "rescue", name, &pair, NULL) == 0 &&
+           clock_mono () < end)
+        usleep (5000);
+    assert_int_equal (hello_anew (rig, name), 0);
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &ask;
+    const Dfs__Envelope *answer = peer_ask (peer, &env);
+    assert_int_equal (answer->body_case, DFS__ENVELOPE__BODY_USERS_REPLY);
+    for (size_t i = 0; i < answer->users_reply->n_users; i++) {
+        const Dfs__User *user = answer->users_reply->users[i];
+        groups += user->group && !user->removed && user->n_members == 1;
+    }
+    assert_int_equal (groups, 1);
+    peer_destroy (&peer);
+    rig_destroy (&rig);
+}
+
+/* --- gateways --- */
+
+/* A user with a key in the directory of keys; GATEWAY: one that speaks for others. */
+static void add_user (peer_t *admin, uint64_t request, char *name, bool gateway)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    keypair_t pair;
+    dfs_error_t err;
+
+    assert_int_equal (keys_generate (&pair), 0);
+    assert_int_equal (
+        keys_save (admin->rig->cluster->keys_dir, "user", name, &pair, &err), 0);
+    body.name = name;
+    body.step = DFS__USER_STEP__USER_ADD;
+    body.has_key = true;
+    body.key = (ProtobufCBinaryData){32, pair.public_key};
+    body.has_gateway = body.gateway = gateway;
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = &body;
+    assert_int_equal (peer_change (admin, request, &op, NULL), 0);
+}
+
+/* Asks for a link to GATEWAY, or with LINK for what that is traded for. */
+static int log_in (peer_t *peer, char *gateway, char *link, char token[160])
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Users ask = DFS__USERS__INIT;
+
+    ask.login = gateway;
+    ask.link = link;
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &ask;
+    const Dfs__Envelope *answer = peer_ask (peer, &env);
+    if (answer->status)
+        return answer->status->code;
+    assert_int_equal (answer->body_case, DFS__ENVELOPE__BODY_USERS_REPLY);
+    snprintf (token, 160, "%s", answer->users_reply->secret);
+    return 0;
+}
+
+static int hello_as (peer_t *peer, char *name, char *as)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Hello hello = DFS__HELLO__INIT;
+
+    hello.version_min = hello.version_max = ENVELOPE_VERSION;
+    hello.cluster_id = (ProtobufCBinaryData){16, peer->rig->cluster->id};
+    hello.role = DFS__ROLE__ROLE_CLIENT;
+    hello.name = name;
+    hello.has_key = true;
+    hello.key = (ProtobufCBinaryData){32, peer->id.keys.public_key};
+    hello.as = as;
+    env.body_case = DFS__ENVELOPE__BODY_HELLO;
+    env.hello = &hello;
+    const Dfs__Envelope *answer = peer_ask (peer, &env);
+    if (answer->status)
+        return answer->status->code;
+    assert_true (answer->welcome->speaks);
+    return 0;
+}
+
+/* A gateway speaks for who came to it, and for nobody else; nor can it keep them. */
+static void gateways_speak_for_who_came (void **state)
+{
+    rig_t *rig = rig_new (true, 1, 1);
+    char gate[] = "gate", anna[] = "anna", g1[] = "g1", g2[] = "g2", none[] = "none";
+    char link[160], admins[160], token[160], more[160];
+
+    (void)state;
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin");
+    peer_hello (admin, 0);
+    add_user (admin, 1, gate, true);
+    add_user (admin, 2, anna, false);
+    peer_t *person = peer_new (rig, "user", anna), *door = peer_new (rig, "user", gate);
+    assert_int_equal (hello_of (person, anna), 0);
+    assert_int_equal (hello_of (door, gate), 0);
+    assert_int_equal (log_in (person, g1, NULL, link), 0);
+    assert_int_equal (log_in (admin, g1, NULL, admins), 0);
+    assert_int_equal (log_in (person, g1, admins, token), DFS_EPERM);
+    assert_int_equal (log_in (door, g2, link, token), DFS_EPERM);
+    assert_int_equal (log_in (door, g1, none, token), DFS_EPERM);
+    assert_int_equal (log_in (door, g1, link, token), 0);
+
+    peer_t *spoken = peer_new (rig, "user", gate);
+    assert_int_equal (hello_as (spoken, gate, none), DFS_EAUTH);
+    assert_int_equal (hello_as (spoken, gate, link), DFS_EAUTH);
+    assert_int_equal (hello_as (spoken, gate, token), 0);
+    assert_int_equal (log_in (spoken, g1, NULL, more), DFS_EPERM);
+    assert_int_equal (peer_mkdir (spoken, 1, "/a", NULL), DFS_EPERM);
+    assert_int_equal (peer_mkdir (door, 1, "/a", NULL), DFS_EPERM);
+    assert_int_equal (edit (admin, 3, anna, DFS__USER_STEP__USER_DISABLE), 0);
+    peer_t *again = peer_new (rig, "user", gate);
+    assert_int_equal (hello_as (again, gate, token), DFS_EAUTH);
+    peer_destroy (&again);
+    peer_destroy (&spoken);
+    peer_destroy (&door);
+    peer_destroy (&person);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
+/* /d gets policy ID. Nobody waits for the answer. */
+static void give_policy (peer_t *peer, uint64_t request, uint32_t id)
+{
+    uint8_t path[] = "/d";
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Change change = DFS__CHANGE__INIT;
+    Dfs__Request row = DFS__REQUEST__INIT, *rows = &row;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpSetattr set = DFS__OP_SETATTR__INIT;
+
+    set.path = (ProtobufCBinaryData){.len = 2, .data = path};
+    set.has_policy = true;
+    set.policy = id;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = &set;
+    row.request = request;
+    row.op = &op;
+    change.requests = &rows;
+    change.n_requests = 1;
+    env.body_case = DFS__ENVELOPE__BODY_CHANGE;
+    env.change = &change;
+    peer_send (peer, &env);
+}
+
+/* Nothing is under it when it is looked at first, and something when it is marked. When
+ * that comes too late, as this process had no turn, it is gone, and there is another. */
+static void a_policy_is_used_while_it_goes (void **state)
+{
+    rig_t *rig = rig_new (false, 1, 1);
+    Dfs__Admin ask = DFS__ADMIN__INIT;
+    Dfs__Policy policy = DFS__POLICY__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    char name[] = "cold";
+    uint32_t number = 1;
+    bool there = false;
+
+    (void)state;
+    rig_start (rig);
+    peer_t *peer = peer_new (rig, "user", "admin");
+    peer_hello (peer, 0);
+    assert_int_equal (peer_mkdir (peer, 1, "/d", NULL), 0);
+    policy.name = name;
+    policy.replicas = policy.min_replicas = 1;
+    policy.chunk_size = 64 << 20;
+    ask.policy = &policy;
+    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
+    env.admin = &ask;
+    for (uint64_t request = 2; request < 22; request += 2) {
+        if (!there) {
+            policy.id = 0;
+            ask.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
+            ask_admin (peer, &ask);
+            policy.id = ++number;
+            ask.action = DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE;
+        }
+        uint64_t seq = peer_send (peer, &env);
+        const Dfs__Envelope *answer;
+
+        give_policy (peer, request, number);
+        do
+            assert_non_null (answer = peer_recv (peer, RIG_WAIT_MS));
+        while (!answer->has_seq || answer->seq != seq);
+        there = answer->status != NULL;
+        if (there)
+            assert_int_equal (answer->status->code, DFS_EINUSE);
+        give_policy (peer, request + 1, 1);
+    }
+    assert_int_equal (peer_stat (peer, "/d"), 0);
+    peer_destroy (&peer);
+    rig_stop (rig, SIGTERM);
+    assert_true (asked_by (rig, DFS__OP__OP_POLICY_REMOVE, 1) > 0);
+    rig_destroy (&rig);
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown (log_says_who_asked, rig_cleanup),
+        cmocka_unit_test_teardown (files_count_no_more, rig_cleanup),
+        cmocka_unit_test_teardown (disabled_users_are_out, rig_cleanup),
+        cmocka_unit_test_teardown (rescue_replaces_no_group, rig_cleanup),
+        cmocka_unit_test_teardown (gateways_speak_for_who_came, rig_cleanup),
+        cmocka_unit_test_teardown (a_policy_is_used_while_it_goes, rig_cleanup),
+    };
+
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("broker_people", tests, NULL, NULL);
+}

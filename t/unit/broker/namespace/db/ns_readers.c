@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What a reader says of a moment is what the owner of the namespace says, whenever that takes
+ * it for able to. */
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/namespace/db/state.h"
+#include "t/unit/broker/namespace/ns_random_ops.h"
+#include "t/unit/broker/namespace/ns_users.h"
+
+#define STEPS 3000
+#define PATHS 8 /* asked for after each step */
+
+typedef struct said {
+    int code;
+    Dfs__Attr attr;
+    const char *content;
+} said_t;
+
+static said_t ask (namespace_t *ns, ns_fixture_t *fx, uint64_t at, const char *path)
+{
+    const where_t where = {0, path, strlen (path)};
+    namespace_t *owner = fx->ns;
+    said_t out = {.content = ""};
+    Dfs__Attr *attr;
+
+    dfs__attr__init (&out.attr);
+    out.code = namespace_stat_at (ns, at, &where, 0, fx->arena, &attr, NULL);
+    if (out.code < 0)
+        return out;
+    out.attr = *attr;
+    fx->ns = ns;
+    if (attr->type == DFS__FILE_TYPE__FILE_REGULAR)
+        out.content = ns_content_of (fx, attr->inode, attr->version);
+    fx->ns = owner;
+    return out;
+}
+
+/* Of directories and links the record of now tells some of it. */
+static void assert_same (const said_t *a, const said_t *b)
+{
+    assert_string_equal (dfs_error_name (a->code), dfs_error_name (b->code));
+    assert_int_equal (a->attr.inode, b->attr.inode);
+    assert_int_equal (a->attr.type, b->attr.type);
+    assert_int_equal (a->attr.version, b->attr.version);
+    assert_int_equal (a->attr.size, b->attr.size);
+    assert_int_equal (a->attr.mode, b->attr.mode);
+    assert_string_equal (a->content, b->content);
+}
+
+static void random_path (rng_t *rng, char path[16])
+{
+    size_t len = 0;
+
+    for (uint64_t depth = 1 + rng_below (rng, 3); depth > 0; depth--) {
+        path[len++] = '/';
+        path[len++] = (char)('a' + rng_below (rng, 5));
+    }
+    path[len] = 0;
+}
+
+static void readers_say_what_the_owner_says (void **state)
+{
+    ns_fixture_t *fx = *state;
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    size_t found = 0, behind = 0;
+    rng_t rng;
+
+    rng_seed (&rng, 7);
+    for (size_t i = 0; i < STEPS; i++) {
+        Dfs__Op op = DFS__OP__INIT;
+        arena_reset (fx->arena);
+        ns_random_op (fx, &rng, &op);
+        ns_apply (fx, &op);
+        if (rng_below (&rng, 6) == 0)
+            assert_ok (namespace_commit (fx->ns, NULL));
+        for (int k = 0; k < PATHS; k++) {
+            uint64_t last = namespace_applied (fx->ns);
+            uint64_t at = last - rng_below (&rng, last < 40 ? last : 40);
+            char path[16];
+            random_path (&rng, path);
+            if (!namespace_readers_know (fx->ns, at))
+                continue;
+            const said_t owner = ask (fx->ns, fx, at, path);
+            namespace_t *seen = namespace_reader_begin (reader, NULL);
+            assert_non_null (seen);
+            const said_t other = ask (seen, fx, at, path);
+            namespace_reader_end (reader);
+            assert_same (&owner, &other);
+            found += owner.code == 0;
+            behind += namespace_durable (fx->ns) < last;
+        }
+    }
+    namespace_reader_destroy (&reader);
+    print_message ("# %zu found, %zu asked before a commit\n", found, behind);
+    assert_true (found > STEPS / 10 && behind > STEPS / 10);
+}
+
+static int erase (ns_fixture_t *fx, const char *path)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpErase what = DFS__OP_ERASE__INIT;
+
+    op.op_case = DFS__OP__OP_ERASE;
+    op.erase = &what;
+    ns_text (&what.path, path);
+    return ns_code (ns_apply (fx, &op));
+}
+
+static void what_was_taken_away_is_not_told (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    add_user (fx, "anna");
+    assert_ok (ns_put (fx, "cp", "/d/f", "A"));
+    uint64_t at = namespace_applied (fx->ns);
+    assert_false (namespace_readers_know (fx->ns, at));
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+    assert_false (namespace_readers_know (fx->ns, at + 1));
+
+    assert_ok (ns_put (fx, "r", "/d/f", "B"));
+    assert_true (namespace_readers_know (fx->ns, at));
+    assert_ok (ns_code (ns_prune (fx, fx->time, 1000)));
+    assert_false (namespace_readers_know (fx->ns, at));
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+
+    assert_ok (erase (fx, "/"));
+    assert_false (namespace_readers_know (fx->ns, at));
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+
+    assert_ok (share (fx, 0, "/d", "anna", READ));
+    assert_false (namespace_readers_know (fx->ns, at));
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+    add_user (fx, "ben");
+    assert_false (namespace_readers_know (fx->ns, at));
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_true (namespace_readers_know (fx->ns, at));
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown (readers_say_what_the_owner_says, ns_setup,
+                                         ns_teardown),
+        cmocka_unit_test_setup_teardown (what_was_taken_away_is_not_told, ns_setup,
+                                         ns_teardown),
+    };
+
+    return cmocka_run_group_tests_name ("readers of moments", tests, NULL, NULL);
+}

@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* What an administrator asks of the fake cluster. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_people.h"
+#include "t/unit/client/cli_fake_private.h"
+
+static dfs_level_t fake_level = {.now = 1, .next = 1}; /* w2 keeps the cluster from more */
+
+int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("%s %s", drain ? "drain" : "undrain", worker);
+    return strcmp (worker, "none") == 0 ? fail (err, DFS_ENOENT, "no such worker") : 0;
+}
+
+int dfs_worker_remove (dfs_t *dfs, const char *worker, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("remove %s", worker);
+    return fail (err, DFS_EINUSE, "is in use: drain it first");
+}
+
+int dfs_broker_transfer (dfs_t *dfs, const char *broker, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("transfer %s", broker);
+    return strcmp (broker, "b2") == 0 ? 0 : fail (err, DFS_ENOENT, "no such broker");
+}
+
+int dfs_broker_replace (dfs_t *dfs, const char *broker, int (*each) (void *arg),
+                        void *arg, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("replace %s", broker);
+    return each ? each (arg) : 0;
+}
+
+int dfs_worker_abandon (dfs_t *dfs, const char *worker, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("abandon %s", worker);
+    return 0;
+}
+
+int dfs_reclaim_resume (dfs_t *dfs, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("reclaim resume");
+    return 0;
+}
+
+int dfs_reclaim_undo (dfs_t *dfs, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("reclaim undo");
+    return 0;
+}
+
+int dfs_reclaim_explain (dfs_t *dfs, const char *const *ids, size_t n,
+                         int (*each) (const dfs_reclaim_chunk_t *chunk, void *arg),
+                         void *arg, dfs_error_t *err)
+{
+    dfs_reclaim_copy_t copy = {.worker = 1, .birth = 7};
+    dfs_reclaim_chunk_t chunk = {.recorded = true,
+                                 .condemned = 9,
+                                 .copies = &copy,
+                                 .has_since = true,
+                                 .since_ago_ns = 3000000000,
+                                 .drop_in_ns = 57ULL * 60 * 1000000000};
+
+    (void)dfs;
+    (void)err;
+    chunk.n_copies = 1;
+    for (size_t i = 0; i < n; i++) {
+        snprintf (chunk.id, sizeof chunk.id, "%s", ids[i]);
+        each (&chunk, arg);
+    }
+    fake_trace ("reclaim explain %zu", n);
+    return 0;
+}
+
+int dfs_repair_resume (dfs_t *dfs, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("repair resume");
+    return 0;
+}
+
+int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
+                        uint32_t *variant, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)policy;
+    (void)replicas;
+    *variant = 0;
+    return fail (err, DFS_EVERSION, "the fake is at level 1");
+}
+
+int dfs_policies (dfs_t *dfs, dfs_policy_t **policies, size_t *n, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    *policies = calloc (2, sizeof **policies);
+    *n = 2;
+    (*policies)[0] = (dfs_policy_t){1, "default", 2, 2, 4 << 20, 0, false};
+    (*policies)[1] = (dfs_policy_t){2, "copies-3", 3, 2, 4 << 20, 0, false};
+    return 0;
+}
+
+int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("policy %u %s %u %u", policy->id, policy->name, policy->replicas,
+                policy->min_replicas);
+    return 0;
+}
+
+int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
+{
+    (void)dfs;
+    if (policy == 1)
+        return fail (err, DFS_EINVAL, "the default policy stays");
+    fake_trace ("policy %u removed", policy);
+    return 0;
+}
+
+int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("assign %s %u", path, policy);
+    return 0;
+}
+
+int dfs_scrub (dfs_t *dfs, const char *worker, unsigned *workers, dfs_error_t *err)
+{
+    (void)dfs;
+    if (worker && strcmp (worker, "w1") != 0)
+        return fail (err, DFS_ENOENT, "no such worker");
+    *workers = worker ? 1 : 2;
+    return 0;
+}
+
+int dfs_programs (dfs_t *dfs, dfs_level_t *level,
+                  int (*each) (const dfs_program_t *program, void *arg), void *arg,
+                  dfs_error_t *err)
+{
+    static bool asked;
+    const dfs_program_t all[] = {
+        {.node = "b1", .version = "0.2.0", .level = 2, .broker = true},
+        {.node = "b2", /* it has just been started */
+         .version = asked ? "0.2.0" : "",
+         .level = asked ? 2 : 0,
+         .broker = true},
+        {.node = "w1", .version = "0.2.0", .level = 2},
+        {.node = "w2", .version = "0.1.0", .level = 1},
+    };
+    (void)dfs;
+    (void)err;
+    *level = fake_level;
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
+        each (&all[i], arg);
+    asked = true;
+    return 0;
+}
+
+int dfs_upgrade (dfs_t *dfs, uint32_t level, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("upgrade %u", level);
+    if (fake_level.next < level)
+        return fail (err, DFS_EVERSION,
+                     "level 2 needs dfs 0.2.0 or later: w2 runs 0.1.0");
+    fake_level.now = level;
+    return 0;
+}
+
+/* --- people --- */
+
+int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    const dfs_key_t keys[] = {{.label = "laptop-7", .made_ns = 5}};
+    const dfs_user_t user = {.name = "anna", .id = 2, .keys = keys, .n_keys = 1};
+
+    (void)dfs;
+    (void)err;
+    return each (&user, arg);
+}
+
+int dfs_user_add (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
+                  char **invitation, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("user add %s%s", name, options->admin ? " admin" : "");
+    *invitation = strdup ("dfs1_AbCd");
+    return 0;
+}
+
+int dfs_user_invite (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
+                     char **invitation, dfs_error_t *err)
+{
+    return dfs_user_add (dfs, name, options, invitation, err);
+}
+
+int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("user %s %s", disable ? "disable" : "enable", name);
+    return strcmp (name, "nobody") == 0 ? fail (err, DFS_ENOENT, "no such user") : 0;
+}
+
+int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("user remove %s", name);
+    return 0;
+}
+
+int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
+                     dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("user forget %s %s", name, machine);
+    return 0;
+}
+
+int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
+                    dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("quota of %s %llu %llu", name, (unsigned long long)bytes,
+                (unsigned long long)files);
+    return 0;
+}
+
+int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
+                     dfs_access_t *access, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    *access = (dfs_access_t){.id = "DFSID", .secret = "secret"};
+    access->dir = strdup (options->dir);
+    fake_trace ("key add %s %s %d", name, options->dir, (int)options->most);
+    return 0;
+}
+
+int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    (void)dfs;
+    fake_trace ("key remove %s", name);
+    return strcmp (name, "none") == 0 ? fail (err, DFS_ENOENT, "no such key") : 0;
+}
+
+int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    *login =
+        (dfs_login_t){.token = "token", .gateway = "g1", .host = "host", .port = 80};
+    fake_trace ("login %s", gateway ? gateway : "");
+    return 0;
+}
+
+int dfs_join (const char *invitation, const char *config, char **path, char **user,
+              dfs_error_t *err)
+{
+    (void)config;
+    (void)err;
+    fake_trace ("join %s", invitation);
+    *path = strdup ("/cluster.cfg");
+    *user = strdup ("anna");
+    return 0;
+}
+
+int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right right,
+               dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("share %s %s %d", path, who, (int)right);
+    return 0;
+}
+
+int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("private %s %d", path, is_private);
+    return 0;
+}
+
+/* "family" may read /photos, and nothing is private. */
+int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
+                int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
+                dfs_error_t *err)
+{
+    const dfs_grant_t grant = {
+        .who = "family", .right = DFS_RIGHT_READ, .by = "admin", .counts = true};
+
+    (void)dfs;
+    (void)who;
+    (void)err;
+    *rights = (dfs_rights_t){.right = DFS_RIGHT_READ};
+    return each && strcmp (path, "/photos") == 0 ? each (&grant, arg) : 0;
+}
+
+int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
+                    bool remove, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("group %s %s%s", remove ? "remove" : "add", group, n ? members[0] : "");
+    return 0;
+}
+
+int dfs_audit (dfs_t *dfs, uint64_t since_ns,
+               int (*each) (const dfs_audited_t *audited, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    const dfs_audited_t row = {.version = 9, .user = "admin", .what = "admin user add x"};
+
+    (void)dfs;
+    (void)since_ns;
+    (void)err;
+    return each (&row, arg);
+}

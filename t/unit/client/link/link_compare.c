@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Random trees: what the comparison says, done to the copy, makes it like the source,
+ * and a second comparison finds nothing. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "msgs/path.h"
+#include "t/unit/client/link/link_model.h"
+
+#include <cmocka.h> /* last: its macro fail () is not ours */
+
+#define SEEDS (getenv ("DFS_LONG") ? 20000u : 4000u)
+
+static void a_copy_becomes_like_its_source (void **state)
+{
+    dfs_t from, to;
+    link_plan_t plan;
+    dfs_error_t err;
+    size_t changes = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < SEEDS; i++) {
+        model_seed (i);
+        model_plant (&from, true);
+        model_plant (&to, model_pick (8) > 0);
+        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
+        assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
+        assert_int_equal (plan.dest_names, to.n);
+        size_t before = to.n;
+        assert_true (model_apply (&from, &to, &plan));
+        changes += plan.n_changes;
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+            fail_msg ("seed %u", i);
+        assert_true (plan.removed <= before);
+        link_plan_clear (&plan);
+        assert_int_equal (link_compare (&source, &dest, &plan, &err), 0);
+        if (plan.n_changes || plan.n_removals)
+            fail_msg ("seed %u: a second comparison finds something", i);
+        link_plan_clear (&plan);
+    }
+    assert_true (changes > SEEDS);
+}
+
+/* As much at a time as one may have in memory. */
+static void a_part_after_the_other_makes_the_same (void **state)
+{
+    const link_scope_t scope = {.max_changes = 3};
+    dfs_t from, to;
+    link_plan_t plan;
+    dfs_error_t err;
+    size_t parts = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < SEEDS / 10; i++) {
+        model_seed (i);
+        model_plant (&from, true);
+        model_plant (&to, model_pick (8) > 0);
+        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
+        bool more = true;
+        for (int part = 0; more; part++) {
+            assert_true (part < MODEL_NODES);
+            assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
+            more = plan.partial;
+            parts += more;
+            assert_true (model_apply (&from, &to, &plan));
+            link_plan_clear (&plan);
+        }
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+            fail_msg ("seed %u", i);
+    }
+    assert_true (parts > SEEDS / 10);
+}
+
+/* --- only what changed --- */
+
+#define CHANGES 32
+
+/* Something changed in a directory: a name, or with none its own attributes. */
+typedef struct told {
+    char dir[160], name[160];
+    bool fresh; /* DIR was not there before, though perhaps another one */
+} told_t;
+
+static int by_path (const void *a, const void *b)
+{
+    const told_t *x = a, *y = b;
+    int order = path_order (x->dir, y->dir);
+
+    return order ? order : path_order (x->name, y->name);
+}
+
+/* PATH changed: its name in its directory, or OWN attributes. */
+static void tell (told_t *told, size_t *n, const char *path, bool own)
+{
+    const char *slash = own ? path + strlen (path) : strrchr (path, '/');
+    told_t *next = &told[(*n)++];
+
+    snprintf (next->dir, sizeof next->dir, "%.*s", slash ? (int)(slash - path) : 0,
+              path);
+    snprintf (next->name, sizeof next->name, "%s", own ? "" : slash ? slash + 1 : path);
+}
+
+/* Does something to TREE at random; TOLD gets what a feed would tell. */
+static void change (dfs_t *tree, told_t *told, size_t *n)
+{
+    node_t *node = &tree->nodes[model_pick ((unsigned)tree->n)];
+    node_t copy = *node;
+
+    if (!*copy.path) { /* the top has attributes alone */
+        node->mode = !node->mode;
+        tell (told, n, "", true);
+        return;
+    }
+    tell (told, n, copy.path, false);
+    switch (model_pick (3)) {
+    case 0:
+        node->mode = !node->mode;
+        if (node->type == DFS_FILE)
+            node->content++;
+        else
+            tell (told, n, copy.path, true);
+        break;
+    case 1:
+        model_drop (tree, copy.path);
+        if (model_pick (2)) { /* something else comes in its place */
+            copy.type = copy.type == DFS_FILE ? DFS_DIRECTORY : DFS_FILE;
+            copy.content = copy.type == DFS_FILE;
+            model_set (tree, &copy);
+            if (copy.type ==
+                DFS_DIRECTORY) /* a new one, even if there was one before */
+                tell (told, n, copy.path, true);
+            told[*n - 1].fresh = copy.type == DFS_DIRECTORY;
+        }
+        break;
+    default: /* a new directory, with something in it */
+        model_drop (tree, "new");
+        model_set (tree, &(node_t){.path = "new", .type = DFS_DIRECTORY});
+        model_set (tree, &(node_t){.path = "new/d", .type = DFS_DIRECTORY});
+        model_set (tree, &(node_t){.path = "new/d/f", .type = DFS_FILE, .content = 7});
+        tell (told, n, "new", false);
+        tell (told, n, "new/d", true);
+    }
+}
+
+/* The N of TOLD as a link has them; NAMES: with the names, not only the directories. */
+static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *found)
+{
+    link_dir_t *dirs = calloc (CHANGES, sizeof *dirs), *dir = dirs;
+
+    assert_non_null (dirs);
+    for (size_t i = 0; i < n; i++) {
+        bool same = i > 0 && strcmp (told[i].dir, told[i - 1].dir) == 0;
+        if (i > 0 && !same)
+            dir++;
+        if (!same)
+            *dir =
+                (link_dir_t){.path = strdup (told[i].dir),
+                             .names = names ? calloc (CHANGES, sizeof (char *)) : NULL};
+        if (names && told[i].name[0] &&
+            (dir->n == 0 || strcmp (dir->names[dir->n - 1], told[i].name) != 0))
+            dir->names[dir->n++] = strdup (told[i].name);
+    }
+    *found = n ? (size_t)(dir - dirs) + 1 : 0;
+    return dirs;
+}
+
+/* As a link knows it by the inode. */
+static bool was_there (const char *path, uint64_t inode, void *arg)
+{
+    (void)inode;
+    for (const told_t *told = arg; told < (told_t *)arg + CHANGES; told++)
+        if (told->fresh && strcmp (told->dir, path) == 0)
+            return false;
+    return true;
+}
+
+static void what_changed_is_enough (bool names)
+{
+    dfs_t from, to;
+    link_plan_t plan;
+    dfs_error_t err;
+
+    for (unsigned i = 0; i < (names ? SEEDS / 10 : SEEDS); i++) {
+        told_t told[CHANGES];
+        size_t n = 0, found;
+        memset (told, 0, sizeof told);
+        model_seed (i);
+        model_plant (&from, true);
+        to = from;
+        for (unsigned k = model_pick (6) + 1; k > 0; k--)
+            change (&from, told, &n);
+        qsort (told, n, sizeof *told, by_path);
+        link_dir_t *dirs = dirs_of (told, n, names, &found);
+        const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
+        const link_scope_t scope = {.dirs = dirs,
+                                    .n = found,
+                                    .directory = names ? was_there : NULL,
+                                    .arg = told};
+        assert_int_equal (link_compare_in (&source, &dest, &scope, &plan, &err), 0);
+        assert_true (model_apply (&from, &to, &plan));
+        if (from.n != to.n ||
+            memcmp (from.nodes, to.nodes, from.n * sizeof (node_t)) != 0)
+            fail_msg ("seed %u", i);
+        link_plan_clear (&plan);
+        link_dirs_free (dirs, found);
+    }
+}
+
+static void directories_that_changed_are_enough (void **state)
+{
+    (void)state;
+    what_changed_is_enough (false);
+}
+
+static void names_that_changed_are_enough (void **state)
+{
+    (void)state;
+    what_changed_is_enough (true);
+}
+
+static void without_a_source_nothing_is_said (void **state)
+{
+    dfs_t from, to;
+    link_plan_t plan;
+    dfs_error_t err;
+
+    (void)state;
+    model_plant (&from, false);
+    model_plant (&to, true);
+    const link_tree_t source = {&from, "/"}, dest = {&to, "/"};
+    assert_int_equal (link_compare (&source, &dest, &plan, &err), DFS_ENOENT);
+    assert_int_equal (plan.n_removals + plan.n_changes, 0);
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test (a_copy_becomes_like_its_source),
+        cmocka_unit_test (a_part_after_the_other_makes_the_same),
+        cmocka_unit_test (directories_that_changed_are_enough),
+        cmocka_unit_test (names_that_changed_are_enough),
+        cmocka_unit_test (without_a_source_nothing_is_said),
+    };
+
+    return cmocka_run_group_tests_name ("comparing trees", tests, NULL, NULL);
+}

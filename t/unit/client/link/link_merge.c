@@ -1,0 +1,458 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Random histories of two sites that lost sight of each other: after the return there
+ * is each content that nobody who saw it deleted, and both sides are equal. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "client/link/merge.h"
+#include "client/link/precondition.h"
+#include "t/unit/client/link/link_model.h"
+
+#include <cmocka.h> /* last: its macro fail () is not ours */
+
+#define SEEDS (getenv ("DFS_LONG") ? 6000u : 2000u)
+
+static uint64_t last_content;
+
+/* NODE gets another name, in a directory that is there. */
+static void move (dfs_t *dfs, const node_t *node)
+{
+    const node_t *dir = &dfs->nodes[model_pick ((unsigned)dfs->n)];
+    char from[sizeof node->path], to[sizeof node->path];
+
+    snprintf (from, sizeof from, "%s", node->path);
+    snprintf (to, sizeof to, "%.30s%sm%u", dir->path, dir->path[0] ? "/" : "",
+              model_pick (3));
+    if (dir->type == DFS_DIRECTORY && strlen (dir->path) < 12 && !model_find (dfs, to))
+        model_move (dfs, from, to);
+}
+
+/* Somebody works: writes, makes, removes and moves. */
+static void work (dfs_t *dfs)
+{
+    for (unsigned steps = model_pick (6); steps > 0; steps--) {
+        node_t *node = &dfs->nodes[model_pick ((unsigned)dfs->n)];
+        node_t made = {.type = DFS_FILE, .content = ++last_content, .mtime = 5};
+        if (node->path[0] && model_pick (4) == 0) {
+            move (dfs, node);
+            continue;
+        }
+        if (node->path[0] && model_pick (6) == 0) {
+            node->mode = !node->mode;
+            continue;
+        }
+        if (node->path[0] == 0 ||
+            (model_pick (3) == 0 && node->type == DFS_DIRECTORY)) {
+            snprintf (made.path, sizeof made.path, "%.30s%sn%u", node->path,
+                      node->path[0] ? "/" : "", model_pick (3));
+            made.type = model_pick (4) ? DFS_FILE : DFS_DIRECTORY;
+            made.content = made.type == DFS_FILE ? made.content : 0;
+            if (strlen (node->path) < 12 && !model_find (dfs, made.path))
+                model_set (dfs, &made);
+        } else if (model_pick (3) == 0) {
+            snprintf (made.path, sizeof made.path, "%s", node->path);
+            model_drop (dfs, made.path);
+        } else if (node->type == DFS_FILE)
+            node->content = ++last_content;
+        else if (model_pick (3) == 0) { /* a file of that name instead */
+            snprintf (made.path, sizeof made.path, "%s", node->path);
+            model_drop (dfs, made.path);
+            model_set (dfs, &made);
+        }
+    }
+}
+
+static size_t has (const dfs_t *dfs, uint64_t content)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < dfs->n; i++)
+        n += dfs->nodes[i].type == DFS_FILE && dfs->nodes[i].content == content;
+    return n;
+}
+
+static void compare (const dfs_t *from, const dfs_t *to, link_plan_t *plan)
+{
+    const link_tree_t a = {(dfs_t *)(uintptr_t)from, "/"};
+    const link_tree_t b = {(dfs_t *)(uintptr_t)to, "/"};
+    dfs_error_t err;
+
+    assert_int_equal (link_compare (&a, &b, plan, &err), 0);
+}
+
+/* What SIDE has and BASE had not, or what neither side removed, is in the RESULT. */
+static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
+                   const dfs_t *result, unsigned number)
+{
+    for (size_t i = 0; i < side->n; i++) {
+        const node_t *node = &side->nodes[i];
+        if (node->type == DFS_FILE && !has (result, node->content) &&
+            (!has (base, node->content) || has (other, node->content)))
+            fail_msg ("seed %u: %s with content %llu is gone", number, node->path,
+                      (unsigned long long)node->content);
+    }
+}
+
+/* Both changed what is in that file, in different ways: that of the new home has the
+ * name. */
+static bool is_conflict (const node_t *was, const node_t *a, const node_t *b)
+{
+    return was->type == DFS_FILE && a->content != was->content &&
+           b->content != was->content && a->content != b->content;
+}
+
+/* A mode that one SIDE changed alone is in the RESULT, whatever the OTHER did besides.
+ */
+static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
+                         unsigned number)
+{
+    for (size_t i = 0; i < base->n; i++) {
+        const node_t *was = &base->nodes[i], *a = model_find (side, was->path);
+        const node_t *b = model_find (other, was->path),
+                     *now = model_find (result, was->path);
+        bool all = a && b && now && a->type == was->type && b->type == was->type &&
+                   now->type == was->type;
+        if (all && a->mode != was->mode && b->mode == was->mode &&
+            now->mode != a->mode && !is_conflict (was, a, b))
+            fail_msg ("seed %u: the mode of '%s' is as it was", number, was->path);
+    }
+}
+
+/* What is to happen to THEIRS when MINE comes back. */
+static void plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
+                         link_plan_t *out)
+{
+    const link_tree_t tree = {base, "/"};
+    link_plan_t my_plan, their_plan;
+    link_names_t names;
+
+    compare (mine, base, &my_plan);
+    compare (theirs, base, &their_plan);
+    assert_int_equal (link_names_load (&tree, &names, NULL), 0);
+    link_merge (&names, &my_plan, &their_plan, "a", out);
+    link_plan_clear (&my_plan);
+    link_plan_clear (&their_plan);
+    link_names_clear (&names);
+}
+
+static bool same (const dfs_t *a, const dfs_t *b)
+{
+    return a->n == b->n && memcmp (a->nodes, b->nodes, a->n * sizeof (node_t)) == 0;
+}
+
+/* Site "a" had BASE, and MINE when it lost sight of its home, which has THEIRS. */
+static void lose_sight (unsigned number, dfs_t *base, dfs_t *mine, dfs_t *theirs)
+{
+    model_seed (number);
+    last_content = 100;
+    model_plant (base, true);
+    for (size_t k = 0; k < base->n; k++)
+        if (base->nodes[k].type == DFS_FILE)
+            base->nodes[k].content = k + 1;
+    *mine = *theirs = *base;
+    work (mine);
+    work (theirs);
+}
+
+static void nothing_is_lost_in_a_return (void **state)
+{
+    dfs_t base, mine, theirs, result;
+    link_plan_t out;
+    size_t beside = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < SEEDS; i++) {
+        lose_sight (i, &base, &mine, &theirs);
+        plan_return (&base, &mine, &theirs, &out);
+        result = theirs;
+        for (size_t k = 0; k < out.n_changes; k++)
+            beside += out.changes[k].dest_path != NULL;
+        if (!model_apply (&mine, &result, &out))
+            fail_msg ("seed %u: it cannot be done", i);
+        check (&base, &mine, &theirs, &result, i);
+        check (&base, &theirs, &mine, &result, i);
+        check_modes (&base, &mine, &theirs, &result, i);
+        check_modes (&base, &theirs, &mine, &result, i);
+        link_plan_clear (&out);
+
+        /* It follows from then on, and has all that there is. */
+        compare (&result, &mine, &out);
+        model_apply (&result, &mine, &out);
+        link_plan_clear (&out);
+        if (!same (&result, &mine))
+            fail_msg ("seed %u: the sides are not equal", i);
+    }
+    assert_true (beside > SEEDS / 100);
+}
+
+/* Only some of PLAN was done when the line broke: whatever was under way, and no
+ * removals, which come last. */
+static void do_some (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
+{
+    link_change_t *some = calloc (plan->n_changes + 1, sizeof *some);
+    link_removal_t *gone = calloc (plan->n_removals + 1, sizeof *gone);
+    link_plan_t part = {.changes = some, .removals = gone};
+
+    assert_true (some && gone);
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].replaced)
+            gone[part.n_removals++] = plan->removals[i];
+    for (size_t i = 0; i < plan->n_changes; i++)
+        if (model_pick (2))
+            some[part.n_changes++] = plan->changes[i];
+    model_apply (from, to, &part);
+    free (some);
+    free (gone);
+}
+
+static void a_return_that_broke_off_is_repeated (void **state)
+{
+    dfs_t base, mine, theirs, once, again;
+    link_plan_t out;
+
+    (void)state;
+    for (unsigned i = 0; i < SEEDS; i++) {
+        lose_sight (i, &base, &mine, &theirs);
+        plan_return (&base, &mine, &theirs, &out);
+        once = again = theirs;
+        model_apply (&mine, &once, &out);
+        do_some (&mine, &again, &out);
+        link_plan_clear (&out);
+
+        plan_return (&base, &mine, &again, &out);
+        model_apply (&mine, &again, &out);
+        link_plan_clear (&out);
+        check (&base, &mine, &theirs, &again, i);
+        check (&base, &theirs, &mine, &again, i);
+
+        again = once;
+        plan_return (&base, &mine, &again, &out);
+        model_apply (&mine, &again, &out);
+        link_plan_clear (&out);
+        if (!same (&once, &again))
+            fail_msg ("seed %u: a second return changes something", i);
+    }
+}
+
+/* --- others go on working at the new home --- */
+
+#define CONTENTS 256
+
+/* What somebody at the new home has removed or replaced, be it one of several copies,
+ * and what they have made. */
+static bool dropped[CONTENTS], made[CONTENTS];
+
+static void work_on (dfs_t *dfs, const dfs_t *before)
+{
+    work (dfs);
+    assert_true (last_content < CONTENTS);
+    for (size_t i = 0; i < before->n; i++)
+        if (before->nodes[i].type == DFS_FILE &&
+            has (dfs, before->nodes[i].content) <
+                has (before, before->nodes[i].content))
+            dropped[before->nodes[i].content] = true;
+    for (size_t i = 0; i < dfs->n; i++)
+        if (dfs->nodes[i].type == DFS_FILE && !has (before, dfs->nodes[i].content))
+            made[dfs->nodes[i].content] = true;
+}
+
+/* CHANGE, a file, comes to NOW as apply.c has it done. */
+static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
+                      const link_change_t *change)
+{
+    link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
+    const char *name = change->dest_path ? change->dest_path : change->path;
+    char dest[200];
+    carry_item_t item = {.dest = dest};
+    dfs_error_t err;
+
+    snprintf (dest, sizeof dest, "/%s", name);
+    assert_int_equal (precondition_guard_uploads (then, &item, 1, &err), 0);
+    const node_t *there = model_find (now, name);
+    if (there ? item.no_replace || there->content + 1 != item.if_version
+              : item.if_version != 0)
+        return false;
+    return model_apply (mine, now, &plan);
+}
+
+/* The same of anything else. */
+static bool change_name (const dfs_t *mine, dfs_t *then, dfs_t *now,
+                         const link_change_t *change)
+{
+    link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
+    dfs_error_t err;
+    char path[200];
+
+    snprintf (path, sizeof path, "/%s",
+              change->dest_path ? change->dest_path : change->path);
+    int rc = change->action == LINK_ATTRIBUTES
+                 ? precondition_check_attributes (then, now, change, path, &err)
+                 : 1;
+    return rc < 0 ? false : rc == 0 || model_apply (mine, now, &plan);
+}
+
+static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan,
+                         bool replaced)
+{
+    bool done = true;
+
+    for (size_t i = 0; i < plan->n_removals; i++) {
+        dfs_error_t err;
+        char path[200];
+        snprintf (path, sizeof path, "/%s", plan->removals[i].path);
+        if (plan->removals[i].replaced == replaced)
+            done = precondition_remove (then, now, path, true, &err) == 0 && done;
+    }
+    return done;
+}
+
+/* PLAN was made for THEN; somebody changes NOW before, between and behind its steps. */
+static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
+                       const link_plan_t *plan, unsigned disturbed)
+{
+    bool done = true;
+    dfs_t before = *now;
+
+    if (disturbed & 1)
+        work_on (now, &before);
+    done = remove_gone (then, now, plan, true);
+    for (int act = LINK_MAKE; act <= LINK_ATTRIBUTES; act++) {
+        for (size_t i = 0; i < plan->n_changes; i++) {
+            const link_change_t *change = &plan->changes[i];
+            if ((int)change->action == act)
+                done = (act == LINK_FILE ? put_file : change_name) (mine, then, now,
+                                                                    change) &&
+                       done;
+        }
+        before = *now;
+        if (disturbed & (2U << act))
+            work_on (now, &before);
+    }
+    return done && remove_gone (then, now, plan, false);
+}
+
+/* What somebody has, and nobody who saw it removed. */
+static void check_kept (const dfs_t *base, const dfs_t *side, const dfs_t *other,
+                        const dfs_t *result, unsigned number)
+{
+    for (size_t i = 0; i < side->n; i++) {
+        const node_t *node = &side->nodes[i];
+        if (node->type == DFS_FILE && !dropped[node->content] &&
+            !has (result, node->content) &&
+            (!has (base, node->content) || has (other, node->content)))
+            fail_msg ("seed %u: %s with content %llu is gone", number, node->path,
+                      (unsigned long long)node->content);
+    }
+}
+
+static void what_others_do_meanwhile_stays (void **state)
+{
+    dfs_t base, mine, theirs, then, now;
+    link_plan_t out;
+    size_t again = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < SEEDS / 20; i++) {
+        bool done = false;
+        lose_sight (i, &base, &mine, &theirs);
+        memset (dropped, 0, sizeof dropped);
+        memset (made, 0, sizeof made);
+        now = theirs;
+        for (int tries = 0; !done; tries++) {
+            assert_true (tries < 5);
+            then = now;
+            plan_return (&base, &mine, &then, &out);
+            done =
+                carry_out (&mine, &then, &now, &out, tries < 2 ? model_pick (16) : 0);
+            again += !done;
+            link_plan_clear (&out);
+        }
+        check_kept (&base, &mine, &theirs, &now, i);
+        check_kept (&base, &theirs, &mine, &now, i);
+        for (size_t k = 0; k < CONTENTS; k++)
+            if (made[k] && !dropped[k] && !has (&now, k))
+                fail_msg ("seed %u: %zu, which is new, is gone", i, k);
+    }
+    assert_true (again > SEEDS / 200);
+}
+
+/* Half of 200,000 names went at both sides, one by one. */
+static void a_large_tree_takes_no_longer_for_each_name (void **state)
+{
+    enum { MANY = 200000 };
+    link_names_t base = {calloc (MANY, sizeof *base.paths), MANY};
+    link_removal_t *gone = calloc (MANY, sizeof *gone);
+    link_plan_t mine = {.removals = gone, .n_removals = MANY / 2};
+    link_plan_t theirs = {.removals = gone + MANY / 4, .n_removals = MANY / 2}, out;
+
+    (void)state;
+    assert_true (base.paths && gone);
+    for (size_t i = 0; i < MANY; i++) {
+        base.paths[i] = malloc (16);
+        assert_non_null (base.paths[i]);
+        snprintf (base.paths[i], 16, "%07zu", i);
+        gone[i].path = base.paths[i];
+    }
+    struct itimerval most = {.it_value.tv_sec = 60}, none = {0}; /* of the processor */
+    setitimer (ITIMER_PROF, &most, NULL);
+    link_merge (&base, &mine, &theirs, "b", &out);
+    setitimer (ITIMER_PROF, &none, NULL);
+    assert_int_equal (out.n_removals, MANY / 4); /* those that were still there */
+    link_plan_clear (&out);
+    free (gone);
+    link_names_clear (&base);
+}
+
+/* One row of the table in doc/design: what was, mine, theirs, and what comes of it. */
+static void each_row_of_the_table (void **state)
+{
+    static const struct {
+        uint64_t mine, theirs; /* content of "f.txt", which had 1; 0: removed */
+        uint64_t result, beside;
+    } rows[] = {
+        {1, 1, 1, 0}, {2, 1, 2, 0}, {0, 1, 0, 0}, {1, 2, 2, 0}, {1, 0, 0, 0},
+        {2, 2, 2, 0}, {2, 3, 3, 2}, {2, 0, 2, 0}, {0, 2, 2, 0}, {0, 0, 0, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        dfs_t base = {0}, mine, theirs;
+        link_plan_t out;
+        node_t file = {.path = "f.txt", .type = DFS_FILE, .content = 1};
+        model_set (&base, &(node_t){.type = DFS_DIRECTORY});
+        model_set (&base, &file);
+        mine = theirs = base;
+        file.content = rows[i].mine;
+        rows[i].mine ? model_set (&mine, &file) : model_drop (&mine, "f.txt");
+        file.content = rows[i].theirs;
+        rows[i].theirs ? model_set (&theirs, &file) : model_drop (&theirs, "f.txt");
+        plan_return (&base, &mine, &theirs, &out);
+        assert_true (model_apply (&mine, &theirs, &out));
+        const node_t *now = model_find (&theirs, "f.txt");
+        assert_int_equal (now ? now->content : 0, rows[i].result);
+        const node_t *beside = model_find (&theirs, "f (from a, 1970-01-01 00.00).txt");
+        assert_int_equal (beside ? beside->content : 0, rows[i].beside);
+        link_plan_clear (&out);
+    }
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test (nothing_is_lost_in_a_return),
+        cmocka_unit_test (a_return_that_broke_off_is_repeated),
+        cmocka_unit_test (what_others_do_meanwhile_stays),
+        cmocka_unit_test (a_large_tree_takes_no_longer_for_each_name),
+        cmocka_unit_test (each_row_of_the_table),
+    };
+
+    setenv ("TZ", "UTC", 1);
+    return cmocka_run_group_tests_name ("rules of return", tests, NULL, NULL);
+}
