@@ -42,11 +42,11 @@ t_sim_core_repair_sim_SOURCES = t/sim/core/repair_sim.c $(sim_world)
 t_sim_core_repair_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 
 # A core of its own, in which bugs can be planted.
-UNIT_TESTS += t/sim/reclaim_sim
-t_sim_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim.h \
+UNIT_TESTS += t/sim/core/reclaim_sim
+t_sim_core_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim.h \
 	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(core_sources)
-t_sim_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
-t_sim_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_sim_core_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
+t_sim_core_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 
 core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members t/unit/broker/core/core_place t/unit/broker/core/core_repair \
 	t/unit/broker/core/core_route t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry t/unit/broker/core/core_counts \
