@@ -38,11 +38,11 @@ static inline uint32_t list_copy_mode (const dfs_stat_t *st, const list_extra_t 
 }
 
 /* As dfs_list and dfs_stat_many, with the EXTRA attributes. */
-typedef int (list_hashed_f) (const char *path, const dfs_stat_t *st,
+typedef int (list_with_extra_f) (const char *path, const dfs_stat_t *st,
                              const list_extra_t *extra, void *arg);
-int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_hashed_f *each, void *arg, dfs_error_t *err);
-int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                 list_with_extra_f *each, void *arg, dfs_error_t *err);
+int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                  dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
 
 /* --- copying files between clusters --- */
@@ -53,14 +53,14 @@ typedef struct window {
     uint64_t size;  /* bytes; two reads are always under way */
     uint64_t asked; /* of reads under way */
     size_t reads;
-} window_t;
+} read_window_t;
 
-void window_init (window_t *self);
-void window_destroy (window_t *self);
+void read_window_init (read_window_t *self);
+void read_window_destroy (read_window_t *self);
 
-#define CARRY_FILES 64 /* in one call */
+#define REMOTE_COPY_MAX_FILES 64 /* in one call */
 
-typedef struct carry_item {
+typedef struct remote_copy_item {
     const char *source, *dest; /* borrowed */
     bool unsure; /* DEST is there and may be the same: that is looked at first */
     bool there;  /* DEST is there: extended attributes that SOURCE lacks go */
@@ -71,9 +71,9 @@ typedef struct carry_item {
     dfs_error_t error;
     uint64_t size;
     bool same; /* nothing was to be done */
-} carry_item_t;
+} remote_copy_item_t;
 
-typedef struct carry_options {
+typedef struct remote_copy_options {
     bool look; /* nothing is copied: only which are the SAME is told */
     int flags; /* enum dfs_put_flags; 0: create and replace */
     const atomic_bool *cancel; /* becomes true: DFS_ECANCELED, soon; may be NULL */
@@ -84,72 +84,72 @@ typedef struct carry_options {
     /* Not NULL: the cluster that they come from, read at a moment when both were alike. Of
      * extended attributes only those come that have changed since, and have not at DEST. */
     dfs_t *base;
-    window_t *window; /* borrowed; of all that is read there at the same time */
-} carry_options_t;
+    read_window_t *window; /* borrowed; of all that is read there at the same time */
+} remote_copy_options_t;
 
 /* N files of FROM, as they are at the moment that it reads, become files of TO with
  * their modes, times and extended attributes; each whole or not at all. Returns 0, or
  * the first failure: the others go on. */
-int carry_files (dfs_t *from, dfs_t *to, carry_item_t *items, size_t n,
-                 const carry_options_t *options, dfs_error_t *err);
+int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
+                 const remote_copy_options_t *options, dfs_error_t *err);
 
 /* DEST of TO, of any type, gets the extended attributes that SOURCE of FROM has, and no
  * others. With BASE, where both had those of WAS: only what has changed at SOURCE since, and
  * has not at DEST. */
-int carry_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
+int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
                   const char *was, dfs_error_t *err);
 
 /* --- changed directories --- */
 
 /* PARENTS[i] becomes the directory of the file INODES[i], of one with several names that in
  * which it counts; 0: it is gone, or is a directory. Both may be the same list. */
-int parents_ask (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
+int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
                  dfs_error_t *err);
 
-typedef struct parents_changed {
+typedef struct changed_dirs_query {
     uint64_t inode; /* of the directory */
     bool all;       /* nothing else has changed there but its own attributes */
     char **names;   /* in the order of listings, each once */
     size_t n;
     uint64_t *inodes; /* that these lead to, or led to meanwhile */
     size_t n_inodes;
-} parents_changed_t;
+} changed_dir_t;
 
 /* Fills DIRS, which say only of whom, with what has changed after VERSION, as far as the
  * brokers remember. */
-int parents_changed (dfs_t *dfs, parents_changed_t *dirs, size_t n, uint64_t version,
+int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t version,
                      dfs_error_t *err);
-void parents_changed_clear (parents_changed_t *dir);
+void changed_dir_clear (changed_dir_t *dir);
 
 /* --- mirrors and remote links --- */
 
 /* Only the user of DFS changes what is in directory PATH from now on, as it comes from
  * HOME, such as "a:/docs"; "": whoever may do so. For administrators. */
-int home_set (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err);
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err);
 /* The new name PATH leads to THERE, such as "b:/plant", in another cluster. */
-int home_lead (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err);
+int remote_path_link (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err);
 
 /* What is here of PATH in the cluster NAME, which is silent: a path, owned, or
  * "OTHER:/PATH" in another cluster that has a copy, or NULL.
  * Tells the user of when it is. */
-typedef char *(route_copy_f)(dfs_t *dfs, const char *name, const char *path);
+typedef char *(route_find_mirror_f)(dfs_t *dfs, const char *name, const char *path);
 /* Whether PATH is in a tree that comes from another cluster, and is changed there:
  * *TOP, the tree's directory here, is SOURCE in cluster NAME; all are owned. */
-typedef bool (route_home_f) (dfs_t *dfs, const char *path, char **top, char **name,
+typedef bool (route_find_primary_f) (dfs_t *dfs, const char *path, char **top, char **name,
                              char **source);
 /* Where the new directory PATH is to be: 1: it has been made, in another cluster; 0:
  * here, or where the way to it leads by now. */
-typedef int (route_make_f) (dfs_t *dfs, const char *path, uint32_t mode,
+typedef int (route_mkdir_f) (dfs_t *dfs, const char *path, uint32_t mode,
                             dfs_error_t *err);
 
-typedef struct route_trees {
-    route_copy_f *copy;
-    route_home_f *home;
-    route_make_f *make;
-} route_trees_t;
+typedef struct route_set_mirror_hooks {
+    route_find_mirror_f *copy;
+    route_find_primary_f *home;
+    route_mkdir_f *make;
+} route_mirror_hooks_t;
 
 /* What DFS does with trees that are in several clusters; each NULL: nothing. */
-void route_trees (dfs_t *dfs, const route_trees_t *trees);
+void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *trees);
 
 /* --- remote users --- */
 
@@ -159,30 +159,30 @@ typedef struct person {
     uint32_t origin; /* of a guest: in their own cluster */
     uint8_t (*keys)[32]; /* public ones, that let them in */
     size_t n_keys;
-} person_t;
+} user_keys_t;
 
 typedef struct persons {
-    person_t *all; /* by their names */
+    user_keys_t *all; /* by their names */
     size_t n;
-} persons_t;
+} user_list_t;
 
 /* Everybody who may come into the cluster of DFS: no groups, programs or gateways, and who
  * is disabled has no keys. */
-int persons_ask (dfs_t *dfs, persons_t *out, dfs_error_t *err);
-void persons_clear (persons_t *self);
-const person_t *persons_find (const persons_t *self, const char *name);
+int user_list_fetch (dfs_t *dfs, user_list_t *out, dfs_error_t *err);
+void user_list_clear (user_list_t *self);
+const user_keys_t *user_list_find (const user_list_t *self, const char *name);
 
 /* GUEST, of which ID does not count, comes in by these keys and no others from now on. For
  * administrators. */
-int guest_set (dfs_t *dfs, const person_t *guest, dfs_error_t *err);
+int remote_user_set (dfs_t *dfs, const user_keys_t *guest, dfs_error_t *err);
 
 /* A line with which all people of CLUSTER, as it is called here, make this one known on their
  * machines (guest_join); it is no secret. Returns owned, or NULL. */
-char *guest_card (const dfs_t *dfs, const char *cluster, dfs_error_t *err);
+char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t *err);
 
 /* CARD is for all people of a cluster: CONFIG becomes the cluster.cfg with which USER of that
  * one, who has PAIR, comes in. *NAME, owned, is how they are called there. */
-int invite_enter (const Dfs__Invitation *card, const char *config, const char *user,
+int join_as_remote_user (const Dfs__Invitation *card, const char *config, const char *user,
                   const keypair_t *pair, char **name, dfs_error_t *err);
 
 #endif

@@ -166,7 +166,7 @@ static int trade (const Dfs__Invitation *invitation, const char *dir,
     return rc;
 }
 
-int invite_enter (const Dfs__Invitation *card, const char *config, const char *user,
+int join_as_remote_user (const Dfs__Invitation *card, const char *config, const char *user,
                   const keypair_t *pair, char **name, dfs_error_t *err)
 {
     char *dir = strndup (config, (size_t)(strrchr (config, '/') - config));

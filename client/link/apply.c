@@ -25,7 +25,7 @@ typedef struct apply {
     const link_apply_options_t *options;
     link_progress_t *done;
     atomic_ullong fetched;
-    window_t window;
+    read_window_t window;
     size_t running;
     int code; /* the first failure */
     dfs_error_t error;
@@ -160,7 +160,7 @@ static int change_xattrs (const meta_op_t *self, dfs_error_t *err)
         self->change->action == LINK_MAKE ? NULL : self->apply->options->base;
     char *source = link_path_join (from->path, self->change->path);
     char *base_path = base ? link_path_join (base->path, self->change->path) : NULL;
-    int rc = carry_xattrs (from->dfs, source, self->apply->to->dfs, self->path,
+    int rc = remote_copy_xattrs (from->dfs, source, self->apply->to->dfs, self->path,
                            base ? base->dfs : NULL, base_path, err);
 
     free (source);
@@ -235,8 +235,8 @@ static void start_op (apply_t *self, const link_change_t *change, const char *pa
 
 typedef struct batch {
     apply_t *apply;
-    carry_options_t options;
-    carry_item_t items[CARRY_FILES];
+    remote_copy_options_t options;
+    remote_copy_item_t items[REMOTE_COPY_MAX_FILES];
     size_t n;
     uint64_t bytes;
     bool started; /* the copy has started, so each item has its own result */
@@ -260,7 +260,7 @@ static int batch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 
     self->started = rc == 0;
     return rc < 0 ? rc
-                  : carry_files (self->apply->from->dfs, dfs, self->items, self->n,
+                  : remote_copy_files (self->apply->from->dfs, dfs, self->items, self->n,
                                  &self->options, err);
 }
 
@@ -271,7 +271,7 @@ static void batch_done (void *arg, int code, const dfs_error_t *err)
 
     apply->running--;
     for (size_t i = 0; i < self->n; i++) {
-        carry_item_t *item = &self->items[i];
+        remote_copy_item_t *item = &self->items[i];
         if (code < 0 && !self->started)
             item->code = fail (&item->error, code, "%s", err->text);
         if (item->code < 0)
@@ -306,7 +306,7 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
         *self_p = calloc (1, sizeof **self_p);
         assert (*self_p);
         (*self_p)->apply = apply;
-        (*self_p)->options = (carry_options_t){
+        (*self_p)->options = (remote_copy_options_t){
             .flags = DFS_PUT_CREATE |
                      (apply->options->no_clobber ? 0 : DFS_PUT_REPLACE) |
                      (apply->options->parents ? DFS_PUT_PARENTS : 0),
@@ -318,12 +318,12 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
     }
     batch_t *self = *self_p;
     self->items[self->n++] =
-        (carry_item_t){.source = link_path_join (apply->from->path, change->path),
+        (remote_copy_item_t){.source = link_path_join (apply->from->path, change->path),
                        .dest = link_path_join (apply->to->path, dest_of (change)),
                        .unsure = change->maybe_same,
                        .there = change->exists && !apply->options->planned};
     self->bytes += change->size;
-    if (self->n == CARRY_FILES || self->bytes >= BATCH_BYTES)
+    if (self->n == REMOTE_COPY_MAX_FILES || self->bytes >= BATCH_BYTES)
         batch_send (self_p);
 }
 
@@ -411,7 +411,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     apply_t self = {.from = from, .to = to, .options = options, .done = done};
 
     *done = (link_progress_t){0};
-    window_init (&self.window);
+    read_window_init (&self.window);
     count_totals (plan, &self);
     apply_removals (&self, plan, true);
     apply_metadata (&self, plan, LINK_MAKE, true);
@@ -424,7 +424,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     if (self.code == 0)
         apply_removals (&self, plan, false);
     apply_metadata (&self, plan, LINK_ATTRIBUTES, true);
-    window_destroy (&self.window);
+    read_window_destroy (&self.window);
     link_paths_clear (&self.exposed);
     if (self.code == 0 && options->remove)
         done->removed = plan->removed;

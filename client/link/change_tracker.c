@@ -268,7 +268,7 @@ static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_
             inodes[others++] = inodes[i];
     }
     if (others > 0)
-        rc = parents_ask (self->dfs, inodes, others, parents, err);
+        rc = changed_dirs_find_parents (self->dfs, inodes, others, parents, err);
     for (size_t i = 0; rc == 0 && i < others; i++) {
         const char *path = parents[i] ? map_get (self->dirs, parents[i]) : NULL;
         if (path)
@@ -288,7 +288,7 @@ static int by_inode (const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static bool has_inode (const parents_changed_t *dir, uint64_t inode)
+static bool has_inode (const changed_dir_t *dir, uint64_t inode)
 {
     return dir->n_inodes > 0 &&
            bsearch (&inode, dir->inodes, dir->n_inodes, sizeof inode, by_inode);
@@ -297,7 +297,7 @@ static bool has_inode (const parents_changed_t *dir, uint64_t inode)
 /* Builds the scope for the N ROWS of one directory. The scope takes over the names of
  * CHANGED if they cover all rows. Otherwise the whole directory must be listed, because
  * a file that was changed through its inode may not be among the names. */
-static link_dir_t dir_of (const found_t *rows, size_t n, parents_changed_t *changed)
+static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 {
     link_dir_t dir = {.path = strdup (rows->path)};
     bool all = changed->all;
@@ -321,7 +321,7 @@ static link_dir_t dir_of (const found_t *rows, size_t n, parents_changed_t *chan
 static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
                          link_dir_t *dirs, size_t found, dfs_error_t *err)
 {
-    parents_changed_t *changed = calloc (found + 1, sizeof *changed);
+    changed_dir_t *changed = calloc (found + 1, sizeof *changed);
     size_t *first = calloc (found + 1, sizeof *first), dir = 0;
 
     assert (changed && first);
@@ -331,11 +331,11 @@ static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
             changed[dir++].inode = rows[i].inode;
         }
     first[dir] = n;
-    int rc = parents_changed (self->dfs, changed, found, self->since_version, err);
+    int rc = changed_dirs_query (self->dfs, changed, found, self->since_version, err);
     for (size_t i = 0; i < found; i++) {
         if (rc == 0)
             dirs[i] = dir_of (&rows[first[i]], first[i + 1] - first[i], &changed[i]);
-        parents_changed_clear (&changed[i]);
+        changed_dir_clear (&changed[i]);
     }
     free (first);
     free (changed);

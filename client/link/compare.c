@@ -336,7 +336,7 @@ static int visit_entry (const char *path, const dfs_stat_t *st,
 static int stat_directory (dfs_t *dfs, const char *path, dfs_stat_t *st,
                            list_extra_t *extra, dfs_error_t *err)
 {
-    int code, rc = stat_hashed (dfs, &path, 1, false, st, extra, &code, err);
+    int code, rc = stat_with_extra (dfs, &path, 1, false, st, extra, &code, err);
 
     return rc == 0 && st->type != DFS_DIRECTORY
                ? fail (err, DFS_ENOTDIR, "%s is not a directory", path)

@@ -12,15 +12,15 @@
 static int compare_batch (const link_tree_t *from, const link_tree_t *to,
                           link_change_t **changes, size_t n, dfs_error_t *err)
 {
-    const carry_options_t options = {.look = true};
-    carry_item_t items[CARRY_FILES] = {{0}};
+    const remote_copy_options_t options = {.look = true};
+    remote_copy_item_t items[REMOTE_COPY_MAX_FILES] = {{0}};
 
     for (size_t i = 0; i < n; i++) {
         items[i].source = link_path_join (from->path, changes[i]->path);
         items[i].dest = link_path_join (to->path, changes[i]->path);
         items[i].unsure = true;
     }
-    int rc = carry_files (from->dfs, to->dfs, items, n, &options, err);
+    int rc = remote_copy_files (from->dfs, to->dfs, items, n, &options, err);
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && items[i].same) {
             changes[i]->action = LINK_ATTRIBUTES;
@@ -41,14 +41,14 @@ static bool is_noop (const link_change_t *change, void *arg)
 int link_compare_content (const link_tree_t *from, const link_tree_t *to,
                           link_plan_t *plan, dfs_error_t *err)
 {
-    link_change_t *unsure[CARRY_FILES];
+    link_change_t *unsure[REMOTE_COPY_MAX_FILES];
     size_t n = 0;
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < plan->n_changes; i++) {
         if (plan->changes[i].maybe_same && plan->changes[i].action == LINK_FILE)
             unsure[n++] = &plan->changes[i];
-        if (n == CARRY_FILES || (n > 0 && i + 1 == plan->n_changes)) {
+        if (n == REMOTE_COPY_MAX_FILES || (n > 0 && i + 1 == plan->n_changes)) {
             rc = compare_batch (from, to, unsure, n, err);
             n = 0;
         }

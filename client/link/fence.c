@@ -24,7 +24,7 @@ static int demote (dfs_t *remote, mirror_record_t *remote_record,
 
     if (asprintf (&primary, "%s:%s", local_cluster->name, record->path) < 0)
         abort ();
-    int rc = home_set (remote, record->source, primary, err);
+    int rc = remote_path_set_primary (remote, record->source, primary, err);
     free (primary);
     if (rc < 0)
         return rc;

@@ -41,7 +41,7 @@ char *link_path_join (const char *dir, const char *name)
 
 /* Calls EACH for those of the N NAMES that exist in the directory PATH. */
 static int stat_names (dfs_t *dfs, const char *path, char *const *names, size_t n,
-                       list_hashed_f *each, void *arg, dfs_error_t *err)
+                       list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     dfs_stat_t *st = calloc (n, sizeof *st);
     const char *paths[STAT_BATCH] = {NULL};
@@ -53,7 +53,7 @@ static int stat_names (dfs_t *dfs, const char *path, char *const *names, size_t 
         paths[i] = link_path_join (path, names[i]);
         codes[i] = DFS_EUNAVAIL;
     }
-    stat_hashed (dfs, paths, n, false, st, extra, codes, err);
+    stat_with_extra (dfs, paths, n, false, st, extra, codes, err);
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && codes[i] == 0)
             rc = each (names[i], &st[i], &extra[i], arg);
@@ -69,13 +69,13 @@ static int stat_names (dfs_t *dfs, const char *path, char *const *names, size_t 
 }
 
 int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *query,
-                      list_hashed_f *each, void *arg, dfs_error_t *err)
+                      list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = query->recursive};
     int rc = 0;
 
     if (!query->names)
-        return list_hashed (dfs, path, &options, each, arg, err);
+        return list_with_extra (dfs, path, &options, each, arg, err);
     for (size_t i = 0; rc == 0 && i < query->n; i += STAT_BATCH)
         rc = stat_names (dfs, path, query->names + i,
                          query->n - i < STAT_BATCH ? query->n - i : STAT_BATCH, each,

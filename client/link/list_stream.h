@@ -29,9 +29,9 @@ typedef struct list_stream_query {
 } list_stream_query_t;
 
 /* Calls EACH for the entries of PATH that QUERY selects, in the calling thread. The
- * callback and the result are those of list_hashed. */
+ * callback and the result are those of list_with_extra. */
 int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *query,
-                      list_hashed_f *each, void *arg, dfs_error_t *err);
+                      list_with_extra_f *each, void *arg, dfs_error_t *err);
 
 /* Opens a stream for the directory PATH, whose path within the tree is TOP and whose
  * attributes are ST and EXTRA. The stream returns the directory itself first, and then

@@ -74,7 +74,7 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
     /* Mark the mirror first. Otherwise the lock would count as a change by another
      * user. */
     if (rc == 0)
-        rc = home_set (self->local, self->path, primary, err);
+        rc = remote_path_set_primary (self->local, self->path, primary, err);
     self->inode = st.inode;
     if (rc == 0)
         rc = mirror_sync_lock (self, err);

@@ -118,12 +118,12 @@ int precondition_remove (dfs_t *planned, dfs_t *current, const char *path,
     return rc == DFS_ENOENT ? 0 : rc;
 }
 
-int precondition_guard_uploads (dfs_t *planned, carry_item_t *items, size_t n,
+int precondition_guard_uploads (dfs_t *planned, remote_copy_item_t *items, size_t n,
                                 dfs_error_t *err)
 {
-    const char *paths[CARRY_FILES] = {NULL};
-    dfs_stat_t expected[CARRY_FILES] = {{0}};
-    int codes[CARRY_FILES], rc = 0;
+    const char *paths[REMOTE_COPY_MAX_FILES] = {NULL};
+    dfs_stat_t expected[REMOTE_COPY_MAX_FILES] = {{0}};
+    int codes[REMOTE_COPY_MAX_FILES], rc = 0;
 
     for (size_t i = 0; i < n; i++) {
         paths[i] = items[i].dest;

@@ -21,7 +21,7 @@ int precondition_remove (dfs_t *planned, dfs_t *current, const char *path,
                          bool directory, dfs_error_t *err);
 /* Sets conditions on the N uploads ITEMS, so that each can replace only the file
  * version that existed at the time of the plan. */
-int precondition_guard_uploads (dfs_t *planned, carry_item_t *items, size_t n,
+int precondition_guard_uploads (dfs_t *planned, remote_copy_item_t *items, size_t n,
                                 dfs_error_t *err);
 
 #endif

@@ -20,7 +20,7 @@
 
 typedef struct key_entry {
     const uint8_t *key;
-    const person_t *owner;
+    const user_keys_t *owner;
 } key_entry_t;
 
 typedef struct key_index {
@@ -33,7 +33,7 @@ static int by_key (const void *a, const void *b)
     return memcmp (((const key_entry_t *)a)->key, ((const key_entry_t *)b)->key, 32);
 }
 
-static key_index_t index_keys (const persons_t *persons)
+static key_index_t index_keys (const user_list_t *persons)
 {
     key_index_t out = {0};
     size_t n = 0;
@@ -51,7 +51,7 @@ static key_index_t index_keys (const persons_t *persons)
 }
 
 /* Returns the local user who has KEY, or NULL. */
-static const person_t *owner_of (const key_index_t *key_index, const uint8_t key[32])
+static const user_keys_t *owner_of (const key_index_t *key_index, const uint8_t key[32])
 {
     const key_entry_t wanted = {.key = key};
     const key_entry_t *key_entry =
@@ -66,19 +66,19 @@ static const person_t *owner_of (const key_index_t *key_index, const uint8_t key
 
 /* Gives USER the keys of ORIGINAL. A key that already belongs to another local user is
  * skipped, so it keeps authenticating that user. */
-static void copy_keys (const key_index_t *key_index, const person_t *original,
-                       person_t *user)
+static void copy_keys (const key_index_t *key_index, const user_keys_t *original,
+                       user_keys_t *user)
 {
     for (size_t i = 0; i < original->n_keys && user->n_keys < KEYS_MAX; i++) {
-        const person_t *owner = owner_of (key_index, original->keys[i]);
+        const user_keys_t *owner = owner_of (key_index, original->keys[i]);
         if (!owner || strcmp (owner->name, user->name) == 0)
             memcpy (user->keys[user->n_keys++], original->keys[i], 32);
     }
 }
 
 /* Returns true if OLD, whose keys are in KEY_INDEX, has exactly the keys of USER. */
-static bool has_same_keys (const key_index_t *key_index, const person_t *old,
-                           const person_t *user)
+static bool has_same_keys (const key_index_t *key_index, const user_keys_t *old,
+                           const user_keys_t *user)
 {
     for (size_t i = 0; i < user->n_keys; i++)
         if (owner_of (key_index, user->keys[i]) != old)
@@ -86,18 +86,18 @@ static bool has_same_keys (const key_index_t *key_index, const person_t *old,
     return old->n_keys == user->n_keys;
 }
 
-static int sync_user (dfs_t *local, const persons_t *local_users,
-                      const key_index_t *key_index, const person_t *original,
+static int sync_user (dfs_t *local, const user_list_t *local_users,
+                      const key_index_t *key_index, const user_keys_t *original,
                       const char *cluster, size_t *n, dfs_error_t *err)
 {
     uint8_t keys[KEYS_MAX][32];
-    person_t user = {.origin = original->id, .keys = keys};
+    user_keys_t user = {.origin = original->id, .keys = keys};
     int len = snprintf (user.name, sizeof user.name, "%s@%s", original->name, cluster);
     int rc = 0;
 
     if (len >= (int)sizeof user.name) /* the name is too long */
         return 0;
-    const person_t *old = persons_find (local_users, user.name);
+    const user_keys_t *old = user_list_find (local_users, user.name);
     copy_keys (key_index, original, &user);
     *n += user.n_keys > 0;
     /* The name now belongs to another person, who must not inherit the permissions. */
@@ -107,7 +107,7 @@ static int sync_user (dfs_t *local, const persons_t *local_users,
     }
     if (rc < 0 || (old ? has_same_keys (key_index, old, &user) : user.n_keys == 0))
         return rc;
-    return guest_set (local, &user, err);
+    return remote_user_set (local, &user, err);
 }
 
 /* --- all users --- */
@@ -123,8 +123,8 @@ static bool is_from (const char *name, const char *cluster)
 
 /* Removes the remote users of CLUSTER that are not in REMOTE_USERS, or all of them if
  * REMOTE_USERS is NULL. */
-static int remove_stale (dfs_t *local, const persons_t *local_users,
-                         const persons_t *remote_users, const char *cluster,
+static int remove_stale (dfs_t *local, const user_list_t *local_users,
+                         const user_list_t *remote_users, const char *cluster,
                          dfs_error_t *err)
 {
     int rc = 0;
@@ -135,7 +135,7 @@ static int remove_stale (dfs_t *local, const persons_t *local_users,
         if (!is_from (name, cluster))
             continue;
         *strchr (name, '@') = 0;
-        if (!remote_users || !persons_find (remote_users, name))
+        if (!remote_users || !user_list_find (remote_users, name))
             rc = dfs_user_remove (local, local_users->all[i].name, err);
         if (rc == DFS_ENOENT) /* another dfs-link was faster */
             rc = 0;
@@ -147,7 +147,7 @@ static int remove_stale (dfs_t *local, const persons_t *local_users,
  * connects there. That user has a key, so a list without it shows that the brokers do
  * not report keys. */
 static int fetch_users (const char *config, const char *cluster, char **own_name,
-                        persons_t *remote_users, dfs_error_t *err)
+                        user_list_t *remote_users, dfs_error_t *err)
 {
     const dfs_options_t options = {0};
     char *path = cluster_known (config, cluster);
@@ -163,9 +163,9 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
             "cluster %s has 'security = none', so it does not authenticate its users",
             cluster);
     if (rc == 0)
-        rc = persons_ask (remote, remote_users, err);
+        rc = user_list_fetch (remote, remote_users, err);
     if (rc == 0) {
-        const person_t *own = persons_find (remote_users, remote_config->user);
+        const user_keys_t *own = user_list_find (remote_users, remote_config->user);
         *own_name = strdup (remote_config->user);
         assert (*own_name);
         if (!own || own->n_keys == 0)
@@ -191,13 +191,13 @@ static bool is_importable (const char *name, const char *own_name)
 int remote_users_sync (dfs_t *local, const char *config, const char *cluster, size_t *n,
                        dfs_error_t *err)
 {
-    persons_t local_users = {0}, remote_users = {0};
+    user_list_t local_users = {0}, remote_users = {0};
     char *own_name = NULL;
     int rc = fetch_users (config, cluster, &own_name, &remote_users, err);
 
     *n = 0;
     if (rc == 0)
-        rc = persons_ask (local, &local_users, err);
+        rc = user_list_fetch (local, &local_users, err);
     key_index_t key_index = index_keys (&local_users);
     for (size_t i = 0; rc == 0 && i < remote_users.n; i++)
         if (is_importable (remote_users.all[i].name, own_name))
@@ -207,18 +207,18 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
         rc = remove_stale (local, &local_users, &remote_users, cluster, err);
     free (key_index.all);
     free (own_name);
-    persons_clear (&local_users);
-    persons_clear (&remote_users);
+    user_list_clear (&local_users);
+    user_list_clear (&remote_users);
     return rc;
 }
 
 int remote_users_remove_all (dfs_t *local, const char *cluster, dfs_error_t *err)
 {
-    persons_t local_users = {0};
-    int rc = persons_ask (local, &local_users, err);
+    user_list_t local_users = {0};
+    int rc = user_list_fetch (local, &local_users, err);
 
     if (rc == 0)
         rc = remove_stale (local, &local_users, NULL, cluster, err);
-    persons_clear (&local_users);
+    user_list_clear (&local_users);
     return rc;
 }

@@ -67,7 +67,7 @@ int clusters_users_admit (const char *name)
         rc = mirror_admin_ensure_user (dfs, &err);
     if (rc == 0)
         rc = save_record (dfs, name, path, &err);
-    if (rc == 0 && !(token = guest_card (dfs, name, &err)))
+    if (rc == 0 && !(token = remote_user_invitation (dfs, name, &err)))
         rc = err.code;
     if (rc == 0) {
         tool_say (
@@ -127,7 +127,7 @@ int clusters_users_join (const Dfs__Invitation *card, const char *name)
     if (rc == 0)
         rc = keys_load_secret (own->keys_dir, "user", user, &pair, &err);
     if (rc == 0)
-        rc = invite_enter (card, path, user, &pair, &as, &err);
+        rc = join_as_remote_user (card, path, user, &pair, &as, &err);
     explicit_bzero (&pair, sizeof pair);
     int status = rc < 0 ? tool_fail (NULL, &err) : 0;
     if (rc == 0)

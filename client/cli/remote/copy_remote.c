@@ -203,7 +203,7 @@ static dfs_t *open_one (const char *name)
     dfs_t *dfs = name ? clusters_open (name) : tool_open_now ();
 
     /* Disable routing, so that a write into a mirror does not go to its primary. */
-    route_trees (dfs, &(route_trees_t){0});
+    route_set_mirror_hooks (dfs, &(route_mirror_hooks_t){0});
     return dfs;
 }
 

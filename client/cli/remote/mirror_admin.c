@@ -195,7 +195,7 @@ static int mount (dfs_t *dfs, const mirror_admin_options_t *args, const char *na
     if (rc < 0) /* ERR may not name the target */
         rc = fail (err, rc, "%s: %s", target, dfs_error_text (rc));
     if (rc == 0)
-        rc = home_lead (dfs, path, target, err);
+        rc = remote_path_link (dfs, path, target, err);
     if (rc == 0)
         tool_say (
             "%s is now a remote link to %s; 'dfs-client rm %s' deletes only the link\n",
@@ -243,7 +243,7 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *p
     /* An interrupted takeover leaves no record, but the directory still names a
      * primary. */
     if (rc == DFS_ENOENT) {
-        rc = home_set (dfs, path, "", err);
+        rc = remote_path_set_primary (dfs, path, "", err);
         if (rc == 0)
             tool_say ("%s is now an ordinary directory\n", path);
         return rc;
@@ -255,7 +255,7 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *p
     if (rc == 0)
         rc = link_settings_remove (dfs, path, err);
     if (rc == 0)
-        rc = home_set (dfs, path, "", err);
+        rc = remote_path_set_primary (dfs, path, "", err);
     return rc == DFS_ENOENT ? 0 : rc;
 }
 

@@ -128,9 +128,9 @@ static bool find_primary (dfs_t *dfs, const char *path, char **top, char **name,
 
 void mirror_routing_enable (dfs_t *dfs)
 {
-    static const route_trees_t trees = {find_mirror, find_primary, spread_mkdir};
+    static const route_mirror_hooks_t trees = {find_mirror, find_primary, spread_mkdir};
 
-    route_trees (dfs, &trees);
+    route_set_mirror_hooks (dfs, &trees);
 }
 
 int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment,

@@ -97,7 +97,7 @@ static int mkdir_remote (dfs_t *dfs, const char *name, const char *path, uint32_
     if (rc == 0)
         rc = dfs_mkdir (remote, path, mode, false, &why);
     if (rc == 0) {
-        rc = home_lead (dfs, path, target, err);
+        rc = remote_path_link (dfs, path, target, err);
         if (rc < 0)
             dfs_rmdir (remote, path, NULL);
     } else if (remote)

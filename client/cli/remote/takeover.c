@@ -73,7 +73,7 @@ static int await_unlock (dfs_t *dfs, const char *path, dfs_error_t *err)
 static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
                     dfs_error_t *err)
 {
-    int rc = home_set (dfs, tree->path, "being taken over", err);
+    int rc = remote_path_set_primary (dfs, tree->path, "being taken over", err);
 
     if (rc == 0)
         rc = mirror_record_update (dfs, tree->path, become_primary, &lost, err);
@@ -81,7 +81,7 @@ static int promote (dfs_t *dfs, const mirror_record_t *tree, bool lost,
         rc = await_unlock (dfs, tree->path, err);
     if (rc == 0) /* before users can write */
         rc = mirror_settings_adopt (dfs, tree, err);
-    return rc < 0 ? rc : home_set (dfs, tree->path, "", err);
+    return rc < 0 ? rc : remote_path_set_primary (dfs, tree->path, "", err);
 }
 
 /* Updates the progress bar. Returns nonzero if the user has interrupted the command. */
@@ -215,7 +215,7 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
     if (rc == 0)
-        rc = home_set (remote, tree->source, primary, err);
+        rc = remote_path_set_primary (remote, tree->source, primary, err);
     if (rc == DFS_EPERM)
         rc = fail (err, rc,
                    "a takeover requires administrator access to cluster %s; run 'admin "
@@ -227,7 +227,7 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
         if (rc == 0)
             rc = demote_old_primary (dfs, remote, tree, name, err);
         if (rc < 0) /* the remote directory remains the primary */
-            home_set (remote, tree->source, "", NULL);
+            remote_path_set_primary (remote, tree->source, "", NULL);
     }
     progress_end ();
     if (rc < 0)
@@ -263,7 +263,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (tree.is_primary) { /* an earlier takeover may have been interrupted */
-        rc = home_set (dfs, path, "", err);
+        rc = remote_path_set_primary (dfs, path, "", err);
         if (rc == 0)
             rc = fail (err, DFS_EEXIST, "%s is already the primary", path);
     } else if (tree.fenced)
@@ -387,7 +387,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
         planned = clusters_open (name);
         progress_begin ("follow", tool_common.quiet);
         /* block local changes during the merge */
-        rc = home_set (dfs, path, primary, err);
+        rc = remote_path_set_primary (dfs, path, primary, err);
         if (rc == 0 && remote_record.omitted)
             rc = mirror_settings_send_omitted (
                 &(link_tree_t){dfs, path}, &(link_tree_t){remote, remote_record.path},
@@ -399,7 +399,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
             rc = 0; /* a user changed the new primary in the meantime */
         }
         if (rc < 0 && !late)
-            home_set (dfs, path, "", NULL);
+            remote_path_set_primary (dfs, path, "", NULL);
         progress_end ();
         if (rc < 0)
             progress_finish_signal ();

@@ -173,7 +173,7 @@ static bool is_private (dfs_t *dfs, const char *path)
     list_extra_t extra = {0};
     int code;
 
-    stat_hashed (dfs, &path, 1, true, &st, &extra, &code, NULL);
+    stat_with_extra (dfs, &path, 1, true, &st, &extra, &code, NULL);
     dfs_stat_clear (&st);
     return extra.is_private;
 }

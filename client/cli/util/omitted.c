@@ -18,7 +18,7 @@ void omitted_report (const char *top, const char *rel, int *status)
 
 typedef struct lister {
     const char *top;
-    list_hashed_f *each;
+    list_with_extra_f *each;
     void *arg;
     int *status;
 } lister_t;
@@ -33,11 +33,11 @@ static int visit (const char *rel, const dfs_stat_t *st, const list_extra_t *ext
     return self->each (rel, st, extra, self->arg);
 }
 
-int omitted_list (dfs_t *dfs, const char *path, list_hashed_f *each, void *arg,
+int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *arg,
                   int *status, dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = true};
     lister_t self = {path, each, arg, status};
 
-    return list_hashed (dfs, path, &options, visit, &self, err);
+    return list_with_extra (dfs, path, &options, visit, &self, err);
 }

@@ -10,9 +10,9 @@
 /* Reports that the content of the directory REL below TOP is omitted, and notes that in
  * *STATUS. */
 void omitted_report (const char *top, const char *rel, int *status);
-/* As list_hashed, but it also reports each unreadable directory below PATH,
+/* As list_with_extra, but it also reports each unreadable directory below PATH,
  * recursively. */
-int omitted_list (dfs_t *dfs, const char *path, list_hashed_f *each, void *arg,
+int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *arg,
                   int *status, dfs_error_t *err);
 
 #endif

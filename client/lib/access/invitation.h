@@ -10,7 +10,7 @@
 #include "msgs/control.pb-c.h"
 
 /* *LINE, owned, is INVITATION, which says for whom it is, with what is to be known of CLUSTER. */
-int invite_line (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
+int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
                  dfs_error_t *err);
 
 #endif

@@ -18,7 +18,7 @@ static int ask (dfs_t *dfs, const char *gateway, const char *link, dfs_login_t *
     body.link = (char *)(uintptr_t)link;
     env.body_case = DFS__ENVELOPE__BODY_USERS;
     env.users = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY ||
                     !reply->users_reply->secret))
         rc = fail (err, DFS_EVERSION,

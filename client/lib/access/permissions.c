@@ -66,7 +66,7 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
     body.who = (char *)(uintptr_t)who;
     env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
     env.rights = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_RIGHTS_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     const Dfs__RightsReply *said = rc == 0 ? reply->rights_reply : NULL;
@@ -123,7 +123,7 @@ int dfs_audit (dfs_t *dfs, uint64_t since_ns,
         Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
         env.body_case = DFS__ENVELOPE__BODY_AUDIT;
         env.audit = &body;
-        rc = past_question (dfs, &env, &reply, err);
+        rc = client_query (dfs, &env, &reply, err);
         if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_AUDIT_REPLY)
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__AuditReply *page = rc == 0 ? reply->audit_reply : NULL;

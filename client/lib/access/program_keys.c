@@ -94,7 +94,7 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
     }
     rc = change (dfs, &body, &unsure, err);
     if (rc < 0 && !options->access)
-        client_forget_key (dfs, name, unsure, err);
+        users_discard_key (dfs, name, unsure, err);
     explicit_bzero (&pair, sizeof pair);
     return rc < 0 || !options->access ? rc : dfs_access_find (dfs, id, access, err);
 }
@@ -123,7 +123,7 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
     body.access = (char *)(uintptr_t)id;
     env.body_case = DFS__ENVELOPE__BODY_USERS;
     env.users = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY ||
                     !reply->users_reply->secret || reply->users_reply->n_paths != 1))
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
@@ -153,7 +153,7 @@ int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **valu
     body.settings_of = (ProtobufCBinaryData){strlen (path), (uint8_t *)(uintptr_t)path};
     env.body_case = DFS__ENVELOPE__BODY_USERS;
     env.users = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     for (size_t i = 0; rc == 0 && !*value && i < reply->users_reply->n_settings; i++) {

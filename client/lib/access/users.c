@@ -82,7 +82,7 @@ static int tell (const Dfs__User *from, const char *dir, const dfs_usage_t *usag
     return rc;
 }
 
-int people_pages (dfs_t *dfs, bool keys, people_page_f *take, void *arg,
+int users_list_pages (dfs_t *dfs, bool keys, users_page_f *take, void *arg,
                   dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
@@ -94,7 +94,7 @@ int people_pages (dfs_t *dfs, bool keys, people_page_f *take, void *arg,
         Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
         env.body_case = DFS__ENVELOPE__BODY_USERS;
         env.users = &body;
-        rc = past_question (dfs, &env, &reply, err);
+        rc = client_query (dfs, &env, &reply, err);
         if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY)
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__UsersReply *page = rc == 0 ? reply->users_reply : NULL;
@@ -136,12 +136,12 @@ int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void
 {
     listener_t to = {each, arg};
 
-    return people_pages (dfs, false, tell_page, &to, err);
+    return users_list_pages (dfs, false, tell_page, &to, err);
 }
 
 /* --- changing them --- */
 
-void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
+void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err)
 {
     const char *dir = dfs->cluster->keys_dir;
@@ -175,7 +175,7 @@ static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *e
 }
 
 /* Who joins finds the brokers where they are for this machine. */
-int invite_line (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
+int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
                  dfs_error_t *err)
 {
     size_t n = cluster->n_brokers;
@@ -220,7 +220,7 @@ static int write_line (const cluster_t *cluster, const char *user,
     invitation.user = (char *)(uintptr_t)user;
     invitation.secret.data = (uint8_t *)(uintptr_t)pair->secret_key;
     invitation.secret.len = 32;
-    return invite_line (cluster, &invitation, line, err);
+    return invitation_make_token (cluster, &invitation, line, err);
 }
 
 /* The key with which the user comes in, or is invited. */
@@ -281,7 +281,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
         free (*line);
         *line = NULL;
         if (options->here)
-            client_forget_key (dfs, name, unsure, err);
+            users_discard_key (dfs, name, unsure, err);
     }
     return rc;
 }

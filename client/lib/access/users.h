@@ -8,13 +8,13 @@
 
 /* users.c. All users of the cluster, page by page, KEYS: with those that let them in. TAKE
  * ends it by another result than 0, which is returned. */
-typedef int (people_page_f) (const Dfs__UsersReply *page, void *arg);
-int people_pages (dfs_t *dfs, bool keys, people_page_f *take, void *arg,
+typedef int (users_page_f) (const Dfs__UsersReply *page, void *arg);
+int users_list_pages (dfs_t *dfs, bool keys, users_page_f *take, void *arg,
                   dfs_error_t *err);
 
 /* users.c: a change with the new key of user NAME has failed, as ERR says. The key goes,
  * unless the change is UNSURE, when ERR says that, too. */
-void client_forget_key (const dfs_t *dfs, const char *name, bool unsure,
+void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
 
 #endif

@@ -16,7 +16,7 @@ static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
     backup_next_request (backup, &ask);
     env.body_case = DFS__ENVELOPE__BODY_BACKUP;
     env.backup = &ask;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0)
         rc = reply->body_case == DFS__ENVELOPE__BODY_BACKUP_REPLY
                  ? backup_append_reply (backup, reply->backup_reply, err)

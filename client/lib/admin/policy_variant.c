@@ -15,7 +15,7 @@ static int ask (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply, dfs_error_t
 
     env.body_case = DFS__ENVELOPE__BODY_ADMIN;
     env.admin = body;
-    int rc = past_question (dfs, &env, reply, err);
+    int rc = client_query (dfs, &env, reply, err);
     return rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY
                ? fail (err, DFS_EPROTO, "unexpected reply type from broker")
                : rc;
@@ -68,9 +68,9 @@ static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
     int rc = ask (dfs, &body, &reply, err);
     const Dfs__AdminReply *all = rc == 0 ? reply->admin_reply : NULL;
-    const Dfs__Policy *base = all ? past_find_policy (all, policy) : NULL;
+    const Dfs__Policy *base = all ? policy_list_find (all, policy) : NULL;
     if (base && base->variant_of)
-        base = past_find_policy (all, base->variant_of);
+        base = policy_list_find (all, base->variant_of);
     for (size_t i = 0; base && rc == 0 && i < all->n_policies; i++) {
         const Dfs__Policy *other = all->policies[i];
         *variant = other->id;

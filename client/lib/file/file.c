@@ -55,7 +55,7 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    rc = looks_open (&call, (dfs_at_t){self->inode, self->path}, generation, take_open,
+    rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation, take_open,
                      self, err);
     call_end (&call);
     return rc;
@@ -119,7 +119,7 @@ void file_free (dfs_file_t **self_p)
 dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     dfs_file_t *self;
-    detour_t route;
+    route_call_t route;
     int rc;
 
     if (client_check (dfs, err) < 0)
@@ -130,7 +130,7 @@ dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
         rc = file_renew (self, err);
         if (rc < 0)
             file_free (&self);
-    } while (route_on (&route, &rc, err));
+    } while (route_retry (&route, &rc, err));
     return self;
 }
 

@@ -28,7 +28,7 @@ struct file_table {
     TAILQ_HEAD (, dfs_file) open;
     atomic_ullong written; /* bytes in memory that are not committed */
     atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
-    spares_t *spares;
+    buffer_cache_t *spares;
     TAILQ_HEAD (, late) lates; /* unanswered commits; belongs to the I/O thread */
 };
 

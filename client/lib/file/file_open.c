@@ -22,7 +22,7 @@ struct file_table *file_table_new (void)
     pthread_mutex_init (&self->lock, NULL);
     TAILQ_INIT (&self->open);
     TAILQ_INIT (&self->lates);
-    self->spares = spares_new ();
+    self->spares = buffer_cache_new ();
     return self;
 }
 
@@ -30,7 +30,7 @@ void file_table_destroy (struct file_table **self_p)
 {
     struct file_table *self = *self_p;
 
-    spares_destroy (&self->spares);
+    buffer_cache_destroy (&self->spares);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;

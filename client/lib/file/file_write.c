@@ -20,7 +20,7 @@ void file_count (dfs_file_t *self)
         return;
     uint64_t more = now - self->counted;
     if (atomic_fetch_add (&self->dfs->files->written, more) + more == 0)
-        spares_trim (self->dfs->files->spares);
+        buffer_cache_trim (self->dfs->files->spares);
     self->counted = now;
 }
 

@@ -24,9 +24,9 @@ static uint64_t end_of (const run_t *run)
 /* Lies before them. */
 typedef struct shared {
     _Alignas(16) atomic_uint refs;
-    spares_t *spares; /* they go there, as they have its size; NULL: to nobody */
+    buffer_cache_t *spares; /* they go there, as they have its size; NULL: to nobody */
 } shared_t;
-_Static_assert(sizeof (shared_t) + SPARE_ROOM == SPARE_SIZE, "room for the header");
+_Static_assert(sizeof (shared_t) + BUFFER_CACHE_PAYLOAD == BUFFER_CACHE_SIZE, "room for the header");
 
 static shared_t *shared_of (const uint8_t *data)
 {
@@ -44,29 +44,29 @@ void overlay_unshare (const uint8_t *data)
     if (!data || atomic_fetch_sub (&shared_of (data)->refs, 1) != 1)
         return;
     if (shared_of (data)->spares)
-        spares_give (shared_of (data)->spares, shared_of (data));
+        buffer_cache_put (shared_of (data)->spares, shared_of (data));
     else
         free (shared_of (data));
 }
 
 /* RUN gets ROOM bytes that nobody else has, or more from SPARES. */
-static void make_own (run_t *run, size_t room, spares_t *spares)
+static void make_own (run_t *run, size_t room, buffer_cache_t *spares)
 {
     bool alone = !run->data || atomic_load (&shared_of (run->data)->refs) == 1;
     shared_t *old = alone && run->data ? shared_of (run->data) : NULL;
 
     if (old && room == run->room)
         return;
-    bool large = spares && room >= SPARE_LEAST && room <= SPARE_ROOM;
-    shared_t *own = large ? spares_take (spares) : NULL;
+    bool large = spares && room >= SPARE_LEAST && room <= BUFFER_CACHE_PAYLOAD;
+    shared_t *own = large ? buffer_cache_get (spares) : NULL;
     if (own) {
-        room = SPARE_ROOM;
+        room = BUFFER_CACHE_PAYLOAD;
         alone = !run->data;
     } else
         own = realloc (old, sizeof *own + room);
     assert (own);
     atomic_store (&own->refs, 1);
-    own->spares = room == SPARE_ROOM ? spares : NULL;
+    own->spares = room == BUFFER_CACHE_PAYLOAD ? spares : NULL;
     if (!alone) {
         memcpy (own + 1, run->data, run->length);
         overlay_unshare (run->data);

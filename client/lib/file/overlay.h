@@ -38,7 +38,7 @@ typedef struct overlay {
     bool cut;    /* the file ends at SIZE; else not before END */
     uint64_t size, end;
     uint64_t memory;  /* of all runs */
-    spares_t *spares; /* for large ones; NULL: none */
+    buffer_cache_t *spares; /* for large ones; NULL: none */
 } overlay_t;
 
 void overlay_clear (overlay_t *self);

@@ -31,7 +31,7 @@ void get_engine_destroy (struct get_engine **self_p)
 
 uint64_t get_submit_due (dfs_t *dfs, uint64_t now)
 {
-    return job_batch_turn (&dfs->gets->checks, dfs->pool, now);
+    return job_batch_tick (&dfs->gets->checks, dfs->pool, now);
 }
 
 void get_expect_slow_network (dfs_t *dfs)
@@ -199,7 +199,7 @@ static void get_end (get_t *get)
     dfs_t *dfs = get->dfs;
 
     requests_forget (dfs->requests, get);
-    hold_end (&get->hold);
+    history_hold_end (&get->hold);
     loop_transfer_end (dfs, TRANSFER_GET);
     op_end (&get->op, get->code, get->error.text, get->aborting ? NULL : "send",
             get->came);
@@ -249,7 +249,7 @@ static void get_begin (op_t *op)
         return;
     }
     if (atomic_load (&op->dfs->at) == 0)
-        hold_begin (&get->hold, op->dfs, 0, clock_mono () + HOLD_AFTER);
+        history_hold_begin (&get->hold, op->dfs, 0, clock_mono () + HOLD_AFTER);
 }
 
 static void get_turn (op_t *op, uint64_t now)
@@ -267,7 +267,7 @@ static void get_turn (op_t *op, uint64_t now)
     get_fetch (get, now);
     get_write_order (get);
     get_late (get, now);
-    hold_turn (&get->hold, now);
+    history_hold_tick (&get->hold, now);
     bool done = get->done_items == get->n_items;
     dfs_progress_t progress = get->progress;
     if (get->opened_items < get->n_items)

@@ -50,7 +50,7 @@ static int history_here (dfs_t *dfs, const char *path, bool by_name, size_t max,
     body.limit = (uint32_t)(max < UINT32_MAX ? max : UINT32_MAX);
     env.body_case = DFS__ENVELOPE__BODY_HISTORY;
     env.history = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_HISTORY_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     for (size_t i = 0; rc == 0 && i < reply->history_reply->n_rows; i++)
@@ -122,7 +122,7 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
         body.cursor.len = at->len;
         env.body_case = DFS__ENVELOPE__BODY_LIST;
         env.list = &body;
-        rc = past_question (dfs, &env, &reply, err);
+        rc = client_query (dfs, &env, &reply, err);
         if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_LISTING ||
                         reply->listing->cursor.len > sizeof at->cursor))
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");

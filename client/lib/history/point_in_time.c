@@ -30,7 +30,7 @@ int dfs_moment (dfs_t *dfs, const char *when, dfs_moment_t *moment, dfs_error_t 
 
     if (rc < 0)
         return rc;
-    rc = when_parse (when, clock_wall (), &body, err);
+    rc = time_spec_parse (when, clock_wall (), &body, err);
     env.body_case = DFS__ENVELOPE__BODY_MOMENT;
     env.moment = &body;
     if (rc == 0)
@@ -46,7 +46,7 @@ int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
 
     env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
     env.cluster_status = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (rc == 0)

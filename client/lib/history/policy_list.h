@@ -6,6 +6,6 @@
 #include "msgs/control.pb-c.h"
 
 /* Returns the policy with this ID, or NULL. */
-const Dfs__Policy *past_find_policy (const Dfs__AdminReply *all, uint32_t id);
+const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id);
 
 #endif

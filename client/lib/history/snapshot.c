@@ -34,7 +34,7 @@ int dfs_snapshot_create (dfs_t *dfs, const char *name,
     Dfs__OpSnapshot body = DFS__OP_SNAPSHOT__INIT;
     uint32_t policy;
 
-    if (when_is_time (name))
+    if (time_spec_is_keyword (name))
         return fail (err, DFS_EINVAL,
                      "'%s' would be read as a point in time: choose another name for "
                      "the snapshot",
@@ -110,7 +110,7 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
         Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
         env.body_case = DFS__ENVELOPE__BODY_SNAPSHOTS;
         env.snapshots = &body;
-        rc = past_question (dfs, &env, &reply, err);
+        rc = client_query (dfs, &env, &reply, err);
         if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_SNAPSHOTS_REPLY)
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__SnapshotsReply *page = rc == 0 ? reply->snapshots_reply : NULL;
@@ -130,7 +130,7 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
 
 /* --- rules --- */
 
-const Dfs__Policy *past_find_policy (const Dfs__AdminReply *all, uint32_t id)
+const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
 {
     for (size_t i = 0; i < all->n_policies; i++)
         if (all->policies[i]->id == id)
@@ -147,14 +147,14 @@ int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
     env.body_case = DFS__ENVELOPE__BODY_ADMIN;
     env.admin = &body;
-    int rc = past_question (dfs, &env, &reply, err);
+    int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     const Dfs__Policy *found =
-        rc == 0 ? past_find_policy (reply->admin_reply, policy) : NULL;
+        rc == 0 ? policy_list_find (reply->admin_reply, policy) : NULL;
     const uint32_t base = found ? found->variant_of : 0;
     if (base)
-        found = past_find_policy (reply->admin_reply, base);
+        found = policy_list_find (reply->admin_reply, base);
     if (rc == 0 && !found)
         rc = fail (err, DFS_ENOENT, "policy %u does not exist", policy);
     if (rc == 0) {

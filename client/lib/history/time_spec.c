@@ -238,13 +238,13 @@ static int parse_at (const char *text, Dfs__Moment *out, dfs_error_t *err)
     return end && !*end ? take_time (timegm (&tm), text, out, err) : bad (text, err);
 }
 
-bool when_is_time (const char *name)
+bool time_spec_is_keyword (const char *name)
 {
     struct tm tm;
     return parse_word (name, 0, &tm) > 0;
 }
 
-int when_parse (const char *text, uint64_t now_ns, Dfs__Moment *out, dfs_error_t *err)
+int time_spec_parse (const char *text, uint64_t now_ns, Dfs__Moment *out, dfs_error_t *err)
 {
     struct tm tm = {0};
     time_t now = (time_t)(now_ns / SEC);

@@ -9,8 +9,8 @@
 #include "msgs/control.pb-c.h"
 
 /* Fills OUT from TEXT, typed at NOW_NS in the time zone of the process. DFS_EUSAGE. */
-int when_parse (const char *text, uint64_t now_ns, Dfs__Moment *out, dfs_error_t *err);
-/* NAME is a day for when_parse: no snapshot can be called so. */
-bool when_is_time (const char *name);
+int time_spec_parse (const char *text, uint64_t now_ns, Dfs__Moment *out, dfs_error_t *err);
+/* NAME is a day for time_spec_parse: no snapshot can be called so. */
+bool time_spec_is_keyword (const char *name);
 
 #endif

@@ -30,7 +30,7 @@ ssize_t dfs_at_readlink (dfs_t *dfs, dfs_at_t at, char *buf, size_t size,
                          dfs_error_t *err)
 {
     link_text_t text = {buf, size, 0};
-    int rc = at_look (dfs, at, false, false, use_target, &text, err);
+    int rc = at_lookup (dfs, at, false, false, use_target, &text, err);
 
     return rc < 0 ? rc : text.len;
 }

@@ -148,7 +148,7 @@ static int next_page (listing_t *self, dfs_error_t *err)
     return 0;
 }
 
-static int show (listing_t *self, list_hashed_f *each, void *arg, dfs_error_t *err)
+static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     char path[4096 + 1], target[4096 + 1];
     const Dfs__Listing *page = self->pages[0].reply;
@@ -185,7 +185,7 @@ static int show (listing_t *self, list_hashed_f *each, void *arg, dfs_error_t *e
 
 /* In the cluster of the handle. *SHOWN: EACH was called, so that nobody can begin anew. */
 static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                      list_hashed_f *each, void *arg, bool *shown, dfs_error_t *err)
+                      list_with_extra_f *each, void *arg, bool *shown, dfs_error_t *err)
 {
     static const dfs_list_options_t none = {0};
     dfs_error_t local;
@@ -230,17 +230,17 @@ static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *op
     return rc;
 }
 
-int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_hashed_f *each, void *arg, dfs_error_t *err)
+int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                 list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     bool shown = false;
-    detour_t route;
+    route_call_t route;
     int rc;
 
     route_begin (&route, dfs, path, true);
     do
         rc = list_here (route.dfs, route.path, options, each, arg, &shown, err);
-    while (!shown && route_on (&route, &rc, err));
+    while (!shown && route_retry (&route, &rc, err));
     route_end (&route);
     return rc;
 }
@@ -277,5 +277,5 @@ int dfs_list (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
 
     if (told.content)
         told.content = tell_content;
-    return list_hashed (dfs, path, &told, tell, &program, err);
+    return list_with_extra (dfs, path, &told, tell, &program, err);
 }

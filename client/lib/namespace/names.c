@@ -218,7 +218,7 @@ static const char *unlink_elsewhere (size_t i, void *arg)
 {
     const many_t *all = arg;
 
-    return route_changes (all->op.dfs, all->codes[i], all->paths[i]) ? all->paths[i]
+    return route_redirects_change (all->op.dfs, all->codes[i], all->paths[i]) ? all->paths[i]
                                                                      : NULL;
 }
 
@@ -304,8 +304,8 @@ static int change_at (dfs_t *dfs, dfs_change_t *change, const char *path,
 /* What is not here must be in another cluster with both its names. */
 static bool pair_leaves (dfs_t *dfs, int code, const char *from, const char *to)
 {
-    bool source = route_changes (dfs, code, from),
-         target = route_changes (dfs, code, to);
+    bool source = route_redirects_change (dfs, code, from),
+         target = route_redirects_change (dfs, code, to);
     return code == DFS_ENOENT ? source && target : source || target;
 }
 
@@ -336,7 +336,7 @@ int dfs_mkdir (dfs_t *dfs, const char *path, uint32_t mode, bool parents,
                dfs_error_t *err)
 {
     dfs_change_t change = {.kind = DFS_CHANGE_MKDIR, .mode = mode, .option = parents};
-    int made = route_make (dfs, path, mode, err);
+    int made = route_mkdir (dfs, path, mode, err);
     return made == 0 ? change_at (dfs, &change, path, err) : made < 0 ? made : 0;
 }
 
@@ -429,14 +429,14 @@ static bool leaves (dfs_t *dfs, const dfs_change_t *c)
         return false;
     return c->kind == DFS_CHANGE_RENAME || c->kind == DFS_CHANGE_CLONE
                ? pair_leaves (dfs, c->err.code, c->path, c->other)
-               : route_changes (dfs, c->err.code, c->path);
+               : route_redirects_change (dfs, c->err.code, c->path);
 }
 
 /* A new directory whose place is in another cluster, which is made there. */
 static bool made_there (dfs_t *dfs, dfs_change_t *c)
 {
     int made =
-        c->kind == DFS_CHANGE_MKDIR ? route_make (dfs, c->path, c->mode, &c->err) : 0;
+        c->kind == DFS_CHANGE_MKDIR ? route_mkdir (dfs, c->path, c->mode, &c->err) : 0;
     if (made > 0)
         c->err.code = 0;
     return made != 0;

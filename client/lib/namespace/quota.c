@@ -15,7 +15,7 @@ enum { ASKED = 512 /* paths in one question */, DEPTH = 2048 };
 
 typedef struct asked {
     size_t first, n;
-    quota_told_f told;
+    quota_result_f told;
     void *arg;
 } asked_t;
 
@@ -57,7 +57,7 @@ static int ask (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
     return rc;
 }
 
-int quota_ask (dfs_t *dfs, const char *const *paths, size_t n, quota_told_f told,
+int quota_query (dfs_t *dfs, const char *const *paths, size_t n, quota_result_f told,
                void *arg, dfs_error_t *err)
 {
     int rc = 0;
@@ -98,7 +98,7 @@ char *quota_directory (dfs_t *dfs, const char *path, uint64_t inode)
         above[n++] = strndup (path, (size_t)(p - path));
         p += strspn (p, "/");
     }
-    if (quota_ask (dfs, (const char *const *)above, n, compare, &search, NULL) == 0 &&
+    if (quota_query (dfs, (const char *const *)above, n, compare, &search, NULL) == 0 &&
         search.found)
         found = strdup (above[search.found - 1]);
     while (n > 0)
@@ -139,7 +139,7 @@ static void use_below (size_t i, int code, const Dfs__Attr *attr, void *arg)
         take_usage (attr->below, usage->out);
 }
 
-static int ask_one (dfs_t *dfs, dfs_at_t at, quota_told_f told, void *arg,
+static int ask_one (dfs_t *dfs, dfs_at_t at, quota_result_f told, void *arg,
                     dfs_error_t *err)
 {
     const ProtobufCBinaryData path = at_path (at);

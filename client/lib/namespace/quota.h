@@ -7,8 +7,8 @@
 
 /* Is told of path I: CODE, and ATTR with its quotas, borrowed, or NULL. In the I/O
  * thread. */
-typedef void (*quota_told_f) (size_t i, int code, const Dfs__Attr *attr, void *arg);
-int quota_ask (dfs_t *dfs, const char *const *paths, size_t n, quota_told_f told,
+typedef void (*quota_result_f) (size_t i, int code, const Dfs__Attr *attr, void *arg);
+int quota_query (dfs_t *dfs, const char *const *paths, size_t n, quota_result_f told,
                void *arg, dfs_error_t *err);
 /* The directory with number INODE, which is PATH or above it; owned, NULL when it is
  * not found, as where a symlink leads there. */

@@ -165,7 +165,7 @@ static int stat_here (dfs_t *dfs, stats_t *stats, dfs_error_t *err)
     return rc;
 }
 
-int stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int stat_many_local (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                dfs_stat_t *st, int *codes, dfs_error_t *err)
 {
     stats_t stats = {
@@ -204,7 +204,7 @@ static void stat_there (dfs_t *dfs, const size_t *which, const char *const *path
     assert (st && extra && codes);
     for (size_t i = 0; i < n; i++)
         codes[i] = DFS_EUNAVAIL;
-    if (stat_hashed (dfs, paths, n, stats->follow, st, extra, codes, &err) < 0)
+    if (stat_with_extra (dfs, paths, n, stats->follow, st, extra, codes, &err) < 0)
         stats->err = err;
     for (size_t i = 0; i < n; i++) {
         stats->st[which[i]] = st[i];
@@ -217,7 +217,7 @@ static void stat_there (dfs_t *dfs, const size_t *which, const char *const *path
     free (codes);
 }
 
-int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                  dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     stats_t stats = {.paths = paths,
@@ -247,7 +247,7 @@ int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
 int dfs_stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                    dfs_stat_t *st, int *codes, dfs_error_t *err)
 {
-    return stat_hashed (dfs, paths, n, follow, st, NULL, codes, err);
+    return stat_with_extra (dfs, paths, n, follow, st, NULL, codes, err);
 }
 
 int dfs_stat (dfs_t *dfs, const char *path, bool follow, dfs_stat_t *st,
@@ -256,6 +256,6 @@ int dfs_stat (dfs_t *dfs, const char *path, bool follow, dfs_stat_t *st,
     int code, rc;
 
     ROUTE (dfs, path, true, rc, err,
-           stat_many (dfs, &path, 1, follow, st, &code, err));
+           stat_many_local (dfs, &path, 1, follow, st, &code, err));
     return rc;
 }

@@ -6,7 +6,7 @@
 #include "client/lib/dfs.h"
 
 /* dfs_stat_many, but never in another cluster. */
-int stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int stat_many_local (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                dfs_stat_t *st, int *codes, dfs_error_t *err);
 
 #endif

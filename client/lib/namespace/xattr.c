@@ -49,7 +49,7 @@ ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
                        size_t size, dfs_error_t *err)
 {
     wanted_t wanted = {name, value, size, 0};
-    int rc = at_look (dfs, at, false, true, use_xattrs, &wanted, err);
+    int rc = at_lookup (dfs, at, false, true, use_xattrs, &wanted, err);
 
     return rc < 0 ? rc : wanted.len;
 }
@@ -58,7 +58,7 @@ ssize_t dfs_xattr_list (dfs_t *dfs, dfs_at_t at, char *names, size_t size,
                         dfs_error_t *err)
 {
     wanted_t wanted = {NULL, names, size, 0};
-    int rc = at_look (dfs, at, false, true, use_xattrs, &wanted, err);
+    int rc = at_lookup (dfs, at, false, true, use_xattrs, &wanted, err);
 
     return rc < 0 ? rc : wanted.len;
 }
@@ -104,7 +104,7 @@ int dfs_xattr_many (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
         xattrs[i].value = NULL;
         xattrs[i].size = 0;
     }
-    return at_look (dfs, at, false, true, use_several, &several, err);
+    return at_lookup (dfs, at, false, true, use_several, &several, err);
 }
 
 int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,

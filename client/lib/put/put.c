@@ -34,7 +34,7 @@ void put_submit (put_t *put, job_t *job)
 
 uint64_t put_submit_due (dfs_t *dfs, uint64_t now)
 {
-    return job_batch_turn (&dfs->puts->reads, dfs->pool, now);
+    return job_batch_tick (&dfs->puts->reads, dfs->pool, now);
 }
 
 static void flush_jobs (put_t *put)
@@ -45,7 +45,7 @@ static void flush_jobs (put_t *put)
     bool more = put->next_item < put->n_items || !TAILQ_EMPTY (&put->big);
     if (!put->batched || (more && !put->aborting))
         return;
-    job_batch_hurry (&put->dfs->puts->reads, put->dfs->pool,
+    job_batch_limit_delay (&put->dfs->puts->reads, put->dfs->pool,
                      loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? LAST_NS : 0);
     put->batched = false;
 }

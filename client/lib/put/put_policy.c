@@ -42,7 +42,7 @@ static size_t look_once (dfs_t *dfs, look_t *looks, size_t n, dfs_error_t *err)
             paths[asked++] = looks[i].path;
         answer[i] = asked - 1;
     }
-    stat_many (dfs, paths, asked, false, st, codes, err);
+    stat_many_local (dfs, paths, asked, false, st, codes, err);
     err->code = DFS_OK;
     for (size_t i = 0; i < n; i++) {
         int code = codes[answer[i]];

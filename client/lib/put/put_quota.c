@@ -90,7 +90,7 @@ static int ask (plan_t *plan, dfs_error_t *err)
                 plan->asked[n] = i;
                 paths[n++] = plan->places[i].path;
             }
-        rc = quota_ask (plan->dfs, paths, n, told, plan, err);
+        rc = quota_query (plan->dfs, paths, n, told, plan, err);
         for (size_t i = 0; i < plan->n_places; i++)
             plan->places[i].missing =
                 plan->places[i].missing && go_up (plan->places[i].path);
@@ -162,7 +162,7 @@ static void check (plan_t *plan, const place_t *place, put_task_t *task, bool ap
     const room_t *full = find_full (plan, place, size, true);
     dfs_stat_t st = {0};
 
-    if (place->elsewhere || route_leaves (plan->dfs, DFS_EROFS, task->dest)) {
+    if (place->elsewhere || route_redirects_write (plan->dfs, DFS_EROFS, task->dest)) {
         task->refused = calloc (1, sizeof *task->refused);
         assert (task->refused);
         fail (task->refused, DFS_EELSEWHERE, "%s", dfs_error_text (DFS_EELSEWHERE));

@@ -6,7 +6,7 @@
 
 #include "client/lib/put/put.h"
 
-_Static_assert(SLICE_MAX == FEED_BLOCK, "a slice has what a block of a stream has");
+_Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK, "a slice has what a block of a stream has");
 
 /* The next LEN bytes of CHUNK, GOT from its start; fewer when a stream ends. */
 static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t len,
@@ -29,7 +29,7 @@ static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t
         chunk->reserved -= cost;
     ssize_t n =
         source->feed
-            ? feed_read (source->feed, &slice->data, len, &chunk->put->cancel, err)
+            ? stream_pipe_read (source->feed, &slice->data, len, &chunk->put->cancel, err)
             : source_read (source, slice->data, len, offset, &chunk->put->cancel, err);
     if (n < 0)
         slice_unref (&slice);

@@ -67,7 +67,7 @@ int source_open (source_t *self, const char *path, int fd, dfs_error_t *err)
     return 0;
 }
 
-void source_bytes (source_t *self, const void *data, uint64_t size, feed_t *feed)
+void source_bytes (source_t *self, const void *data, uint64_t size, stream_pipe_t *feed)
 {
     *self = (source_t){.fd = -1,
                        .memory = feed ? NULL : data,

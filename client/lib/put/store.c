@@ -87,7 +87,7 @@ static const char *remote_dest (size_t i, void *arg)
     const forwarding_t *self = arg;
     const put_task_t *task = self->tasks[i];
 
-    return route_leaves (self->dfs, task->code, task->dest) &&
+    return route_redirects_write (self->dfs, task->code, task->dest) &&
                    can_forward (task, self->options)
                ? task->dest
                : NULL;
@@ -115,7 +115,7 @@ static void commit_remotely (dfs_t *remote, const size_t *which,
     commit_tasks (remote, tasks, n, self->options, NULL);
     for (size_t i = 0; i < n; i++) {
         if (tasks[i]->code < 0)
-            route_say (remote, tasks[i]->error);
+            route_prefix_error (remote, tasks[i]->error);
         tasks[i]->dest = tasks[i]->item->dest;
     }
     free (tasks);

@@ -46,7 +46,7 @@ typedef struct put_source {
             const void *data;
             const source_sharing_t *sharing; /* if this is NULL, DATA is copied */
         } memory;
-        feed_t *stream;
+        stream_pipe_t *stream;
         const source_known_t *remote;
     };
 } put_source_t;

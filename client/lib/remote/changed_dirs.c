@@ -76,7 +76,7 @@ static void tell_parent (size_t i, const Dfs__StatResult *result, void *arg)
     parents[i] = file ? result->attr->parent : 0;
 }
 
-int parents_ask (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
+int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
                  dfs_error_t *err)
 {
     question_t question = {
@@ -94,7 +94,7 @@ static int by_name (const void *a, const void *b)
 
 static void tell_changed (size_t i, const Dfs__StatResult *result, void *arg)
 {
-    parents_changed_t *dir = &((parents_changed_t *)arg)[i];
+    changed_dir_t *dir = &((changed_dir_t *)arg)[i];
     size_t n = result->n_changed;
 
     dir->all = result->all_changed;
@@ -116,7 +116,7 @@ static void tell_changed (size_t i, const Dfs__StatResult *result, void *arg)
             dir->names[dir->n++] = dir->names[k];
 }
 
-int parents_changed (dfs_t *dfs, parents_changed_t *dirs, size_t n, uint64_t version,
+int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t version,
                      dfs_error_t *err)
 {
     uint64_t *inodes = calloc (n + 1, sizeof *inodes);
@@ -134,11 +134,11 @@ int parents_changed (dfs_t *dfs, parents_changed_t *dirs, size_t n, uint64_t ver
     return rc;
 }
 
-void parents_changed_clear (parents_changed_t *dir)
+void changed_dir_clear (changed_dir_t *dir)
 {
     for (size_t i = 0; i < dir->n; i++)
         free (dir->names[i]);
     free (dir->names);
     free (dir->inodes);
-    *dir = (parents_changed_t){0};
+    *dir = (changed_dir_t){0};
 }

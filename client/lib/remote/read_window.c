@@ -11,20 +11,20 @@
 #define READS_MIN   2 /* the line is busy while one ends */
 #define CANCEL_WAIT (100 * MS)
 
-void window_init (window_t *self)
+void read_window_init (read_window_t *self)
 {
-    *self = (window_t){.size = SIZE_FIRST};
+    *self = (read_window_t){.size = SIZE_FIRST};
     pthread_mutex_init (&self->lock, NULL);
     thread_cond_init (&self->room);
 }
 
-void window_destroy (window_t *self)
+void read_window_destroy (read_window_t *self)
 {
     pthread_mutex_destroy (&self->lock);
     pthread_cond_destroy (&self->room);
 }
 
-void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
+void read_window_acquire (read_window_t *self, read_window_slot_t *read, uint64_t bytes,
                    const atomic_bool *cancel)
 {
     pthread_mutex_lock (&self->lock);
@@ -33,11 +33,11 @@ void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
         thread_cond_wait (&self->room, &self->lock, CANCEL_WAIT);
     self->reads++;
     self->asked += bytes;
-    *read = (window_read_t){bytes, clock_mono (), self->asked};
+    *read = (read_window_slot_t){bytes, clock_mono (), self->asked};
     pthread_mutex_unlock (&self->lock);
 }
 
-void window_leave (window_t *self, const window_read_t *read, bool whole)
+void read_window_release (read_window_t *self, const read_window_slot_t *read, bool whole)
 {
     uint64_t took = clock_mono () - read->began + 1;
 

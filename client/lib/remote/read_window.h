@@ -12,14 +12,14 @@
 #include "client/lib/internal.h"
 
 /* One read under way. */
-typedef struct window_read {
+typedef struct read_window_slot {
     uint64_t bytes;
     uint64_t began, with; /* all that was asked then */
-} window_read_t;
+} read_window_slot_t;
 
 /* Waits until BYTES may be asked for, or *CANCEL (may be NULL). */
-void window_enter (window_t *self, window_read_t *read, uint64_t bytes,
+void read_window_acquire (read_window_t *self, read_window_slot_t *read, uint64_t bytes,
                    const atomic_bool *cancel);
-void window_leave (window_t *self, const window_read_t *read, bool whole);
+void read_window_release (read_window_t *self, const read_window_slot_t *read, bool whole);
 
 #endif

@@ -31,8 +31,8 @@ typedef struct version {
 /* A file on its way. */
 typedef struct carried {
     dfs_t *from;
-    const carry_options_t *options;
-    carry_item_t *item;
+    const remote_copy_options_t *options;
+    remote_copy_item_t *item;
     version_t source;
     source_known_t known;
 } carried_t;
@@ -116,7 +116,7 @@ static int look (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
-    ProtobufCBinaryData paths[CARRY_FILES];
+    ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
     question_t question = {.versions = versions, .n = n};
     call_t call;
     int rc = call_begin (&call, dfs, err);
@@ -144,8 +144,8 @@ static int look (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
 
 /* Small files have come with the answer. Those that may be the same are not worth a
  * word. */
-static void count_inline (const version_t *versions, const carry_item_t *items,
-                          size_t n, const carry_options_t *options)
+static void count_inline (const version_t *versions, const remote_copy_item_t *items,
+                          size_t n, const remote_copy_options_t *options)
 {
     uint64_t bytes = 0;
 
@@ -223,7 +223,7 @@ static int compare (dfs_t *to, dfs_t *base, carried_t *files, size_t n, dfs_erro
 
     assert (there && was && which);
     for (size_t i = 0; i < n; i++) {
-        const carry_item_t *item = files[i].item;
+        const remote_copy_item_t *item = files[i].item;
 
         if ((!item->unsure && !item->there && !item->if_version) || files[i].source.code < 0)
             continue;
@@ -264,7 +264,7 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
     carried_t *self = arg;
     dfs_get_options_t options = {.progress = on_progress,
                                  .progress_arg = (void *)(uintptr_t)cancel};
-    window_read_t read;
+    read_window_slot_t read;
     extents_t known;
     call_t call;
 
@@ -273,11 +273,11 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
     int rc = call_begin (&call, self->from, err);
     if (rc < 0)
         return rc;
-    window_enter (self->options->window, &read, len, cancel);
+    read_window_acquire (self->options->window, &read, len, cancel);
     extents_copy (&self->source.extents, offset, offset + len, &known);
     rc = file_range (&call, self->item->source, 0, &self->source.at, &known,
                      (file_sink_t){.buf = buf}, len, offset, &options, err);
-    window_leave (self->options->window, &read, rc == 0);
+    read_window_release (self->options->window, &read, rc == 0);
     extents_clear (&known);
     call_end (&call);
     return rc;
@@ -308,7 +308,7 @@ static put_request_t prepare (carried_t *self, dfs_put_item_t *item)
 
 /* Those that may replace something, or those that may not. */
 static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
-                   const carry_options_t *options)
+                   const remote_copy_options_t *options)
 {
     int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
     dfs_put_options_t put = {.flags = no_replace ? flags & ~DFS_PUT_REPLACE : flags,
@@ -329,7 +329,7 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
         }
     int rc = asked > 0 ? put_commit_files (to, requests, asked, &put, &err) : 0;
     for (size_t i = 0; i < asked; i++) {
-        carry_item_t *item = which[i]->item;
+        remote_copy_item_t *item = which[i]->item;
         if (items[i].code < 0)
             item->code = fail (&item->error, items[i].code, "%s", items[i].error.text);
         else if (rc < 0 && items[i].version == 0) /* of all together */
@@ -340,13 +340,13 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
     free (which);
 }
 
-int carry_files (dfs_t *from, dfs_t *to, carry_item_t *items, size_t n,
-                 const carry_options_t *options, dfs_error_t *err)
+int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
+                 const remote_copy_options_t *options, dfs_error_t *err)
 {
     version_t *versions = calloc (n + 1, sizeof *versions);
     carried_t *files = calloc (n + 1, sizeof *files);
 
-    assert (n <= CARRY_FILES && versions && files);
+    assert (n <= REMOTE_COPY_MAX_FILES && versions && files);
     for (size_t i = 0; i < n; i++)
         versions[i].path = items[i].source;
     get_expect_slow_network (from);

@@ -13,10 +13,10 @@ static int keep (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 
 static int look (dfs_t *dfs, const char *path, xattr_set_t *out, dfs_error_t *err)
 {
-    return at_look (dfs, (dfs_at_t){0, path}, false, true, keep, out, err);
+    return at_lookup (dfs, (dfs_at_t){0, path}, false, true, keep, out, err);
 }
 
-int carry_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
+int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
                   const char *was, dfs_error_t *err)
 {
     const dfs_at_t at = {0, dest};

@@ -5,7 +5,7 @@
 
 #include "client/lib/session/at.h"
 
-int home_set (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpShare body = DFS__OP_SHARE__INIT;
@@ -24,7 +24,7 @@ int home_set (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
     return rc;
 }
 
-int home_lead (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err)
+int remote_path_link (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpMake make = DFS__OP_MAKE__INIT;

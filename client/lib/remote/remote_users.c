@@ -17,18 +17,18 @@ static bool is_person (const Dfs__User *user)
     return !user->removed && !user->group && !user->owner && !user->gateway;
 }
 
-static void add_key (person_t *to, const ProtobufCBinaryData *key)
+static void add_key (user_keys_t *to, const ProtobufCBinaryData *key)
 {
     if (key->len == sizeof *to->keys)
         memcpy (to->keys[to->n_keys++], key->data, sizeof *to->keys);
 }
 
-static void take (persons_t *self, const Dfs__User *user)
+static void take (user_list_t *self, const Dfs__User *user)
 {
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
-    person_t *to = &self->all[self->n++];
-    *to = (person_t){.id = user->id, .origin = user->origin};
+    user_keys_t *to = &self->all[self->n++];
+    *to = (user_keys_t){.id = user->id, .origin = user->origin};
     snprintf (to->name, sizeof to->name, "%s", user->name);
     to->keys = calloc (user->n_keys + 1, sizeof *to->keys);
     assert (to->keys);
@@ -41,7 +41,7 @@ static void take (persons_t *self, const Dfs__User *user)
 
 static int by_name (const void *a, const void *b)
 {
-    return strcmp (((const person_t *)a)->name, ((const person_t *)b)->name);
+    return strcmp (((const user_keys_t *)a)->name, ((const user_keys_t *)b)->name);
 }
 
 static int take_page (const Dfs__UsersReply *page, void *arg)
@@ -52,28 +52,28 @@ static int take_page (const Dfs__UsersReply *page, void *arg)
     return 0;
 }
 
-int persons_ask (dfs_t *dfs, persons_t *out, dfs_error_t *err)
+int user_list_fetch (dfs_t *dfs, user_list_t *out, dfs_error_t *err)
 {
-    *out = (persons_t){0};
-    int rc = people_pages (dfs, true, take_page, out, err);
+    *out = (user_list_t){0};
+    int rc = users_list_pages (dfs, true, take_page, out, err);
     if (out->n > 1)
         qsort (out->all, out->n, sizeof *out->all, by_name);
     if (rc < 0)
-        persons_clear (out);
+        user_list_clear (out);
     return rc;
 }
 
-void persons_clear (persons_t *self)
+void user_list_clear (user_list_t *self)
 {
     for (size_t i = 0; i < self->n; i++)
         free (self->all[i].keys);
     free (self->all);
-    *self = (persons_t){0};
+    *self = (user_list_t){0};
 }
 
-const person_t *persons_find (const persons_t *self, const char *name)
+const user_keys_t *user_list_find (const user_list_t *self, const char *name)
 {
-    person_t like;
+    user_keys_t like;
 
     snprintf (like.name, sizeof like.name, "%s", name);
     return self->n ? bsearch (&like, self->all, self->n, sizeof like, by_name) : NULL;
@@ -81,7 +81,7 @@ const person_t *persons_find (const persons_t *self, const char *name)
 
 /* --- letting them in --- */
 
-int guest_set (dfs_t *dfs, const person_t *guest, dfs_error_t *err)
+int remote_user_set (dfs_t *dfs, const user_keys_t *guest, dfs_error_t *err)
 {
     ProtobufCBinaryData *keys = calloc (guest->n_keys + 1, sizeof *keys);
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
@@ -108,12 +108,12 @@ int guest_set (dfs_t *dfs, const person_t *guest, dfs_error_t *err)
     return rc;
 }
 
-char *guest_card (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
+char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
 {
     Dfs__Invitation card = DFS__INVITATION__INIT;
     char *line = NULL;
 
     card.user = (char[]){""};
     card.guests = (char *)(uintptr_t)cluster;
-    return invite_line (dfs->cluster, &card, &line, err) < 0 ? NULL : line;
+    return invitation_make_token (dfs->cluster, &card, &line, err) < 0 ? NULL : line;
 }

@@ -27,9 +27,9 @@ struct leads {
     size_t n, next;
 };
 
-leads_t *leads_new (void)
+remote_links_t *remote_links_new (void)
 {
-    leads_t *self = calloc (1, sizeof *self);
+    remote_links_t *self = calloc (1, sizeof *self);
 
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
@@ -44,9 +44,9 @@ static void lead_clear (lead_t *lead)
     *lead = (lead_t){0};
 }
 
-void leads_destroy (leads_t **self_p)
+void remote_links_destroy (remote_links_t **self_p)
 {
-    leads_t *self = *self_p;
+    remote_links_t *self = *self_p;
 
     if (!self)
         return;
@@ -78,7 +78,7 @@ static char *joined (const char *top, const char *rest)
     return path;
 }
 
-void leads_remember (leads_t *self, const char *prefix, const char *name,
+void remote_links_cache (remote_links_t *self, const char *prefix, const char *name,
                      const char *there)
 {
     size_t i = 0;
@@ -94,7 +94,7 @@ void leads_remember (leads_t *self, const char *prefix, const char *name,
     pthread_mutex_unlock (&self->lock);
 }
 
-bool leads_recall (leads_t *self, const char *path, char **name, char **there)
+bool remote_links_find_cached (remote_links_t *self, const char *path, char **name, char **there)
 {
     uint64_t now = clock_mono ();
     const lead_t *best = NULL;
@@ -170,7 +170,7 @@ static char *expanded (const char *prefix, const char *target, const char *rest)
 
 /* Goes down PATH until a symlink leads to another cluster: 1, and *NAME and *THERE are
  * owned. 0: none does. LAST: the last name counts as well. */
-static int follow (leads_t *self, dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
+static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
                    char **there, dfs_error_t *err)
 {
     for (const char *p = path + strspn (path, "/"); *p; p += strspn (p, "/")) {
@@ -180,14 +180,14 @@ static int follow (leads_t *self, dfs_t *dfs, const char *path, bool last, unsig
             return 0;
         char *prefix = strndup (path, (size_t)(p - path));
         assert (prefix);
-        int rc = at_look (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink, &found,
+        int rc = at_lookup (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink, &found,
                           err);
         char *colon = rc == 0 && found.elsewhere ? strchr (found.target, ':') : NULL;
         if (colon) {
             *colon = 0;
             *name = copy_of (found.target);
             *there = joined (colon + 1, p);
-            leads_remember (self, prefix, *name, colon + 1);
+            remote_links_cache (self, prefix, *name, colon + 1);
             rc = 1;
         } else if (rc == 0 && found.target && links == LINKS_MAX)
             rc = fail (err, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP));
@@ -205,7 +205,7 @@ static int follow (leads_t *self, dfs_t *dfs, const char *path, bool last, unsig
     return 0;
 }
 
-int leads_follow (leads_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
+int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
                   dfs_error_t *err)
 {
     return follow (self, dfs, path, last, 0, name, there, err);

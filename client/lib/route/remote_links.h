@@ -6,21 +6,21 @@
 
 #include "client/lib/dfs.h"
 
-typedef struct leads leads_t;
+typedef struct leads remote_links_t;
 
-leads_t *leads_new (void);
-void leads_destroy (leads_t **self_p);
+remote_links_t *remote_links_new (void);
+void remote_links_destroy (remote_links_t **self_p);
 
 /* Asks for one name of PATH after the other until a symlink leads to another cluster: 1, and
  * *NAME (the cluster, as DFS's calls it) and *THERE (the path there) are owned. 0: none does.
  * LAST: the last name counts as well. */
-int leads_follow (leads_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
+int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
                   dfs_error_t *err);
 /* What is below PREFIX is at THERE of cluster NAME, for a minute. */
-void leads_remember (leads_t *self, const char *prefix, const char *name,
+void remote_links_cache (remote_links_t *self, const char *prefix, const char *name,
                      const char *there);
 /* The same from memory. Only for what is below such a symlink: a call with its own path may
  * be about the symlink. */
-bool leads_recall (leads_t *self, const char *path, char **name, char **there);
+bool remote_links_find_cached (remote_links_t *self, const char *path, char **name, char **there);
 
 #endif

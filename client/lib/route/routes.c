@@ -23,20 +23,20 @@ typedef struct neighbour {
     dfs_t *dfs; /* NULL: it was never reached */
     uint64_t silent_until;
     dfs_error_t why;
-} neighbour_t;
+} remote_cluster_t;
 
 struct routes {
     route_open_f *open;
     route_close_f *close;
-    leads_t *leads;
+    remote_links_t *leads;
     unsigned far; /* the number of clusters between the program's handle and this one */
     uint64_t tag; /* see route_inode_tag */
     atomic_bool confined; /* dfs_confine */
     pthread_mutex_t opening; /* one cluster after the other is connected to */
     pthread_mutex_t lock;    /* of what follows */
-    neighbour_t *all;
+    remote_cluster_t *all;
     size_t n;
-    route_trees_t trees;
+    route_mirror_hooks_t trees;
 };
 
 routes_t *routes_new (route_open_f *open, route_close_f *close)
@@ -46,7 +46,7 @@ routes_t *routes_new (route_open_f *open, route_close_f *close)
     assert (self);
     self->open = open;
     self->close = close;
-    self->leads = leads_new ();
+    self->leads = remote_links_new ();
     pthread_mutex_init (&self->opening, NULL);
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -63,7 +63,7 @@ void routes_destroy (routes_t **self_p)
         self->close (&self->all[i].dfs);
         free (self->all[i].name);
     }
-    leads_destroy (&self->leads);
+    remote_links_destroy (&self->leads);
     pthread_mutex_destroy (&self->opening);
     pthread_mutex_destroy (&self->lock);
     free (self->all);
@@ -83,12 +83,12 @@ uint64_t route_inode_tag (const dfs_t *dfs)
     return dfs->routes->tag;
 }
 
-void route_trees (dfs_t *dfs, const route_trees_t *trees)
+void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *trees)
 {
     dfs->routes->trees = *trees;
 }
 
-int route_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
+int route_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
 {
     int rc = client_check (dfs, err);
 
@@ -108,14 +108,14 @@ static char *copy_of (const char *text)
 /* --- other clusters --- */
 
 /* With the lock. */
-static neighbour_t *neighbour (routes_t *self, const char *name)
+static remote_cluster_t *neighbour (routes_t *self, const char *name)
 {
     for (size_t i = 0; i < self->n; i++)
         if (strcmp (self->all[i].name, name) == 0)
             return &self->all[i];
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
-    self->all[self->n] = (neighbour_t){.name = copy_of (name)};
+    self->all[self->n] = (remote_cluster_t){.name = copy_of (name)};
     return &self->all[self->n++];
 }
 
@@ -127,7 +127,7 @@ static bool is_silence (int code)
 static void note_silence (routes_t *self, const char *name, const dfs_error_t *why)
 {
     pthread_mutex_lock (&self->lock);
-    neighbour_t *it = neighbour (self, name);
+    remote_cluster_t *it = neighbour (self, name);
     it->silent_until = clock_mono () + SILENT;
     it->why = *why;
     pthread_mutex_unlock (&self->lock);
@@ -174,7 +174,7 @@ static dfs_t *reach (dfs_t *dfs, const char *name, dfs_error_t *err)
 
     pthread_mutex_lock (&self->opening);
     pthread_mutex_lock (&self->lock);
-    const neighbour_t *it = neighbour (self, name);
+    const remote_cluster_t *it = neighbour (self, name);
     dfs_t *there = it->dfs;
     bool silent = it->silent_until > clock_mono ();
     if (silent)
@@ -194,7 +194,7 @@ static dfs_t *reach (dfs_t *dfs, const char *name, dfs_error_t *err)
 
 /* --- a call with one path --- */
 
-static void move (detour_t *self, dfs_t *dfs, char *path, char *name)
+static void move (route_call_t *self, dfs_t *dfs, char *path, char *name)
 {
     free (self->own);
     free (self->name);
@@ -205,9 +205,9 @@ static void move (detour_t *self, dfs_t *dfs, char *path, char *name)
 
 /* A copy of PATH in the cluster NAME, which is silent, is read instead: here, or else in
  * another cluster. */
-static bool take_copy (detour_t *self, const char *name, const char *path)
+static bool take_copy (route_call_t *self, const char *name, const char *path)
 {
-    route_copy_f *find = self->home->routes->trees.copy;
+    route_find_mirror_f *find = self->home->routes->trees.copy;
     char *copy = self->reads && find ? find (self->home, name, path) : NULL;
     dfs_error_t err;
 
@@ -228,7 +228,7 @@ static bool take_copy (detour_t *self, const char *name, const char *path)
 }
 
 /* PATH of cluster NAME (both taken), as DFS calls that, is where the call goes now. */
-static bool go_to (detour_t *self, char *name, char *path, dfs_error_t *err)
+static bool go_to (route_call_t *self, char *name, char *path, dfs_error_t *err)
 {
     dfs_t *there = reach (self->dfs, name, err);
 
@@ -255,17 +255,17 @@ static bool may_leave (const dfs_t *dfs)
 /* From then on PATH is read there as well, so that the program sees what it has
  * changed. A tree's own directory is not the home's: who removes a copy means the copy.
  */
-bool route_leaves (dfs_t *dfs, int code, const char *path)
+bool route_redirects_write (dfs_t *dfs, int code, const char *path)
 {
     char *top, *name, *there;
 
     if (code != DFS_EROFS || !may_leave (dfs))
         return code == DFS_EELSEWHERE;
-    if (!leads_recall (dfs->routes->leads, path, &name, &there)) {
+    if (!remote_links_find_cached (dfs->routes->leads, path, &name, &there)) {
         if (!dfs->routes->trees.home || !client_facts (dfs).leads ||
             !dfs->routes->trees.home (dfs, path, &top, &name, &there))
             return false;
-        leads_remember (dfs->routes->leads, top, name, there);
+        remote_links_cache (dfs->routes->leads, top, name, there);
         free (top);
     }
     free (name);
@@ -274,23 +274,23 @@ bool route_leaves (dfs_t *dfs, int code, const char *path)
 }
 
 /* A copy is some seconds behind its home. */
-bool route_changes (dfs_t *dfs, int code, const char *path)
+bool route_redirects_change (dfs_t *dfs, int code, const char *path)
 {
-    return route_leaves (dfs, code == DFS_ENOENT ? DFS_EROFS : code, path);
+    return route_redirects_write (dfs, code == DFS_ENOENT ? DFS_EROFS : code, path);
 }
 
-void route_begin (detour_t *self, dfs_t *dfs, const char *path, bool reads)
+void route_begin (route_call_t *self, dfs_t *dfs, const char *path, bool reads)
 {
     char *name, *there;
     dfs_error_t err = {0};
 
-    *self = (detour_t){.home = dfs, .dfs = dfs, .path = path, .reads = reads};
+    *self = (route_call_t){.home = dfs, .dfs = dfs, .path = path, .reads = reads};
     if (client_check (dfs, NULL) == 0 && may_leave (dfs) &&
-        leads_recall (dfs->routes->leads, path, &name, &there))
+        remote_links_find_cached (dfs->routes->leads, path, &name, &there))
         go_to (self, name, there, &err); /* else the cluster says why */
 }
 
-void route_say (const dfs_t *dfs, dfs_error_t *err)
+void route_prefix_error (const dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_error_t why = *err;
 
@@ -302,12 +302,12 @@ void route_say (const dfs_t *dfs, dfs_error_t *err)
 static int find_lead (dfs_t *dfs, const char *path, bool last, char **name,
                       char **there, dfs_error_t *err)
 {
-    return leads_recall (dfs->routes->leads, path, name, there)
+    return remote_links_find_cached (dfs->routes->leads, path, name, there)
                ? 1
-               : leads_follow (dfs->routes->leads, dfs, path, last, name, there, err);
+               : remote_links_resolve (dfs->routes->leads, dfs, path, last, name, there, err);
 }
 
-bool route_on (detour_t *self, int *rc, dfs_error_t *err)
+bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
 {
     char *name = NULL, *there = NULL;
     dfs_error_t why = {0};
@@ -315,7 +315,7 @@ bool route_on (detour_t *self, int *rc, dfs_error_t *err)
 
     if (may_leave (self->home) &&
         (self->reads ? *rc == DFS_EELSEWHERE
-                     : route_changes (self->dfs, *rc, self->path))) {
+                     : route_redirects_change (self->dfs, *rc, self->path))) {
         int found = ++self->steps > STEPS_MAX
                         ? fail (&why, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP))
                         : find_lead (self->dfs, self->path, true, &name, &there, &why);
@@ -334,13 +334,13 @@ bool route_on (detour_t *self, int *rc, dfs_error_t *err)
     if (again && err)
         memset (err, 0, sizeof *err);
     if (!again && *rc < 0 && err)
-        route_say (self->dfs, err);
+        route_prefix_error (self->dfs, err);
     if (!again)
         route_end (self);
     return again;
 }
 
-void route_end (detour_t *self)
+void route_end (route_call_t *self)
 {
     move (self, NULL, NULL, NULL);
 }
@@ -385,7 +385,7 @@ int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *fou
 }
 
 /* Those of N routes that go to the same cluster as the first that was not made. */
-static size_t gather (detour_t *routes, const size_t *numbers, size_t n, dfs_t **dfs,
+static size_t gather (route_call_t *routes, const size_t *numbers, size_t n, dfs_t **dfs,
                       size_t *which, const char **paths)
 {
     size_t found = 0;
@@ -404,7 +404,7 @@ static size_t gather (detour_t *routes, const size_t *numbers, size_t n, dfs_t *
 
 size_t route_items (dfs_t *dfs, const route_items_t *items)
 {
-    detour_t *routes = NULL;
+    route_call_t *routes = NULL;
     size_t *numbers = NULL, n = 0, some;
     dfs_t *there;
 
@@ -421,7 +421,7 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
         }
         route_begin (&routes[n], dfs, path, items->reads);
         numbers[n] = i;
-        if (routes[n].dfs == dfs && !route_on (&routes[n], &rc, &err))
+        if (routes[n].dfs == dfs && !route_retry (&routes[n], &rc, &err))
             items->failed (i, &err, items->arg);
         n++;
     }
@@ -453,5 +453,5 @@ int dfs_where (dfs_t *dfs, const char *path, char **cluster, char **there,
     int rc = at_check (dfs, err);
 
     *cluster = *there = NULL;
-    return rc < 0 ? rc : leads_follow (dfs->routes->leads, dfs, path, true, cluster, there, err);
+    return rc < 0 ? rc : remote_links_resolve (dfs->routes->leads, dfs, path, true, cluster, there, err);
 }

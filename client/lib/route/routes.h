@@ -35,28 +35,28 @@ typedef struct detour {
     char *name;       /* of DFS's cluster, as HOME calls it; NULL: it does not */
     bool reads;       /* where that one is silent a copy will do */
     unsigned steps;
-} detour_t;
+} route_call_t;
 
 /* ERR came of a call to DFS, another cluster: it says so. */
-void route_say (const dfs_t *dfs, dfs_error_t *err);
-void route_begin (detour_t *self, dfs_t *dfs, const char *path, bool reads);
+void route_prefix_error (const dfs_t *dfs, dfs_error_t *err);
+void route_begin (route_call_t *self, dfs_t *dfs, const char *path, bool reads);
 /* *RC is what came of the call. True: it is to be made again, as SELF says now. False:
  * SELF has ended, and *RC and ERR are the result. */
-bool route_on (detour_t *self, int *rc, dfs_error_t *err);
+bool route_retry (route_call_t *self, int *rc, dfs_error_t *err);
 /* Instead, when the program has seen a part of the result. Twice does no harm. */
-void route_end (detour_t *self);
+void route_end (route_call_t *self);
 
 /* Makes CALL until it has found its cluster: an expression with the variables HANDLE
  * and WHERE in it, whose value becomes RC, and which fills ERR. */
 #define ROUTE(handle, where, reading, rc, err, call)                                   \
     do {                                                                               \
-        detour_t route_;                                                               \
+        route_call_t route_;                                                               \
         route_begin (&route_, handle, where, reading);                                 \
         do {                                                                           \
             (handle) = route_.dfs;                                                     \
             (where) = route_.path;                                                     \
             (rc) = (call);                                                             \
-        } while (route_on (&route_, &(rc), err));                                      \
+        } while (route_retry (&route_, &(rc), err));                                      \
     } while (0)
 
 /* --- calls with several --- */
@@ -85,12 +85,12 @@ size_t route_items (dfs_t *dfs, const route_items_t *items);
 
 /* --- trees that follow their homes in other clusters --- */
 
-int route_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
+int route_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
 
 /* CODE, which came of a change of PATH, means that it is to be made in another cluster.
  */
-bool route_leaves (dfs_t *dfs, int code, const char *path);
+bool route_redirects_write (dfs_t *dfs, int code, const char *path);
 /* Likewise of names: what is not here yet may be there. */
-bool route_changes (dfs_t *dfs, int code, const char *path);
+bool route_redirects_change (dfs_t *dfs, int code, const char *path);
 
 #endif

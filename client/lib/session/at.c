@@ -34,7 +34,7 @@ int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
 
 /* --- questions --- */
 
-int at_look (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
+int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
              void *arg, dfs_error_t *err)
 {
     call_t call;
@@ -42,7 +42,7 @@ int at_look (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
 
     if (rc < 0)
         return rc;
-    rc = looks_stat (&call, at, follow, xattrs, use, arg, err);
+    rc = lookup_batch_stat (&call, at, follow, xattrs, use, arg, err);
     call_end (&call);
     return rc;
 }
@@ -57,7 +57,7 @@ static int use_attr (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 int dfs_at_stat (dfs_t *dfs, dfs_at_t at, bool follow, dfs_attr_t *attr,
                  dfs_error_t *err)
 {
-    return at_look (dfs, at, follow, false, use_attr, attr, err);
+    return at_lookup (dfs, at, follow, false, use_attr, attr, err);
 }
 
 int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
@@ -68,7 +68,7 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 
     if (rc < 0)
         return rc;
-    rc = looks_stat_two (&call, at, use_attr, attr, other, other_inode, err);
+    rc = lookup_batch_stat_two (&call, at, use_attr, attr, other, other_inode, err);
     call_end (&call);
     return rc;
 }

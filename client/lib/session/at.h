@@ -16,8 +16,8 @@ int at_check (dfs_t *dfs, dfs_error_t *err);
 /* As call_begin; checks the same. */
 int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err);
 /* Asks for the attributes; USE is called in the I/O thread. */
-typedef int (at_look_f) (void *arg, const Dfs__Attr *attr, dfs_error_t *err);
-int at_look (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
+typedef int (at_lookup_f) (void *arg, const Dfs__Attr *attr, dfs_error_t *err);
+int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
              void *arg, dfs_error_t *err);
 /* Makes the change OP; ATTR, if not NULL, gets what is at AT afterwards. */
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,

@@ -340,7 +340,7 @@ static int keep (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
                  : fail (err, DFS_ENOMEM, "not enough memory for the broker's reply");
 }
 
-int past_question (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
+int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
                    dfs_error_t *err)
 {
     call_t call;

@@ -41,7 +41,7 @@ struct changes {
     size_t n_live, n_wait;
     map_t *by_id; /* the live changes */
     message_t messages[MESSAGES];
-    gather_t gather;
+    coalesce_t gather;
     uint64_t not_before; /* the broker was busy */
     uint64_t busy;
 };
@@ -301,7 +301,7 @@ uint64_t changes_flush (changes_t *self, uint64_t now)
             (busy >= MESSAGES_ANY && self->n_wait < MESSAGE_OPS))
             break;
         uint64_t until =
-            gather_until (&self->gather, self->n_wait, self->n_live - self->n_wait,
+            coalesce_deadline (&self->gather, self->n_wait, self->n_live - self->n_wait,
                           TAILQ_FIRST (&self->wait)->since, now);
         if (until > 0) {
             next = until;
@@ -365,7 +365,7 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
         note_answer (self, env);
     const message_t *message = env->has_seq ? message_of (self, env->seq) : NULL;
     if (message)
-        gather_answered (&self->gather, now - message->sent_at);
+        coalesce_record_reply (&self->gather, now - message->sent_at);
     if (env->body_case == DFS__ENVELOPE__BODY_CHANGED && code >= 0) {
         for (size_t i = 0; i < env->changed->n_results; i++) {
             const Dfs__ChangeResult *r = env->changed->results[i];

@@ -141,7 +141,7 @@ void call_ask_start (call_t *call, ask_t *ask);
 
 /* Sends ENV in a call of its own, and waits. *REPLY is a copy, which the caller frees
  * with dfs__envelope__free_unpacked. */
-int past_question (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
+int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
                    dfs_error_t *err);
 
 /* Makes the change WHAT and waits. USE, if not NULL, is called in the I/O thread with

@@ -8,7 +8,7 @@
 #define WAIT_MAX (20 * MS) /* and no longer than half of what an answer takes */
 #define FEW      4         /* less than that do not wait for each other */
 
-uint64_t gather_until (gather_t *self, size_t n, size_t under_way, uint64_t since,
+uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t under_way, uint64_t since,
                        uint64_t now)
 {
     size_t all = n + under_way;
@@ -22,7 +22,7 @@ uint64_t gather_until (gather_t *self, size_t n, size_t under_way, uint64_t sinc
     return n >= wanted || now >= since + wait ? 0 : since + wait;
 }
 
-void gather_answered (gather_t *self, uint64_t ns)
+void coalesce_record_reply (coalesce_t *self, uint64_t ns)
 {
     self->took = self->took > 0 ? (7 * self->took + ns) / 8 : ns;
     if (++self->answers < LATELY)

@@ -14,13 +14,13 @@ typedef struct gather {
     size_t most, before; /* at the same time: lately, and in the time before that */
     unsigned answers;    /* lately */
     uint64_t took;       /* ns from a message to its answer, on average */
-} gather_t;
+} coalesce_t;
 
 /* N wait, the first of them since SINCE, and UNDER_WAY have been sent. Returns 0 when
  * they are to go NOW, else until when they wait for others. */
-uint64_t gather_until (gather_t *self, size_t n, size_t under_way, uint64_t since,
+uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t under_way, uint64_t since,
                        uint64_t now);
 /* The answer to a message came after NS. */
-void gather_answered (gather_t *self, uint64_t ns);
+void coalesce_record_reply (coalesce_t *self, uint64_t ns);
 
 #endif

@@ -10,7 +10,7 @@
 
 static void build (change_t *change, arena_t *arena, Dfs__Op *op)
 {
-    const hold_t *self = (const hold_t *)change;
+    const history_hold_t *self = (const history_hold_t *)change;
     Dfs__OpSnapshot *body = arena_alloc (arena, sizeof *body);
 
     if (!body)
@@ -29,7 +29,7 @@ static void build (change_t *change, arena_t *arena, Dfs__Op *op)
 static void done (change_t *change, int code, const Dfs__OpResult *result,
                   const dfs_error_t *err)
 {
-    hold_t *self = (hold_t *)change;
+    history_hold_t *self = (history_hold_t *)change;
 
     (void)err;
     if (code == DFS_EPRUNED || code == DFS_EVERSION)
@@ -40,15 +40,15 @@ static void done (change_t *change, int code, const Dfs__OpResult *result,
         self->at = result->version;
 }
 
-void hold_begin (hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due)
+void history_hold_begin (history_hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due)
 {
-    hold_end (self);
+    history_hold_end (self);
     self->op.dfs = dfs;
     self->at = at;
     self->due = dfs->stale ? 0 : due; /* then there may be no majority */
 }
 
-void hold_turn (hold_t *self, uint64_t now)
+void history_hold_tick (history_hold_t *self, uint64_t now)
 {
     if (!self->due || now < self->due || self->change.id)
         return;
@@ -58,7 +58,7 @@ void hold_turn (hold_t *self, uint64_t now)
     changes_add (self->op.dfs->changes, &self->op, &self->change);
 }
 
-void hold_end (hold_t *self)
+void history_hold_end (history_hold_t *self)
 {
     if (self->change.id)
         changes_drop (self->op.dfs->changes, &self->change);

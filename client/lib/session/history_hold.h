@@ -12,13 +12,13 @@ typedef struct hold {
     op_t op;     /* stands for it: nobody waits */
     uint64_t at; /* version that is kept; 0: that of now, when it is first asked for */
     uint64_t due; /* ask (again) then; 0: nothing is kept */
-} hold_t;
+} history_hold_t;
 
 /* AT is kept from DUE on, if it is still read then. */
-void hold_begin (hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due);
+void history_hold_begin (history_hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due);
 /* It is still being read. */
-void hold_turn (hold_t *self, uint64_t now);
+void history_hold_tick (history_hold_t *self, uint64_t now);
 /* It is not any more; what is kept goes by itself. */
-void hold_end (hold_t *self);
+void history_hold_end (history_hold_t *self);
 
 #endif

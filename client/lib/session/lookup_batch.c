@@ -18,8 +18,8 @@ typedef struct look {
     op_t op;
     dfs_at_t at;
     bool follow, xattrs;
-    at_look_f *stat; /* one of these uses the answer */
-    look_open_f *open;
+    at_lookup_f *stat; /* one of these uses the answer */
+    lookup_open_f *open;
     void *arg;
     const uint64_t *generation; /* of an open; NULL: the current one */
     const dfs_at_t *other;      /* of a stat: a second path, or NULL … */
@@ -43,19 +43,19 @@ struct bundle {
 struct looks {
     TAILQ_HEAD (look_queue, look) wait;
     size_t n_wait, n_sent, messages;
-    gather_t gather;
+    coalesce_t gather;
 };
 
-looks_t *looks_new (void)
+lookup_batch_t *lookup_batch_new (void)
 {
-    looks_t *self = calloc (1, sizeof *self);
+    lookup_batch_t *self = calloc (1, sizeof *self);
 
     assert (self);
     TAILQ_INIT (&self->wait);
     return self;
 }
 
-void looks_destroy (looks_t **self_p)
+void lookup_batch_destroy (lookup_batch_t **self_p)
 {
     assert (!*self_p || (*self_p)->messages == 0);
     free (*self_p);
@@ -97,7 +97,7 @@ static void answer_open (look_t *look, const Dfs__OpenResult *result)
 }
 
 /* The answer was full. */
-static void ask_again (looks_t *self, look_t *look)
+static void ask_again (lookup_batch_t *self, look_t *look)
 {
     look->bundle = NULL;
     TAILQ_INSERT_TAIL (&self->wait, look, link);
@@ -118,13 +118,13 @@ static void take_answer (void *arg, int code, const Dfs__Envelope *reply,
                          const dfs_error_t *err)
 {
     bundle_t *bundle = arg;
-    looks_t *self = bundle->op.dfs->looks;
+    lookup_batch_t *self = bundle->op.dfs->looks;
     const char *text = code < 0 ? err->text : "unexpected reply type from broker";
     size_t there = code == 0 ? count_answers (bundle, reply) : 0;
 
     if (code == 0 && there == 0)
         code = DFS_EPROTO;
-    gather_answered (&self->gather, clock_mono () - bundle->sent_at);
+    coalesce_record_reply (&self->gather, clock_mono () - bundle->sent_at);
     for (size_t i = 0; i < bundle->n; i++) {
         look_t *look = bundle->looks[i];
         if (!look)
@@ -157,7 +157,7 @@ static bool goes_with (const look_t *look, const look_t *first)
 }
 
 /* Takes the first that wait, as far as they ask for the same. */
-static bundle_t *take (looks_t *self, dfs_t *dfs)
+static bundle_t *take (lookup_batch_t *self, dfs_t *dfs)
 {
     bundle_t *bundle = calloc (1, sizeof *bundle);
     look_t *look;
@@ -228,13 +228,13 @@ static void send_some (dfs_t *dfs, uint64_t now)
     assert (seq != 0); /* 128 paths of at most 4 KiB */
 }
 
-uint64_t looks_flush (dfs_t *dfs, uint64_t now)
+uint64_t lookup_batch_flush (dfs_t *dfs, uint64_t now)
 {
-    looks_t *self = dfs->looks;
+    lookup_batch_t *self = dfs->looks;
 
     while (self->n_wait > 0 &&
            (self->messages < MESSAGES || self->n_wait >= TOGETHER)) {
-        uint64_t until = gather_until (&self->gather, self->n_wait, self->n_sent,
+        uint64_t until = coalesce_deadline (&self->gather, self->n_wait, self->n_sent,
                                        TAILQ_FIRST (&self->wait)->since, now);
         if (until > 0)
             return until;
@@ -248,7 +248,7 @@ uint64_t looks_flush (dfs_t *dfs, uint64_t now)
 static void look_begin (op_t *op)
 {
     look_t *look = (look_t *)op;
-    looks_t *self = op->dfs->looks;
+    lookup_batch_t *self = op->dfs->looks;
 
     look->since = op->progress_at;
     TAILQ_INSERT_TAIL (&self->wait, look, link);
@@ -268,7 +268,7 @@ static void look_turn (op_t *op, uint64_t now)
 static void look_abort (op_t *op, int code, const char *text)
 {
     look_t *look = (look_t *)op;
-    looks_t *self = op->dfs->looks;
+    lookup_batch_t *self = op->dfs->looks;
     bundle_t *bundle = look->bundle;
 
     if (!bundle) {
@@ -296,7 +296,7 @@ static int ask (call_t *call, look_t *look, dfs_error_t *err)
     return call_run (call, &look->op, &kind, err);
 }
 
-int looks_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_look_f *use,
+int lookup_batch_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
                 void *arg, dfs_error_t *err)
 {
     look_t look = {
@@ -305,7 +305,7 @@ int looks_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_look_f *
     return ask (call, &look, err);
 }
 
-int looks_stat_two (call_t *call, dfs_at_t at, at_look_f *use, void *arg,
+int lookup_batch_stat_two (call_t *call, dfs_at_t at, at_lookup_f *use, void *arg,
                     dfs_at_t other, uint64_t *other_inode, dfs_error_t *err)
 {
     look_t look = {
@@ -315,7 +315,7 @@ int looks_stat_two (call_t *call, dfs_at_t at, at_look_f *use, void *arg,
     return ask (call, &look, err);
 }
 
-int looks_open (call_t *call, dfs_at_t at, const uint64_t *generation, look_open_f *use,
+int lookup_batch_open (call_t *call, dfs_at_t at, const uint64_t *generation, lookup_open_f *use,
                 void *arg, dfs_error_t *err)
 {
     look_t look = {.at = at, .generation = generation, .open = use, .arg = arg};

@@ -200,7 +200,7 @@ static void step (dfs_t *dfs)
     deadline = next < deadline ? next : deadline;
     next = changes_flush (dfs->changes, now);
     deadline = next < deadline ? next : deadline;
-    next = looks_flush (dfs, now);
+    next = lookup_batch_flush (dfs, now);
     deadline = next < deadline ? next : deadline;
     next = dfs->hooks->submit_due_jobs (dfs, now);
     deadline = next < deadline ? next : deadline;
@@ -369,7 +369,7 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
         conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as, dfs->stale);
     dfs->requests = requests_new (dfs->conn);
     dfs->changes = changes_new (dfs->conn, dfs->requests);
-    dfs->looks = looks_new ();
+    dfs->looks = lookup_batch_new ();
     conn_set_fresh (dfs->conn, nothing_under_way, something_unsure, dfs);
     dfs->streams = streams_new (dfs->loop->ctx, &dfs->id);
     dfs->uplinks = uplinks_new (dfs->loop->ctx, &dfs->id);
@@ -391,7 +391,7 @@ void loop_stop (dfs_t *dfs)
     pool_destroy (&dfs->pool);
     requests_destroy (&dfs->requests);
     changes_destroy (&dfs->changes);
-    looks_destroy (&dfs->looks);
+    lookup_batch_destroy (&dfs->looks);
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
     conn_destroy (&dfs->conn);

@@ -2,7 +2,7 @@
 /* Only Stat, List and Open requests can name a version. */
 #include "client/lib/session/read_version.h"
 
-uint64_t past_ask (Dfs__Envelope *env, uint64_t at)
+uint64_t read_version_apply (Dfs__Envelope *env, uint64_t at)
 {
     if (at == 0)
         return 0;
@@ -24,7 +24,7 @@ uint64_t past_ask (Dfs__Envelope *env, uint64_t at)
     }
 }
 
-int past_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err)
+int read_version_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err)
 {
     uint64_t said = env->body_case == DFS__ENVELOPE__BODY_STAT_REPLY
                         ? env->stat_reply->at

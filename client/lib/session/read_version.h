@@ -10,8 +10,8 @@
 
 /* ENV asks of version AT, if it is a question that has such a thing: returns AT, else
  * 0. */
-uint64_t past_ask (Dfs__Envelope *env, uint64_t at);
+uint64_t read_version_apply (Dfs__Envelope *env, uint64_t at);
 /* DFS_EVERSION when ENV, which answers a question of version AT, is about now. */
-int past_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err);
+int read_version_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err);
 
 #endif

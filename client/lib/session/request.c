@@ -40,7 +40,7 @@ struct requests {
     uint64_t seq;
     request_t *head; /* oldest first */
     request_t **tail;
-    hold_t hold; /* keeps the version that the handle reads */
+    history_hold_t hold; /* keeps the version that the handle reads */
 };
 
 requests_t *requests_new (conn_t *conn)
@@ -188,8 +188,8 @@ static void keep_moment (dfs_t *dfs, uint64_t now)
     uint64_t at = atomic_load (&dfs->at);
 
     if (at != dfs->requests->hold.at)
-        hold_begin (&dfs->requests->hold, dfs, at, at ? now + KEEP_AFTER : 0);
-    hold_turn (&dfs->requests->hold, now);
+        history_hold_begin (&dfs->requests->hold, dfs, at, at ? now + KEEP_AFTER : 0);
+    history_hold_tick (&dfs->requests->hold, now);
 }
 
 uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
@@ -208,7 +208,7 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
     env->has_traced = env->traced = op_hops (op) != NULL;
     env->has_time_left_ms = true;
     env->time_left_ms = (uint32_t)(patience / MS);
-    request->at = past_ask (env, atomic_load (&op->dfs->at));
+    request->at = read_version_apply (env, atomic_load (&op->dfs->at));
     keep_moment (op->dfs, clock_mono ());
     request->op = op;
     request->kind = envelope_kind (env);
@@ -254,7 +254,7 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
         fail (&err, code, "%.400s",
               env->status->text ? env->status->text : dfs_error_text (code));
     else if (request->at)
-        code = past_check (env, request->at, &err);
+        code = read_version_check (env, request->at, &err);
     request->done (request->arg, code, env, &err);
     request_free (request);
     return true;

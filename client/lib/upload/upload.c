@@ -10,7 +10,7 @@
 #include "client/lib/upload/upload.h"
 #include "common/thread/thread.h"
 
-#define GATHER FEED_BLOCK /* stored by the commit up to here */
+#define GATHER STREAM_PIPE_BLOCK /* stored by the commit up to here */
 
 dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
                                 const dfs_put_options_t *options, dfs_error_t *err)
@@ -41,16 +41,16 @@ static void *store (void *arg)
         .attributes = &self->set};
 
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
-    feed_refuse (self->feed);
+    stream_pipe_close_reader (self->feed);
     return NULL;
 }
 
 static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 {
-    self->feed = feed_new (self->gathered, self->n_gathered);
+    self->feed = stream_pipe_new (self->gathered, self->n_gathered);
     self->gathered = NULL;
     if (thread_start (&self->thread, 0, store, self) != 0) {
-        feed_destroy (&self->feed);
+        stream_pipe_destroy (&self->feed);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
         return fail (err, DFS_ESYS, "%s", self->item.error.text);
     }
@@ -62,9 +62,9 @@ static void stop_thread (dfs_upload_t *self, bool whole)
 {
     if (!self->feed)
         return;
-    feed_end (self->feed, whole);
+    stream_pipe_close_writer (self->feed, whole);
     pthread_join (self->thread, NULL);
-    feed_destroy (&self->feed);
+    stream_pipe_destroy (&self->feed);
 }
 
 int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
@@ -84,7 +84,7 @@ int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
         return 0;
     }
     int rc = self->feed ? 0 : start_thread (self, err);
-    if (rc < 0 || feed_write (self->feed, data, len))
+    if (rc < 0 || stream_pipe_write (self->feed, data, len))
         return rc;
     stop_thread (self, false);
     return fail (err, self->item.code, "%s", self->item.error.text);

@@ -21,7 +21,7 @@ struct dfs_upload {
     dfs_put_options_t options;
     uint8_t *gathered; /* GATHER bytes, as soon as there are any */
     size_t n_gathered;
-    feed_t *feed; /* NULL: there is no thread */
+    stream_pipe_t *feed; /* NULL: there is no thread */
     pthread_t thread;
     Dfs__OpSetattr set; /* extended attributes */
     bool compose;       /* the content is COMPOSED */

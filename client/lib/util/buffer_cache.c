@@ -15,28 +15,28 @@ struct spares {
     size_t n;
 };
 
-spares_t *spares_new (void)
+buffer_cache_t *buffer_cache_new (void)
 {
-    spares_t *self = calloc (1, sizeof *self);
+    buffer_cache_t *self = calloc (1, sizeof *self);
 
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
 
-void spares_destroy (spares_t **self_p)
+void buffer_cache_destroy (buffer_cache_t **self_p)
 {
-    spares_t *self = *self_p;
+    buffer_cache_t *self = *self_p;
 
     if (!self)
         return;
-    spares_trim (self);
+    buffer_cache_trim (self);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-void *spares_take (spares_t *self)
+void *buffer_cache_get (buffer_cache_t *self)
 {
     void *buffer = NULL;
 
@@ -48,7 +48,7 @@ void *spares_take (spares_t *self)
     return buffer;
 }
 
-void spares_give (spares_t *self, void *buffer)
+void buffer_cache_put (buffer_cache_t *self, void *buffer)
 {
     if (pthread_mutex_trylock (&self->lock) == 0) {
         if (self->n < KEPT) {
@@ -60,10 +60,10 @@ void spares_give (spares_t *self, void *buffer)
     free (buffer);
 }
 
-void spares_trim (spares_t *self)
+void buffer_cache_trim (buffer_cache_t *self)
 {
     void *buffer;
 
-    while ((buffer = spares_take (self)))
+    while ((buffer = buffer_cache_get (self)))
         free (buffer);
 }

@@ -8,18 +8,18 @@
 
 #include "common/units.h"
 
-#define SPARE_ROOM (4 * MIB) /* and a header before it */
-#define SPARE_SIZE (SPARE_ROOM + 16)
+#define BUFFER_CACHE_PAYLOAD (4 * MIB) /* and a header before it */
+#define BUFFER_CACHE_SIZE (BUFFER_CACHE_PAYLOAD + 16)
 
-typedef struct spares spares_t;
+typedef struct spares buffer_cache_t;
 
-spares_t *spares_new (void);
-void spares_destroy (spares_t **self_p);
-/* Returns one of SPARE_SIZE bytes, owned; NULL: there is none. */
-void *spares_take (spares_t *self);
-/* Takes BUFFER, from malloc and of SPARE_SIZE bytes. */
-void spares_give (spares_t *self, void *buffer);
+buffer_cache_t *buffer_cache_new (void);
+void buffer_cache_destroy (buffer_cache_t **self_p);
+/* Returns one of BUFFER_CACHE_SIZE bytes, owned; NULL: there is none. */
+void *buffer_cache_get (buffer_cache_t *self);
+/* Takes BUFFER, from malloc and of BUFFER_CACHE_SIZE bytes. */
+void buffer_cache_put (buffer_cache_t *self, void *buffer);
 /* Frees all: nobody writes any more. */
-void spares_trim (spares_t *self);
+void buffer_cache_trim (buffer_cache_t *self);
 
 #endif

@@ -28,14 +28,14 @@ void job_batch_submit (job_batch_t *self, pool_t *pool)
     *self = (job_batch_t){0};
 }
 
-uint64_t job_batch_turn (job_batch_t *self, pool_t *pool, uint64_t now)
+uint64_t job_batch_tick (job_batch_t *self, pool_t *pool, uint64_t now)
 {
     if (now >= self->due)
         job_batch_submit (self, pool);
     return self->n > 0 ? self->due : UINT64_MAX;
 }
 
-void job_batch_hurry (job_batch_t *self, const pool_t *pool, uint64_t patience)
+void job_batch_limit_delay (job_batch_t *self, const pool_t *pool, uint64_t patience)
 {
     uint64_t due = clock_mono () + (pool_lanes (pool) - 1) * patience;
 

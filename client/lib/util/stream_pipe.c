@@ -17,18 +17,18 @@ struct feed {
     size_t from, to; /* read and written so far */
     size_t wanted;   /* the reader need not wake for less */
     bool ended, whole, refused;
-    /* Those with bytes, each in the place of its number modulo FEED_AHEAD; and those
+    /* Those with bytes, each in the place of its number modulo STREAM_PIPE_BLOCKS; and those
      * that were read: the last one, which is still in the core's cache, is written
      * first. */
-    uint8_t *blocks[FEED_AHEAD], *unused[FEED_AHEAD];
+    uint8_t *blocks[STREAM_PIPE_BLOCKS], *unused[STREAM_PIPE_BLOCKS];
     size_t n_unused;
 };
 
-feed_t *feed_new (uint8_t *first, size_t n)
+stream_pipe_t *stream_pipe_new (uint8_t *first, size_t n)
 {
-    feed_t *self = calloc (1, sizeof *self);
+    stream_pipe_t *self = calloc (1, sizeof *self);
 
-    assert (self && n <= FEED_BLOCK);
+    assert (self && n <= STREAM_PIPE_BLOCK);
     self->blocks[0] = first;
     self->to = n;
     pthread_mutex_init (&self->lock, NULL);
@@ -37,13 +37,13 @@ feed_t *feed_new (uint8_t *first, size_t n)
     return self;
 }
 
-void feed_destroy (feed_t **self_p)
+void stream_pipe_destroy (stream_pipe_t **self_p)
 {
-    feed_t *self = *self_p;
+    stream_pipe_t *self = *self_p;
 
     if (!self)
         return;
-    for (size_t i = 0; i < FEED_AHEAD; i++)
+    for (size_t i = 0; i < STREAM_PIPE_BLOCKS; i++)
         free (self->blocks[i]);
     while (self->n_unused > 0)
         free (self->unused[--self->n_unused]);
@@ -60,35 +60,35 @@ static size_t least (size_t a, size_t b)
 }
 
 /* Where the block is that has byte AT. */
-static uint8_t **block_of (feed_t *self, size_t at)
+static uint8_t **block_of (stream_pipe_t *self, size_t at)
 {
-    return &self->blocks[at / FEED_BLOCK % FEED_AHEAD];
+    return &self->blocks[at / STREAM_PIPE_BLOCK % STREAM_PIPE_BLOCKS];
 }
 
-static uint8_t *new_block (feed_t *self)
+static uint8_t *new_block (stream_pipe_t *self)
 {
     if (self->n_unused > 0)
         return self->unused[--self->n_unused];
-    uint8_t *block = malloc (FEED_BLOCK);
+    uint8_t *block = malloc (STREAM_PIPE_BLOCK);
     assert (block);
     return block;
 }
 
-bool feed_write (feed_t *self, const void *data, size_t len)
+bool stream_pipe_write (stream_pipe_t *self, const void *data, size_t len)
 {
     const uint8_t *next = data;
 
     pthread_mutex_lock (&self->lock);
     while (len > 0 && !self->refused) {
-        if (self->to / FEED_BLOCK - self->from / FEED_BLOCK == FEED_AHEAD) {
+        if (self->to / STREAM_PIPE_BLOCK - self->from / STREAM_PIPE_BLOCK == STREAM_PIPE_BLOCKS) {
             pthread_cond_wait (&self->room, &self->lock);
             continue;
         }
         uint8_t **block = block_of (self, self->to);
         if (!*block)
             *block = new_block (self);
-        uint8_t *into = *block + self->to % FEED_BLOCK;
-        size_t n = least (len, FEED_BLOCK - self->to % FEED_BLOCK);
+        uint8_t *into = *block + self->to % STREAM_PIPE_BLOCK;
+        size_t n = least (len, STREAM_PIPE_BLOCK - self->to % STREAM_PIPE_BLOCK);
         /* The reader does not look at what is not there yet. */
         pthread_mutex_unlock (&self->lock);
         memcpy (into, next, n);
@@ -104,7 +104,7 @@ bool feed_write (feed_t *self, const void *data, size_t len)
     return !refused;
 }
 
-void feed_end (feed_t *self, bool whole)
+void stream_pipe_close_writer (stream_pipe_t *self, bool whole)
 {
     pthread_mutex_lock (&self->lock);
     self->ended = true;
@@ -114,7 +114,7 @@ void feed_end (feed_t *self, bool whole)
 }
 
 /* N bytes were read, after which BLOCK has none. */
-static void done_with (feed_t *self, size_t n, uint8_t *block)
+static void done_with (stream_pipe_t *self, size_t n, uint8_t *block)
 {
     self->from += n;
     if (!block)
@@ -123,17 +123,17 @@ static void done_with (feed_t *self, size_t n, uint8_t *block)
     pthread_cond_signal (&self->room);
 }
 
-static void copy (feed_t *self, uint8_t *buf, size_t len)
+static void copy (stream_pipe_t *self, uint8_t *buf, size_t len)
 {
     while (len > 0) {
         uint8_t **block = block_of (self, self->from), *read = NULL;
-        const uint8_t *bytes = *block + self->from % FEED_BLOCK;
-        size_t n = least (len, FEED_BLOCK - self->from % FEED_BLOCK);
+        const uint8_t *bytes = *block + self->from % STREAM_PIPE_BLOCK;
+        size_t n = least (len, STREAM_PIPE_BLOCK - self->from % STREAM_PIPE_BLOCK);
         /* The writer does not touch what was not read yet. */
         pthread_mutex_unlock (&self->lock);
         memcpy (buf, bytes, n);
         pthread_mutex_lock (&self->lock);
-        if ((self->from + n) % FEED_BLOCK == 0) {
+        if ((self->from + n) % STREAM_PIPE_BLOCK == 0) {
             read = *block;
             *block = NULL;
         }
@@ -143,12 +143,12 @@ static void copy (feed_t *self, uint8_t *buf, size_t len)
     }
 }
 
-ssize_t feed_read (feed_t *self, uint8_t **buf, size_t len, const atomic_bool *cancel,
+ssize_t stream_pipe_read (stream_pipe_t *self, uint8_t **buf, size_t len, const atomic_bool *cancel,
                    dfs_error_t *err)
 {
-    bool given_up = false, whole_block = len == FEED_BLOCK;
+    bool given_up = false, whole_block = len == STREAM_PIPE_BLOCK;
 
-    assert (len <= FEED_BLOCK);
+    assert (len <= STREAM_PIPE_BLOCK);
     pthread_mutex_lock (&self->lock);
     self->wanted = len;
     while (self->to - self->from < len && !self->ended && !given_up) {
@@ -157,7 +157,7 @@ ssize_t feed_read (feed_t *self, uint8_t **buf, size_t len, const atomic_bool *c
     }
     given_up = given_up || (self->ended && !self->whole);
     len = given_up ? 0 : least (len, self->to - self->from);
-    if (whole_block && len > 0 && self->from % FEED_BLOCK == 0) {
+    if (whole_block && len > 0 && self->from % STREAM_PIPE_BLOCK == 0) {
         uint8_t **block = block_of (self, self->from), *empty = *buf;
         *buf = *block;
         *block = NULL;
@@ -168,7 +168,7 @@ ssize_t feed_read (feed_t *self, uint8_t **buf, size_t len, const atomic_bool *c
     return given_up ? fail (err, DFS_ECANCELED, "canceled") : (ssize_t)len;
 }
 
-void feed_refuse (feed_t *self)
+void stream_pipe_close_reader (stream_pipe_t *self)
 {
     pthread_mutex_lock (&self->lock);
     self->refused = true;

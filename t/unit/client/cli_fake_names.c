@@ -430,7 +430,7 @@ int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
 /* --- the extra attributes: the fake has no permissions --- */
 
 typedef struct hashed {
-    list_hashed_f *each;
+    list_with_extra_f *each;
     void *arg;
 } hashed_t;
 
@@ -441,13 +441,13 @@ static int tell_hashed (const char *path, const dfs_stat_t *st, void *arg)
     return hashed->each (path, st, &(list_extra_t){0}, hashed->arg);
 }
 
-int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_hashed_f *each, void *arg, dfs_error_t *err)
+int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                 list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     return dfs_list (dfs, path, options, tell_hashed, &(hashed_t){each, arg}, err);
 }
 
-int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                  dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     memset (extra, 0, n * sizeof *extra);

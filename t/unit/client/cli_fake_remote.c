@@ -65,7 +65,7 @@ void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs)
     (void)theirs;
 }
 
-int home_set (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
 {
     (void)dfs;
     (void)path;
@@ -108,7 +108,7 @@ void link_names_clear (link_names_t *names)
     (void)names;
 }
 
-int home_lead (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err)
+int remote_path_link (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err)
 {
     (void)dfs;
     (void)path;
@@ -134,7 +134,7 @@ int remote_users_remove_all (dfs_t *here, const char *cluster, dfs_error_t *err)
     return 0;
 }
 
-char *guest_card (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
+char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
 {
     (void)dfs;
     (void)cluster;
@@ -142,7 +142,7 @@ char *guest_card (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
     return NULL;
 }
 
-int invite_enter (const Dfs__Invitation *card, const char *config, const char *user,
+int join_as_remote_user (const Dfs__Invitation *card, const char *config, const char *user,
                   const keypair_t *pair, char **name, dfs_error_t *err)
 {
     (void)card;
@@ -153,7 +153,7 @@ int invite_enter (const Dfs__Invitation *card, const char *config, const char *u
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-void route_trees (dfs_t *dfs, const route_trees_t *trees)
+void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *trees)
 {
     (void)dfs;
     (void)trees;

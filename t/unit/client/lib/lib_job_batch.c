@@ -129,10 +129,10 @@ static void they_go_when_their_time_is_up (void **state)
     uint64_t before = clock_mono (), wait = (world->lanes - 1) * PATIENCE;
 
     add_job (world, 0, MIB);
-    uint64_t due = job_batch_turn (&world->batch, world->pool, before);
+    uint64_t due = job_batch_tick (&world->batch, world->pool, before);
     if (world->lanes > 1)
         assert_in_range (due, before + wait, clock_mono () + wait);
-    assert_int_equal (job_batch_turn (&world->batch, world->pool, due), UINT64_MAX);
+    assert_int_equal (job_batch_tick (&world->batch, world->pool, due), UINT64_MAX);
     await_first (world, 1);
     assert_int_equal (world->jobs[0].among, 1);
 }
@@ -142,9 +142,9 @@ static void they_can_be_hurried_but_not_held_back (void **state)
     world_t *world = *state;
 
     add_job (world, 0, MIB);
-    job_batch_hurry (&world->batch, world->pool, 0);
-    job_batch_hurry (&world->batch, world->pool, PATIENCE);
-    assert_int_equal (job_batch_turn (&world->batch, world->pool, clock_mono ()),
+    job_batch_limit_delay (&world->batch, world->pool, 0);
+    job_batch_limit_delay (&world->batch, world->pool, PATIENCE);
+    assert_int_equal (job_batch_tick (&world->batch, world->pool, clock_mono ()),
                       UINT64_MAX);
     await_first (world, 1);
 }

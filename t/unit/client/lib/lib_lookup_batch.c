@@ -16,27 +16,27 @@
 
 static void test_gather (void **state)
 {
-    gather_t gather = {0};
+    coalesce_t gather = {0};
     uint64_t now = 100 * SEC;
 
     (void)state;
-    gather_answered (&gather, 1 * MS);
+    coalesce_record_reply (&gather, 1 * MS);
     /* up to three never wait */
     for (size_t under_way = 0; under_way < 3; under_way++)
-        assert_int_equal (gather_until (&gather, 1, under_way, now, now), 0);
+        assert_int_equal (coalesce_deadline (&gather, 1, under_way, now, now), 0);
     /* of sixteen, twelve wait for each other, but not for long */
-    assert_int_equal (gather_until (&gather, 16, 0, now, now), 0);
-    assert_int_equal (gather_until (&gather, 11, 0, now, now), now + MS / 2);
-    assert_int_equal (gather_until (&gather, 12, 4, now, now), 0);
-    assert_int_equal (gather_until (&gather, 1, 0, now - MS / 2, now), 0);
+    assert_int_equal (coalesce_deadline (&gather, 16, 0, now, now), 0);
+    assert_int_equal (coalesce_deadline (&gather, 11, 0, now, now), now + MS / 2);
+    assert_int_equal (coalesce_deadline (&gather, 12, 4, now, now), 0);
+    assert_int_equal (coalesce_deadline (&gather, 1, 0, now - MS / 2, now), 0);
     /* a hundred go in several messages */
-    assert_int_equal (gather_until (&gather, 40, 60, now, now), 0);
+    assert_int_equal (coalesce_deadline (&gather, 40, 60, now, now), 0);
     /* and when they are gone, one does not wait any more */
     for (int i = 0; i < 16; i++) {
-        gather_until (&gather, 1, 0, now, now);
-        gather_answered (&gather, 1 * MS);
+        coalesce_deadline (&gather, 1, 0, now, now);
+        coalesce_record_reply (&gather, 1 * MS);
     }
-    assert_int_equal (gather_until (&gather, 1, 0, now, now), 0);
+    assert_int_equal (coalesce_deadline (&gather, 1, 0, now, now), 0);
 }
 
 typedef struct asker {

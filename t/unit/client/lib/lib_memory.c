@@ -155,16 +155,16 @@ static void test_upload_fails (void **state)
     free (data);
 }
 
-#define FED (9 * FEED_BLOCK + 99)
+#define FED (9 * STREAM_PIPE_BLOCK + 99)
 
 static void *write_feed (void *arg)
 {
-    feed_t *feed = arg;
+    stream_pipe_t *feed = arg;
     uint8_t *data = bytes_of (FED, 5);
 
     for (size_t at = 7, n = 1; at < FED; at += n, n = n * 3 + 1)
-        assert_true (feed_write (feed, data + at, n < FED - at ? n : FED - at));
-    feed_end (feed, true);
+        assert_true (stream_pipe_write (feed, data + at, n < FED - at ? n : FED - at));
+    stream_pipe_close_writer (feed, true);
     free (data);
     return NULL;
 }
@@ -172,8 +172,8 @@ static void *write_feed (void *arg)
 /* However it is written and read, it comes in order, and whole blocks as they are. */
 static void test_feed (void **state)
 {
-    uint8_t *data = bytes_of (FED, 5), *first = malloc (FEED_BLOCK);
-    uint8_t *buf = malloc (FEED_BLOCK);
+    uint8_t *data = bytes_of (FED, 5), *first = malloc (STREAM_PIPE_BLOCK);
+    uint8_t *buf = malloc (STREAM_PIPE_BLOCK);
     const uint8_t *before = buf;
     pthread_t thread;
     dfs_error_t err;
@@ -181,20 +181,20 @@ static void test_feed (void **state)
     (void)state;
     assert_true (first && buf);
     memcpy (first, data, 7);
-    feed_t *feed = feed_new (first, 7);
+    stream_pipe_t *feed = stream_pipe_new (first, 7);
     assert_int_equal (pthread_create (&thread, NULL, write_feed, feed), 0);
     for (size_t at = 0, i = 0, n; at < FED; at += n, i++) {
-        size_t len = i < 4 ? FEED_BLOCK : 100000 * (i % 10 + 1);
-        n = (size_t)feed_read (feed, &buf, len, NULL, &err);
+        size_t len = i < 4 ? STREAM_PIPE_BLOCK : 100000 * (i % 10 + 1);
+        n = (size_t)stream_pipe_read (feed, &buf, len, NULL, &err);
         assert_int_equal (n, len < FED - at ? len : FED - at);
         assert_memory_equal (buf, data + at, n);
         assert_true (i > 0 || buf == first);
         assert_true ((buf != before) == (i < 4));
         before = buf;
     }
-    assert_int_equal (feed_read (feed, &buf, FEED_BLOCK, NULL, &err), 0);
+    assert_int_equal (stream_pipe_read (feed, &buf, STREAM_PIPE_BLOCK, NULL, &err), 0);
     pthread_join (thread, NULL);
-    feed_destroy (&feed);
+    stream_pipe_destroy (&feed);
     free (data);
     free (buf);
 }
@@ -352,7 +352,7 @@ static void test_slice_of_shared_bytes (void **state)
 /* What was written once in large pieces leaves its memory to what is written next. */
 static void test_written_memory_is_used_again (void **state)
 {
-    spares_t *spares = spares_new ();
+    buffer_cache_t *spares = buffer_cache_new ();
     uint8_t *piece = malloc (MIB), *back = malloc (MIB);
     const uint8_t *first = NULL, *sent = NULL;
 
@@ -362,10 +362,10 @@ static void test_written_memory_is_used_again (void **state)
         overlay_t overlay = {.spares = spares};
         for (size_t i = 0; i < 8; i++) { /* two chunks */
             memset (piece, (int)(10 * round + (int)i), MIB);
-            overlay_write (&overlay, piece, MIB, i * MIB, SPARE_ROOM);
+            overlay_write (&overlay, piece, MIB, i * MIB, BUFFER_CACHE_PAYLOAD);
         }
         assert_int_equal (overlay.n, 2);
-        assert_int_equal (overlay.memory, 2 * SPARE_ROOM);
+        assert_int_equal (overlay.memory, 2 * BUFFER_CACHE_PAYLOAD);
         for (size_t i = 0, n = MIB; i < 8; i++) {
             memset (piece, (int)(10 * round + (int)i), MIB);
             assert_true (overlay_read (&overlay, 0, back, i * MIB, &n));
@@ -379,9 +379,9 @@ static void test_written_memory_is_used_again (void **state)
             sent = overlay_share (overlay.runs[0].data);
         overlay_clear (&overlay);
     }
-    assert_int_equal (sent[SPARE_ROOM - 1], 23);
+    assert_int_equal (sent[BUFFER_CACHE_PAYLOAD - 1], 23);
     overlay_unshare (sent);
-    spares_destroy (&spares);
+    buffer_cache_destroy (&spares);
     free (piece);
     free (back);
 }

@@ -33,7 +33,7 @@ static Dfs__Moment parse (const char *text)
 {
     Dfs__Moment out;
     dfs_error_t err = {0};
-    int rc = when_parse (text, now_ns, &out, &err);
+    int rc = time_spec_parse (text, now_ns, &out, &err);
     if (rc < 0)
         print_message ("# %s: %s\n", text, err.text);
     assert_int_equal (rc, 0);
@@ -95,8 +95,8 @@ static void days_have_names (void **state)
     assert_time ("yesterday", "2026-12-21T23:00:00Z");
     assert_time ("yesterday 18:00", "2026-12-22T17:00:00Z");
     assert_string_equal (parse ("yesterday-evening").snapshot, "yesterday-evening");
-    assert_true (when_is_time ("today"));
-    assert_false (when_is_time ("monday"));
+    assert_true (time_spec_is_keyword ("today"));
+    assert_false (time_spec_is_keyword ("monday"));
 }
 
 static void leap_days_are_days (void **state)
@@ -113,7 +113,7 @@ static void assert_refused (const char *text, const char *why)
 {
     Dfs__Moment out;
     dfs_error_t err = {0};
-    int rc = when_parse (text, now_ns, &out, &err);
+    int rc = time_spec_parse (text, now_ns, &out, &err);
     if (rc == 0)
         print_message ("# '%s' is taken\n", text);
     assert_int_equal (rc, DFS_EUSAGE);

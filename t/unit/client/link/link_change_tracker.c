@@ -89,7 +89,7 @@ void dfs_read_at (dfs_t *dfs, uint64_t at)
     (void)at;
 }
 
-int parents_ask (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
+int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
                  dfs_error_t *err)
 {
     (void)dfs;
@@ -100,7 +100,7 @@ int parents_ask (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents
     return 0;
 }
 
-int parents_changed (dfs_t *dfs, parents_changed_t *dirs, size_t n, uint64_t after,
+int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t after,
                      dfs_error_t *err)
 {
     (void)dfs;
@@ -111,7 +111,7 @@ int parents_changed (dfs_t *dfs, parents_changed_t *dirs, size_t n, uint64_t aft
     return 0;
 }
 
-void parents_changed_clear (parents_changed_t *dir)
+void changed_dir_clear (changed_dir_t *dir)
 {
     (void)dir;
 }

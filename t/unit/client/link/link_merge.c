@@ -270,7 +270,7 @@ static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
     link_plan_t plan = {.changes = (link_change_t *)(uintptr_t)change, .n_changes = 1};
     const char *name = change->dest_path ? change->dest_path : change->path;
     char dest[200];
-    carry_item_t item = {.dest = dest};
+    remote_copy_item_t item = {.dest = dest};
     dfs_error_t err;
 
     snprintf (dest, sizeof dest, "/%s", name);

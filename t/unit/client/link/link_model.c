@@ -40,7 +40,7 @@ void dfs_stat_clear (dfs_stat_t *st)
     (void)st;
 }
 
-int stat_hashed (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
+int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                  dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     int rc = 0;
@@ -59,7 +59,7 @@ int dfs_stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
     list_extra_t extra[MODEL_NODES];
 
     assert (n <= MODEL_NODES);
-    return stat_hashed (dfs, paths, n, follow, st, extra, codes, err);
+    return stat_with_extra (dfs, paths, n, follow, st, extra, codes, err);
 }
 
 /* Removes names. */
@@ -73,8 +73,8 @@ int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *e
     return 0;
 }
 
-int list_hashed (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_hashed_f *each, void *arg, dfs_error_t *err)
+int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                 list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     size_t len = strlen (path + 1);
 
@@ -115,7 +115,7 @@ int dfs_list (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
 {
     caller_t caller = {each, arg};
 
-    return list_hashed (dfs, path, options, tell, &caller, err);
+    return list_with_extra (dfs, path, options, tell, &caller, err);
 }
 
 /* --- random trees --- */
