@@ -70,9 +70,11 @@ broker_dfs_broker_LDADD = common/libmetrics_server.a $(broker_libs) $(MICROHTTPD
 
 broker_rig = t/unit/broker/broker_rig.c t/unit/broker/broker_rig.h t/unit/broker/broker_tcp.c
 broker_rig_libs = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker/links/broker_feed t/unit/broker/links/broker_links t/unit/broker/links/broker_workers t/unit/broker/links/broker_files \
-	t/unit/broker/links/broker_parts t/unit/broker/state/broker_storage t/unit/broker/links/broker_state_check \
-	t/unit/broker/state/broker_removed t/unit/broker/links/broker_near
+UNIT_TESTS += t/unit/broker/links/broker_feed t/unit/broker/links/broker_links \
+	t/unit/broker/links/broker_workers t/unit/broker/links/broker_files \
+	t/unit/broker/links/broker_parts t/unit/broker/state/broker_storage \
+	t/unit/broker/links/broker_state_check t/unit/broker/state/broker_removed \
+	t/unit/broker/links/broker_near
 t_unit_broker_state_broker_removed_SOURCES = t/unit/broker/state/broker_removed.c $(ns_fixture)
 t_unit_broker_state_broker_removed_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_links_broker_state_check_SOURCES = t/unit/broker/links/broker_state_check.c
@@ -84,8 +86,8 @@ t_unit_broker_links_broker_near_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_links_broker_parts_SOURCES = t/unit/broker/links/broker_parts.c
 t_unit_broker_links_broker_parts_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_messages
-t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c t/unit/broker/any_message.c \
-	t/unit/broker/any_message.h $(broker_rig)
+t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c \
+	t/unit/broker/any_message.c t/unit/broker/any_message.h $(broker_rig)
 t_unit_broker_links_broker_messages_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_users
 t_unit_broker_links_broker_users_SOURCES = t/unit/broker/links/broker_users.c $(broker_rig)

@@ -47,7 +47,8 @@ common_libmetrics_server_a_SOURCES = common/metrics/metrics_server.c common/metr
 common_libmetrics_server_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
 
 
-UNIT_TESTS += t/unit/common/hash_batch t/unit/common/common t/unit/common/daemon t/unit/common/kv t/unit/common/map t/unit/common/sha256
+UNIT_TESTS += t/unit/common/hash_batch t/unit/common/common t/unit/common/daemon t/unit/common/kv \
+	t/unit/common/map t/unit/common/sha256
 t_unit_common_sha256_SOURCES = t/unit/common/sha256.c
 t_unit_common_sha256_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_common_hash_batch_SOURCES = t/unit/common/hash_batch.c

@@ -49,11 +49,13 @@ t_unit_worker_flow_worker_hasher_LDADD = $(worker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/worker/links/worker_metadata_backup
 t_unit_worker_links_worker_metadata_backup_SOURCES = t/unit/worker/links/worker_metadata_backup.c
 t_unit_worker_links_worker_metadata_backup_LDADD = $(worker_libs) $(CMOCKA_LIBS)
-worker_rig = t/unit/worker/worker_rig.c t/unit/worker/worker_rig.h t/unit/worker/worker_rig_broker.c \
-	t/unit/worker/worker_rig_client.c t/unit/worker/worker_rig_private.h $(worker_tests)
+worker_rig = t/unit/worker/worker_rig.c t/unit/worker/worker_rig.h \
+	t/unit/worker/worker_rig_broker.c t/unit/worker/worker_rig_client.c \
+	t/unit/worker/worker_rig_private.h $(worker_tests)
 worker_rig_libs = $(worker_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/worker/flow/worker_ingest t/unit/worker/flow/worker_chain t/unit/worker/flow/worker_streams \
-	t/unit/worker/links/worker_broker t/unit/worker/links/worker_refused t/unit/worker/flow/worker_encryption
+UNIT_TESTS += t/unit/worker/flow/worker_ingest t/unit/worker/flow/worker_chain \
+	t/unit/worker/flow/worker_streams t/unit/worker/links/worker_broker \
+	t/unit/worker/links/worker_refused t/unit/worker/flow/worker_encryption
 t_unit_worker_flow_worker_ingest_SOURCES = t/unit/worker/flow/worker_ingest.c $(worker_rig)
 t_unit_worker_flow_worker_ingest_LDADD = $(worker_rig_libs)
 t_unit_worker_flow_worker_chain_SOURCES = t/unit/worker/flow/worker_chain.c $(worker_rig)
@@ -64,7 +66,8 @@ t_unit_worker_links_worker_broker_SOURCES = t/unit/worker/links/worker_broker.c 
 t_unit_worker_links_worker_broker_LDADD = $(worker_rig_libs)
 t_unit_worker_links_worker_refused_SOURCES = t/unit/worker/links/worker_refused.c $(worker_rig)
 t_unit_worker_links_worker_refused_LDADD = $(worker_rig_libs)
-t_unit_worker_flow_worker_encryption_SOURCES = t/unit/worker/flow/worker_encryption.c t/unit/worker/worker_tcp.c $(worker_rig)
+t_unit_worker_flow_worker_encryption_SOURCES = t/unit/worker/flow/worker_encryption.c \
+	t/unit/worker/worker_tcp.c $(worker_rig)
 t_unit_worker_flow_worker_encryption_LDADD = $(worker_rig_libs)
 
 # Not run by itself: prints figures (t/bench).

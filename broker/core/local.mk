@@ -30,11 +30,11 @@ core_sources = \
 broker_libcore_a_SOURCES = $(core_sources)
 core_libs = broker/libcore.a msgs/libmsgs.la
 
-sim_world = \
-	t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
+sim_world = t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
 	t/sim/core/world_clients.c t/sim/core/world_reclaim.c t/sim/core/world_storage.c \
 	t/sim/core/world_workers.c t/sim/core/world_workers.h t/sim/core/world_faults.c \
-	t/sim/core/world_chunks.c t/sim/core/world_files.c t/sim/core/world_orders.c t/sim/core/cases.c t/sim/core/cases.h
+	t/sim/core/world_chunks.c t/sim/core/world_files.c t/sim/core/world_orders.c \
+	t/sim/core/cases.c t/sim/core/cases.h
 UNIT_TESTS += t/sim/core/put_sim t/sim/core/repair_sim
 t_sim_core_put_sim_SOURCES = t/sim/core/put_sim.c $(sim_world)
 t_sim_core_put_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
@@ -48,9 +48,11 @@ t_sim_core_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim
 t_sim_core_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 
-core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members t/unit/broker/core/core_place t/unit/broker/core/core_repair \
-	t/unit/broker/core/core_route t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry t/unit/broker/core/core_counts \
-	t/unit/broker/core/core_listing t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
+core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
+	t/unit/broker/core/core_place t/unit/broker/core/core_repair t/unit/broker/core/core_route \
+	t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry \
+	t/unit/broker/core/core_counts t/unit/broker/core/core_listing \
+	t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
 core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h
 t_unit_broker_core_core_parts_SOURCES = t/unit/broker/core/core_parts.c

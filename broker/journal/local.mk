@@ -51,26 +51,33 @@ broker_libjournal_a_CFLAGS = $(AM_CFLAGS) $(RAFT_CFLAGS)
 journal_libs = broker/libjournal.a msgs/libmsgs.la $(RAFT_LIBS) $(ZMQ_LIBS)
 
 journal_test_libs = $(journal_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker/journal/wal_log t/unit/broker/journal/wal_power t/unit/broker/journal/journal_one
-t_unit_broker_journal_wal_log_SOURCES = t/unit/broker/journal/wal_log.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h
+UNIT_TESTS += t/unit/broker/journal/wal_log t/unit/broker/journal/wal_power \
+	t/unit/broker/journal/journal_one
+t_unit_broker_journal_wal_log_SOURCES = t/unit/broker/journal/wal_log.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h
 t_unit_broker_journal_wal_log_LDADD = $(journal_test_libs)
-t_unit_broker_journal_wal_power_SOURCES = t/unit/broker/journal/wal_power.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
+t_unit_broker_journal_wal_power_SOURCES = t/unit/broker/journal/wal_power.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
 	t/unit/broker/journal/journal_power.c t/unit/broker/journal/journal_power.h
 t_unit_broker_journal_wal_power_LDADD = $(journal_test_libs)
-t_unit_broker_journal_journal_one_SOURCES = t/unit/broker/journal/journal_one.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h
+t_unit_broker_journal_journal_one_SOURCES = t/unit/broker/journal/journal_one.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h
 t_unit_broker_journal_journal_one_LDADD = $(journal_test_libs)
 UNIT_TESTS += t/unit/broker/journal/journal_datagrams
 t_unit_broker_journal_journal_datagrams_SOURCES = t/unit/broker/journal/journal_datagrams.c
 t_unit_broker_journal_journal_datagrams_LDADD = $(journal_test_libs)
 UNIT_TESTS += t/unit/broker/journal/journal_three
-t_unit_broker_journal_journal_three_SOURCES = t/unit/broker/journal/journal_three.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
+t_unit_broker_journal_journal_three_SOURCES = t/unit/broker/journal/journal_three.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
 	t/unit/broker/journal/journal_trio.c t/unit/broker/journal/journal_trio.h
 t_unit_broker_journal_journal_three_LDADD = $(journal_test_libs)
 UNIT_TESTS += t/unit/broker/journal/journal_disk t/unit/broker/journal/journal_peers
-t_unit_broker_journal_journal_peers_SOURCES = t/unit/broker/journal/journal_peers.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
+t_unit_broker_journal_journal_peers_SOURCES = t/unit/broker/journal/journal_peers.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
 	t/unit/broker/journal/journal_trio.c t/unit/broker/journal/journal_trio.h
 t_unit_broker_journal_journal_peers_LDADD = $(journal_test_libs)
-t_unit_broker_journal_journal_disk_SOURCES = t/unit/broker/journal/journal_disk.c t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
+t_unit_broker_journal_journal_disk_SOURCES = t/unit/broker/journal/journal_disk.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_dir.h \
 	t/unit/broker/journal/journal_trio.c t/unit/broker/journal/journal_trio.h
 t_unit_broker_journal_journal_disk_LDADD = $(journal_test_libs)
 
@@ -83,19 +90,22 @@ t_bench_journal_bench_LDADD = $(journal_libs)
 EXTRA_DIST += scripts/raft-backport
 raft_hand = t/unit/broker/journal/raft_hand.c t/unit/broker/journal/raft_hand.h
 raft_hand_libs = $(journal_libs) $(CMOCKA_LIBS)
-UNIT_TESTS += t/unit/broker/journal/raft_guards t/unit/broker/journal/raft_guards_members t/unit/broker/journal/raft_guards_votes \
-	t/unit/broker/journal/raft_wire t/sim/raft/raft_sim
+UNIT_TESTS += t/unit/broker/journal/raft_guards t/unit/broker/journal/raft_guards_members \
+	t/unit/broker/journal/raft_guards_votes t/unit/broker/journal/raft_wire \
+	t/sim/raft/raft_sim
 t_unit_broker_journal_raft_guards_SOURCES = t/unit/broker/journal/raft_guards.c $(raft_hand)
 t_unit_broker_journal_raft_guards_LDADD = $(raft_hand_libs)
-t_unit_broker_journal_raft_guards_members_SOURCES = t/unit/broker/journal/raft_guards_members.c $(raft_hand)
+t_unit_broker_journal_raft_guards_members_SOURCES = t/unit/broker/journal/raft_guards_members.c \
+	$(raft_hand)
 t_unit_broker_journal_raft_guards_members_LDADD = $(raft_hand_libs)
-t_unit_broker_journal_raft_guards_votes_SOURCES = t/unit/broker/journal/raft_guards_votes.c $(raft_hand)
+t_unit_broker_journal_raft_guards_votes_SOURCES = t/unit/broker/journal/raft_guards_votes.c \
+	$(raft_hand)
 t_unit_broker_journal_raft_guards_votes_LDADD = $(raft_hand_libs)
 t_unit_broker_journal_raft_wire_SOURCES = t/unit/broker/journal/raft_wire.c $(raft_hand)
 t_unit_broker_journal_raft_wire_LDADD = $(raft_hand_libs)
-t_sim_raft_raft_sim_SOURCES = t/sim/raft/raft_sim.c t/sim/raft/raft_orders.c t/sim/raft/raft_faults.c \
-	t/sim/raft/raft_events.c t/sim/raft/raft_plants.c t/sim/raft/raft_world.c t/sim/raft/raft_world.h \
-	t/sim/raft/raft_world_private.h
+t_sim_raft_raft_sim_SOURCES = t/sim/raft/raft_sim.c t/sim/raft/raft_orders.c \
+	t/sim/raft/raft_faults.c t/sim/raft/raft_events.c t/sim/raft/raft_plants.c \
+	t/sim/raft/raft_world.c t/sim/raft/raft_world.h t/sim/raft/raft_world_private.h
 t_sim_raft_raft_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_step \
 	-Wl,--wrap=guard_write_begin -Wl,--wrap=guard_sole_voter \
 	-Wl,--wrap=driver_send_ping

@@ -124,23 +124,29 @@ t_unit_broker_namespace_ops_ns_names_SOURCES = t/unit/broker/namespace/ops/ns_na
 t_unit_broker_namespace_ops_ns_names_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/access/ns_permissions
-t_unit_broker_namespace_access_ns_permissions_SOURCES = t/unit/broker/namespace/access/ns_permissions.c t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h \
-	$(ns_fixture)
+t_unit_broker_namespace_access_ns_permissions_SOURCES = \
+	t/unit/broker/namespace/access/ns_permissions.c t/unit/broker/namespace/ns_users.c \
+	t/unit/broker/namespace/ns_users.h $(ns_fixture)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_permissions_ops
-t_unit_broker_namespace_access_ns_permissions_ops_SOURCES = t/unit/broker/namespace/access/ns_permissions_ops.c t/unit/broker/namespace/ns_users.c \
-	t/unit/broker/namespace/ns_users.h t/unit/broker/any_message.c t/unit/broker/any_message.h $(ns_fixture)
+t_unit_broker_namespace_access_ns_permissions_ops_SOURCES = \
+	t/unit/broker/namespace/access/ns_permissions_ops.c t/unit/broker/namespace/ns_users.c \
+	t/unit/broker/namespace/ns_users.h t/unit/broker/any_message.c t/unit/broker/any_message.h \
+	$(ns_fixture)
 t_unit_broker_namespace_access_ns_permissions_ops_LDADD = $(ns_libs)
 t_unit_broker_namespace_access_ns_permissions_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_users_remote
-t_unit_broker_namespace_access_ns_users_remote_SOURCES = t/unit/broker/namespace/access/ns_users_remote.c t/unit/broker/namespace/ns_users.c \
+t_unit_broker_namespace_access_ns_users_remote_SOURCES = \
+	t/unit/broker/namespace/access/ns_users_remote.c t/unit/broker/namespace/ns_users.c \
 	t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_access_ns_users_remote_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_isolation
-t_unit_broker_namespace_access_ns_isolation_SOURCES = t/unit/broker/namespace/access/ns_isolation.c t/unit/broker/namespace/ns_users.c \
+t_unit_broker_namespace_access_ns_isolation_SOURCES = \
+	t/unit/broker/namespace/access/ns_isolation.c t/unit/broker/namespace/ns_users.c \
 	t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_access_ns_isolation_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/admin/ns_policy
-t_unit_broker_namespace_admin_ns_policy_SOURCES = t/unit/broker/namespace/admin/ns_policy.c $(ns_fixture)
+t_unit_broker_namespace_admin_ns_policy_SOURCES = t/unit/broker/namespace/admin/ns_policy.c \
+	$(ns_fixture)
 t_unit_broker_namespace_admin_ns_policy_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_files
@@ -148,32 +154,38 @@ t_unit_broker_namespace_ops_ns_files_SOURCES = t/unit/broker/namespace/ops/ns_fi
 t_unit_broker_namespace_ops_ns_files_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/ns_limits
-t_unit_broker_namespace_ns_limits_SOURCES = t/unit/broker/namespace/ns_limits.c t/unit/broker/namespace/ns_users.c \
-	t/unit/broker/namespace/ns_users.h $(ns_fixture)
+t_unit_broker_namespace_ns_limits_SOURCES = t/unit/broker/namespace/ns_limits.c \
+	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_ns_limits_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_inodes
-t_unit_broker_namespace_ops_ns_inodes_SOURCES = t/unit/broker/namespace/ops/ns_inodes.c $(ns_fixture)
+t_unit_broker_namespace_ops_ns_inodes_SOURCES = t/unit/broker/namespace/ops/ns_inodes.c \
+	$(ns_fixture)
 t_unit_broker_namespace_ops_ns_inodes_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/records/ns_open_files
-t_unit_broker_namespace_records_ns_open_files_SOURCES = t/unit/broker/namespace/records/ns_open_files.c $(ns_fixture)
+t_unit_broker_namespace_records_ns_open_files_SOURCES = \
+	t/unit/broker/namespace/records/ns_open_files.c $(ns_fixture)
 t_unit_broker_namespace_records_ns_open_files_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_objects
-t_unit_broker_namespace_ops_ns_objects_SOURCES = t/unit/broker/namespace/ops/ns_objects.c $(ns_fixture)
+t_unit_broker_namespace_ops_ns_objects_SOURCES = t/unit/broker/namespace/ops/ns_objects.c \
+	$(ns_fixture)
 t_unit_broker_namespace_ops_ns_objects_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/query/ns_list_keys
-t_unit_broker_namespace_query_ns_list_keys_SOURCES = t/unit/broker/namespace/query/ns_list_keys.c $(ns_fixture)
+t_unit_broker_namespace_query_ns_list_keys_SOURCES = t/unit/broker/namespace/query/ns_list_keys.c \
+	$(ns_fixture)
 t_unit_broker_namespace_query_ns_list_keys_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_write
 t_unit_broker_namespace_ops_ns_write_SOURCES = t/unit/broker/namespace/ops/ns_write.c $(ns_fixture)
 t_unit_broker_namespace_ops_ns_write_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_generation
-t_unit_broker_namespace_ops_ns_generation_SOURCES = t/unit/broker/namespace/ops/ns_generation.c $(ns_fixture)
+t_unit_broker_namespace_ops_ns_generation_SOURCES = t/unit/broker/namespace/ops/ns_generation.c \
+	$(ns_fixture)
 t_unit_broker_namespace_ops_ns_generation_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ns_life
 t_unit_broker_namespace_ns_life_SOURCES = t/unit/broker/namespace/ns_life.c $(ns_fixture)
 t_unit_broker_namespace_ns_life_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/history/ns_past
-t_unit_broker_namespace_history_ns_past_SOURCES = t/unit/broker/namespace/history/ns_past.c $(ns_fixture)
+t_unit_broker_namespace_history_ns_past_SOURCES = t/unit/broker/namespace/history/ns_past.c \
+	$(ns_fixture)
 t_unit_broker_namespace_history_ns_past_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_hash
@@ -181,7 +193,8 @@ t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.
 t_unit_broker_namespace_db_ns_hash_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_level
-t_unit_broker_namespace_db_ns_level_SOURCES = t/unit/broker/namespace/db/ns_level.c t/unit/broker/namespace/ns_level_rows.c $(ns_fixture)
+t_unit_broker_namespace_db_ns_level_SOURCES = t/unit/broker/namespace/db/ns_level.c \
+	t/unit/broker/namespace/ns_level_rows.c $(ns_fixture)
 t_unit_broker_namespace_db_ns_level_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_reword
@@ -189,29 +202,40 @@ t_unit_broker_namespace_db_ns_reword_SOURCES = t/unit/broker/namespace/db/ns_rew
 t_unit_broker_namespace_db_ns_reword_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/sim/namespace/level_sim
-t_sim_namespace_level_sim_SOURCES = t/sim/namespace/level_sim.c t/unit/broker/namespace/ns_level_rows.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_sim_namespace_level_sim_SOURCES = t/sim/namespace/level_sim.c \
+	t/unit/broker/namespace/ns_level_rows.c t/unit/broker/namespace/ns_random_ops.c \
+	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
 t_sim_namespace_level_sim_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_changed_names
-t_unit_broker_namespace_query_ns_changed_names_SOURCES = t/unit/broker/namespace/query/ns_changed_names.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_unit_broker_namespace_query_ns_changed_names_SOURCES = \
+	t/unit/broker/namespace/query/ns_changed_names.c t/unit/broker/namespace/ns_random_ops.c \
+	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
 t_unit_broker_namespace_query_ns_changed_names_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_readers
-t_unit_broker_namespace_db_ns_readers_SOURCES = t/unit/broker/namespace/db/ns_readers.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h t/unit/broker/namespace/ns_users.c \
-	t/unit/broker/namespace/ns_users.h $(ns_fixture)
+t_unit_broker_namespace_db_ns_readers_SOURCES = t/unit/broker/namespace/db/ns_readers.c \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
+	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_db_ns_readers_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/ns_random
-t_unit_broker_namespace_ns_random_SOURCES = t/unit/broker/namespace/ns_random.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_unit_broker_namespace_ns_random_SOURCES = t/unit/broker/namespace/ns_random.c \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
+	$(ns_fixture)
 t_unit_broker_namespace_ns_random_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/records/ns_dirstat
-t_unit_broker_namespace_records_ns_dirstat_SOURCES = t/unit/broker/namespace/records/ns_dirstat.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_unit_broker_namespace_records_ns_dirstat_SOURCES = t/unit/broker/namespace/records/ns_dirstat.c \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
+	$(ns_fixture)
 t_unit_broker_namespace_records_ns_dirstat_LDADD = $(ns_libs)
 
 # With a past of its own, in which bugs can be planted.
 UNIT_TESTS += t/unit/broker/namespace/history/ns_point_in_time
-t_unit_broker_namespace_history_ns_point_in_time_SOURCES = t/unit/broker/namespace/history/ns_point_in_time.c t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture) \
+t_unit_broker_namespace_history_ns_point_in_time_SOURCES = \
+	t/unit/broker/namespace/history/ns_point_in_time.c t/unit/broker/namespace/ns_random_ops.c \
+	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture) \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
 	broker/namespace/retention/snapshot_retain.c
 t_unit_broker_namespace_history_ns_point_in_time_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
@@ -219,7 +243,8 @@ t_unit_broker_namespace_history_ns_point_in_time_LDADD = $(ns_libs)
 
 # The same, under chunks that come and go.
 UNIT_TESTS += t/sim/namespace/history_sim
-t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c t/sim/namespace/history_model.c t/sim/namespace/history_model.h t/sim/core/reclaim_sim.h \
+t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c \
+	t/sim/namespace/history_model.c t/sim/namespace/history_model.h t/sim/core/reclaim_sim.h \
 	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(ns_fixture) \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
 	broker/namespace/retention/snapshot_retain.c
@@ -227,33 +252,41 @@ t_sim_namespace_history_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_history_sim_LDADD = broker/libcore.a $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_path_history
-t_unit_broker_namespace_query_ns_path_history_SOURCES = t/unit/broker/namespace/query/ns_path_history.c $(ns_fixture)
+t_unit_broker_namespace_query_ns_path_history_SOURCES = \
+	t/unit/broker/namespace/query/ns_path_history.c $(ns_fixture)
 t_unit_broker_namespace_query_ns_path_history_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/restore/ns_restore
-t_unit_broker_namespace_restore_ns_restore_SOURCES = t/unit/broker/namespace/restore/ns_restore.c t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
+t_unit_broker_namespace_restore_ns_restore_SOURCES = t/unit/broker/namespace/restore/ns_restore.c \
+	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
 	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_restore_ns_restore_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_inherit
-t_unit_broker_namespace_ops_ns_inherit_SOURCES = t/unit/broker/namespace/ops/ns_inherit.c t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
+t_unit_broker_namespace_ops_ns_inherit_SOURCES = t/unit/broker/namespace/ops/ns_inherit.c \
+	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
 	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_ops_ns_inherit_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/sim/namespace/restore_sim
-t_sim_namespace_restore_sim_SOURCES = t/sim/namespace/restore_sim.c t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
-	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_sim_namespace_restore_sim_SOURCES = t/sim/namespace/restore_sim.c \
+	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
+	$(ns_fixture)
 t_sim_namespace_restore_sim_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_list
-t_unit_broker_namespace_query_ns_list_SOURCES = t/unit/broker/namespace/query/ns_list.c $(ns_fixture)
+t_unit_broker_namespace_query_ns_list_SOURCES = t/unit/broker/namespace/query/ns_list.c \
+	$(ns_fixture)
 t_unit_broker_namespace_query_ns_list_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/content/ns_reclaim
-t_unit_broker_namespace_content_ns_reclaim_SOURCES = t/unit/broker/namespace/content/ns_reclaim.c $(ns_fixture)
+t_unit_broker_namespace_content_ns_reclaim_SOURCES = t/unit/broker/namespace/content/ns_reclaim.c \
+	$(ns_fixture)
 t_unit_broker_namespace_content_ns_reclaim_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/replicas/ns_locations
-t_unit_broker_namespace_replicas_ns_locations_SOURCES = t/unit/broker/namespace/replicas/ns_locations.c
+t_unit_broker_namespace_replicas_ns_locations_SOURCES = \
+	t/unit/broker/namespace/replicas/ns_locations.c
 t_unit_broker_namespace_replicas_ns_locations_LDADD = $(ns_libs)
 
 check_PROGRAMS += t/bench/namespace

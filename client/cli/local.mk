@@ -77,20 +77,23 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/verbs.c client/cli/verbs.h
 
 cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
-	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c t/unit/client/cli_fake_remote.c \
-	t/unit/client/cli_fake_names.c
+	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
+	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c
 UNIT_TESTS += t/unit/client/cli/cli_verbs
 t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
+	t/unit/client/cli_run.h
 t_unit_client_cli_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
 UNIT_TESTS += t/unit/client/cli/cli_conventions
 t_unit_client_cli_cli_conventions_SOURCES = t/unit/client/cli/cli_conventions.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
+	t/unit/client/cli_run.h
 t_unit_client_cli_cli_conventions_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 UNIT_TESTS += t/unit/client/cli/cli_help
 t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c t/unit/client/cli_run.h
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
+	t/unit/client/cli_run.h
 t_unit_client_cli_cli_help_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 UNIT_TESTS += t/unit/client/cli/cli_monitor
 t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)

@@ -125,8 +125,9 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
 	client/lib/dfs_people.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
-	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h t/unit/client/lib/fake/lib_fake_data.c \
-	t/unit/client/lib/fake/lib_fake_names.c t/unit/client/lib/fake/lib_fake_door.c t/unit/client/lib/fake/lib_fake_write.c
+	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h \
+	t/unit/client/lib/fake/lib_fake_data.c t/unit/client/lib/fake/lib_fake_names.c \
+	t/unit/client/lib/fake/lib_fake_door.c t/unit/client/lib/fake/lib_fake_write.c
 UNIT_TESTS += t/unit/client/lib/lib_put
 t_unit_client_lib_lib_put_SOURCES = t/unit/client/lib/lib_put.c $(lib_fake)
 t_unit_client_lib_lib_put_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
@@ -137,7 +138,8 @@ UNIT_TESTS += t/unit/client/lib/lib_get
 t_unit_client_lib_lib_get_SOURCES = t/unit/client/lib/lib_get.c $(lib_fake)
 t_unit_client_lib_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_file
-t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h $(lib_fake)
+t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c \
+	t/unit/client/lib/lib_model.h $(lib_fake)
 t_unit_client_lib_lib_file_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_read_ahead
 t_unit_client_lib_lib_read_ahead_SOURCES = t/unit/client/lib/lib_read_ahead.c $(lib_fake)

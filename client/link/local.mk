@@ -16,11 +16,15 @@ client_link_liblink_a_SOURCES = \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/settings.c client/link/settings.h \
 	client/link/throttle.c client/link/throttle.h
-UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
-t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
-t_unit_client_link_link_merge_SOURCES = t/unit/client/link/link_merge.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \
+	t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
+t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c \
+	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+t_unit_client_link_link_merge_SOURCES = t/unit/client/link/link_merge.c \
+	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
 t_unit_client_link_link_throttle_SOURCES = t/unit/client/link/link_throttle.c
-t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_tracker.c t/unit/client/link/link_model.c t/unit/client/link/link_model.h
+t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_tracker.c \
+	t/unit/client/link/link_model.c t/unit/client/link/link_model.h
 t_unit_client_link_link_change_tracker_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_throttle_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_merge_LDADD = $(t_unit_client_link_link_compare_LDADD)

@@ -39,10 +39,12 @@ worker_store_libstore_a_SOURCES = \
 store_libs = worker/store/libstore.a msgs/libmsgs.la $(URING_LIBS)
 
 store_test_common = t/lib/storetest.c t/lib/storetest.h
-UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic t/unit/worker/store/store_tend t/unit/worker/store/store_fault \
-	t/unit/worker/store/store_damage t/unit/worker/store/store_golden t/unit/worker/store/store_order t/unit/worker/store/store_space \
-	t/unit/worker/store/store_full t/unit/worker/store/store_trouble t/unit/worker/store/store_errors t/unit/worker/store/store_read \
-	t/fuzz/record
+UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
+	t/unit/worker/store/store_tend t/unit/worker/store/store_fault \
+	t/unit/worker/store/store_damage t/unit/worker/store/store_golden \
+	t/unit/worker/store/store_order t/unit/worker/store/store_space \
+	t/unit/worker/store/store_full t/unit/worker/store/store_trouble \
+	t/unit/worker/store/store_errors t/unit/worker/store/store_read t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
@@ -57,13 +59,13 @@ t_unit_worker_store_store_trouble_SOURCES = t/unit/worker/store/store_trouble.c 
 t_unit_worker_store_store_trouble_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_read_SOURCES = t/unit/worker/store/store_read.c $(store_test_common)
 t_unit_worker_store_store_read_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c t/lib/iofault.h \
-	$(store_test_common)
+t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c \
+	t/lib/iofault.h $(store_test_common)
 t_unit_worker_store_store_errors_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_full_SOURCES = t/unit/worker/store/store_full.c $(store_test_common)
 t_unit_worker_store_store_full_LDADD = $(store_libs) $(CMOCKA_LIBS)
-t_unit_worker_store_store_fault_SOURCES = t/unit/worker/store/store_fault.c t/lib/iofault.c t/lib/iofault.h \
-	$(store_test_common)
+t_unit_worker_store_store_fault_SOURCES = t/unit/worker/store/store_fault.c t/lib/iofault.c \
+	t/lib/iofault.h $(store_test_common)
 t_unit_worker_store_store_fault_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_damage_SOURCES = t/unit/worker/store/store_damage.c $(store_test_common)
 t_unit_worker_store_store_damage_LDADD = $(store_libs) $(CMOCKA_LIBS)
