@@ -70,7 +70,7 @@ static void clone_done (const dfs_change_t *change, void *arg)
                                &change->err));
 }
 
-static void clone (copy_t *copy, const char *from, const char *to)
+static void clone_file (copy_t *copy, const char *from, const char *to)
 {
     change_batch_add (&copy->clones, &(dfs_change_t){.kind = DFS_CHANGE_CLONE,
                                                      .path = from,
@@ -89,7 +89,7 @@ static void copy_leaf (copy_t *copy, const char *from, const char *to,
         rc = dfs_symlink (copy->dfs, st->target ? st->target : "", to,
                           !copy->no_replace, &err);
     else if (copy->claims.many)
-        clone (copy, from, to);
+        clone_file (copy, from, to);
     else
         rc = dfs_clone (copy->source, from, to, copy->no_replace, &err);
     if (rc < 0)
@@ -200,7 +200,7 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
             change_symlink (copy->dfs, &copy->status, st->target ? st->target : "", to,
                             st->mtime_ns, !copy->no_replace);
         else
-            clone (copy, from, to);
+            clone_file (copy, from, to);
     }
     free (from);
     free (to);
