@@ -153,8 +153,8 @@ static uint64_t submit_due_jobs (dfs_t *dfs, uint64_t now)
 }
 
 static const client_hooks_t hooks = {.interrupt = interrupt_remote,
-                                     .keep_alive = locks_watch,
-                                     .session_lost = locks_lose,
+                                     .keep_alive = lock_table_keep_alive,
+                                     .session_lost = lock_table_mark_lost,
                                      .turn_ended = get_flush,
                                      .submit_due_jobs = submit_due_jobs,
                                      .wants_frames = get_receives,
@@ -214,7 +214,7 @@ void dfs_close (dfs_t **dfs_p)
         return; /* a fork's copy: threads and sockets are the parent's */
     async_destroy (&self->async);
     routes_destroy (&self->routes);
-    locks_free (self);
+    lock_table_release_all (self);
     loop_stop (self);
     lock_table_destroy (&self->locks);
     file_table_destroy (&self->files);

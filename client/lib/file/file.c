@@ -35,7 +35,7 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     /* What was committed meanwhile is newer than this answer. */
     if (rc == 0 && attr_layout (result->attr) >= self->attr.layout) {
         if (self->sending.append && !overlay_is_empty (&self->sending))
-            self->before = file_below (self);
+            self->before = file_base_size (self);
         attr_take (result->attr, &self->attr);
         memcpy (self->handle, result->handle.data, result->handle.len);
         self->handle_len = result->handle.len;
@@ -61,7 +61,7 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
     return rc;
 }
 
-int file_renew (dfs_file_t *self, dfs_error_t *err)
+int file_reload (dfs_file_t *self, dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
     uint64_t generation = self->attr.generation;
@@ -69,7 +69,7 @@ int file_renew (dfs_file_t *self, dfs_error_t *err)
     return file_load (self, self->inode != 0 ? &generation : NULL, err);
 }
 
-uint64_t file_below (const dfs_file_t *self)
+uint64_t file_base_size (const dfs_file_t *self)
 {
     return least (self->attr.size, self->before);
 }
@@ -95,7 +95,7 @@ dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at)
     assert (self->path);
     self->refs = 1;
     self->before = UINT64_MAX;
-    ahead_init (&self->ahead);
+    read_ahead_init (&self->ahead);
     pthread_mutex_init (&self->lock, NULL);
     thread_cond_init (&self->calm);
     return self;
@@ -106,8 +106,8 @@ void file_free (dfs_file_t **self_p)
     dfs_file_t *self = *self_p;
 
     overlay_clear (&self->dirty);
-    file_count (self);
-    ahead_clear (self);
+    file_account_memory (self);
+    read_ahead_clear (self);
     extents_clear (&self->extents);
     pthread_mutex_destroy (&self->lock);
     pthread_cond_destroy (&self->calm);
@@ -127,7 +127,7 @@ dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
     route_begin (&route, dfs, path, true);
     do {
         self = file_new (route.dfs, (dfs_at_t){0, route.path});
-        rc = file_renew (self, err);
+        rc = file_reload (self, err);
         if (rc < 0)
             file_free (&self);
     } while (route_retry (&route, &rc, err));
@@ -139,7 +139,7 @@ uint64_t dfs_file_size (const dfs_file_t *file)
     dfs_file_t *self = (dfs_file_t *)(uintptr_t)file;
 
     pthread_mutex_lock (&self->lock);
-    uint64_t sent = overlay_size (&self->sending, file_below (self));
+    uint64_t sent = overlay_size (&self->sending, file_base_size (self));
     uint64_t size = overlay_size (&self->dirty, sent);
     pthread_mutex_unlock (&self->lock);
     return size;

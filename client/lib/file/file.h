@@ -16,9 +16,9 @@
 #include "common/units.h"
 #include "msgs/check.h"
 
-typedef struct writing writing_t;
+typedef struct writing file_commit_t;
 
-#define FILE_EARLY                                                                     \
+#define FILE_WRITEBACK_BYTES                                                                     \
     (16 * MIB) /* of one file in memory: a thread of the library commits them */
 
 /* The open files of a handle, and the memory budgets that they share. */
@@ -29,7 +29,7 @@ struct file_table {
     atomic_ullong written; /* bytes in memory that are not committed */
     atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
     buffer_cache_t *spares;
-    TAILQ_HEAD (, late) lates; /* unanswered commits; belongs to the I/O thread */
+    TAILQ_HEAD (, late) pending_changes; /* unanswered commits; belongs to the I/O thread */
 };
 
 struct dfs_file {
@@ -50,14 +50,14 @@ struct dfs_file {
     uint8_t handle[256];  /* to read it */
     size_t handle_len;    /* 0: there is none yet, or it is of a version before */
     extents_t extents;    /* as the last read that missed them found them */
-    ahead_t ahead;
+    read_ahead_t ahead;
     overlay_t dirty;
     overlay_t sending; /* below it: what is being committed */
     /* As long as nobody knows whether an append is done, the file may have it already:
      * it had so many bytes before. UINT64_MAX: that is no question. */
     uint64_t before;
     bool committing;
-    writing_t *unsure;     /* SENDING may have been committed: that is asked first */
+    file_commit_t *unsure;     /* SENDING may have been committed: that is asked first */
     pthread_cond_t calm;   /* no more */
     bool queued;           /* a thread of the library will commit it */
     bool store_queued;     /* … will bring its chunks to workers */
@@ -77,16 +77,16 @@ void file_free (dfs_file_t **self_p);
  */
 int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err);
 /* file_load within the file's generation: the content is never mixed with another's. */
-int file_renew (dfs_file_t *self, dfs_error_t *err);
+int file_reload (dfs_file_t *self, dfs_error_t *err);
 
 /* The version that is known, which can be read on whatever comes. */
 typedef struct file_version {
     uint8_t handle[256];
-    size_t handle_len; /* 0: file_renew must be called first */
+    size_t handle_len; /* 0: file_reload must be called first */
     uint64_t size, number; /* number: dfs_attr_t.layout */
 } file_version_t;
 /* With the lock: how many bytes lie below SENDING. */
-uint64_t file_below (const dfs_file_t *self);
+uint64_t file_base_size (const dfs_file_t *self);
 /* With the lock. */
 void file_version (const dfs_file_t *self, file_version_t *version);
 /* Where bytes are wanted: in BUF; or where they came, without a copy, then FRAMES gets
@@ -102,13 +102,13 @@ int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
                 size_t len, uint64_t offset, dfs_error_t *err);
 /* LEN bytes at OFFSET of VERSION of the file that is at PATH, from INODE on if that is
  * not 0. KNOWN may have extents of them, and has those that were used afterwards. */
-int file_range (call_t *call, const char *path, uint64_t inode,
+int file_read_range (call_t *call, const char *path, uint64_t inode,
                 const file_version_t *version, extents_t *known, file_sink_t to,
                 size_t len, uint64_t offset, const dfs_get_options_t *options,
                 dfs_error_t *err);
 /* file_copy.c: a page of its extents into EXTENTS: behind those that it has, or
  * beginning with the one that has the byte at OFFSET. */
-int file_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
+int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
                   extents_t *extents, dfs_error_t *err);
 
 /* file_open.c */
@@ -118,11 +118,11 @@ void file_ref (dfs_file_t *self);
 void file_unref (dfs_file_t **self_p);
 /* AT is about to lose its name. What the session is to keep if it was the last one:
  * files that this handle has open, AT among them if it is. Returns how many. */
-size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX]);
+size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX]);
 /* Tells the brokers that the session needs neither INODE nor its locks any more. */
 void file_release (dfs_t *dfs, uint64_t inode);
 /* The session keeps INODE since then; 0: any of them, as the answer never came. */
-void file_kept (dfs_t *dfs, uint64_t inode);
+void file_mark_kept (dfs_t *dfs, uint64_t inode);
 
 /* file_append_check.c: 1 when the newest version has the N extents WANTED, one behind the
  * other, anywhere behind offset FROM; else 0. */
@@ -134,7 +134,7 @@ int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *want
 uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 
 /* file_write.c. With the lock: its memory has changed. */
-void file_count (dfs_file_t *self);
+void file_account_memory (dfs_file_t *self);
 
 /* file_store.c */
 /* With the lock: a whole chunk was written. It is brought to workers while others are
@@ -143,18 +143,18 @@ void file_store_early (dfs_file_t *self);
 /* Brings the bytes of all runs of SENDING to where they will stay. */
 int file_store (dfs_file_t *self, const put_placement_t *place, dfs_error_t *err);
 
-/* file_commit.c: commits what was written before the call. LATER: only about FILE_EARLY
+/* file_commit.c: commits what was written before the call. LATER: only about FILE_WRITEBACK_BYTES
  * of it, and nothing that may yet grow. */
 int file_commit (dfs_file_t *self, bool later, dfs_error_t *err);
 /* With the lock, which is let go meanwhile: commits SENDING. When that fails, it is to
  * be committed yet, or INSTEAD, which is taken then, if that is not NULL. IF_VERSION
  * not 0: these are bytes that this version has, and replace only those. */
-int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
+int file_commit_sending (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
                dfs_error_t *err);
 /* With the lock, which is let go meanwhile: waits until nothing is being committed, and
  * finds out about what may have been. */
-int file_settle (dfs_file_t *self, dfs_error_t *err);
+int file_resolve_commit (dfs_file_t *self, dfs_error_t *err);
 /* With the lock, which is let go meanwhile: gives up all that is not committed. */
-void file_forget (dfs_file_t *self);
+void file_discard_changes (dfs_file_t *self);
 
 #endif

@@ -37,7 +37,7 @@ static int search (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
     file_version (self, &version);
     pthread_mutex_unlock (&self->lock);
     for (uint64_t at = from; rc == 0 && at < version.size;) {
-        rc = file_extents (self->dfs, &version, at, &extents, err);
+        rc = file_fetch_extents (self->dfs, &version, at, &extents, err);
         uint64_t end = extents_end (&extents);
         if (end <= at)
             break;
@@ -51,7 +51,7 @@ static int search (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
 int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
                        size_t n, dfs_error_t *err)
 {
-    int rc = file_renew (self, err);
+    int rc = file_reload (self, err);
 
     if (rc == 0)
         rc = search (self, from, wanted, n, err);

@@ -21,7 +21,7 @@
 
 /* One entry, while it is asked for. */
 typedef struct entry {
-    late_t late;
+    pending_change_t late;
     bool open; /* it was asked for; whether it is done is not known */
     Dfs__Op op;
     Dfs__OpWrite body;
@@ -50,7 +50,7 @@ struct writing {
 /* --- the entry --- */
 
 /* Bytes must be brought once more: all, or those that go INLINE. */
-static void forget_stored (writing_t *self, bool only_inline)
+static void forget_stored (file_commit_t *self, bool only_inline)
 {
     for (size_t i = 0; i < self->runs->n; i++) {
         run_t *run = &self->runs->runs[i];
@@ -129,7 +129,7 @@ static uint64_t end_so_far (const overlay_t *runs, size_t n)
     return end >= runs->size && start < runs->size ? start : runs->size;
 }
 
-static void fill (writing_t *self)
+static void fill (file_commit_t *self)
 {
     entry_t *entry = &self->entry;
     const overlay_t *runs = self->runs;
@@ -177,7 +177,7 @@ static void fill (writing_t *self)
 }
 
 /* The entry is done: its runs are of the file that the cluster has. */
-static void take_result (writing_t *self)
+static void take_result (file_commit_t *self)
 {
     dfs_file_t *file = self->file;
     dfs_attr_t attr = self->entry.late.attr;
@@ -191,9 +191,9 @@ static void take_result (writing_t *self)
         attr.size = overlay_size (self->runs, attr.size);
     }
     self->set_fields &= DFS_ATTR_MTIME; /* what else is written has it, too */
-    overlay_done (self->runs, self->entry.n_runs);
+    overlay_drop_committed (self->runs, self->entry.n_runs);
     file->before = UINT64_MAX;
-    file_count (file);
+    file_account_memory (file);
     if (attr.layout >= file->attr.layout &&
         (attr.generation == file->attr.generation || self->entry.rewrites)) {
         file->attr = attr;
@@ -204,7 +204,7 @@ static void take_result (writing_t *self)
 }
 
 /* Commits the first runs, as many as one entry has room for. */
-static int commit_some (writing_t *self, dfs_error_t *err)
+static int commit_some (file_commit_t *self, dfs_error_t *err)
 {
     entry_t *entry = &self->entry;
     call_t call;
@@ -214,7 +214,7 @@ static int commit_some (writing_t *self, dfs_error_t *err)
         return rc;
     if (!entry->open)
         fill (self);
-    rc = late_change (&call, &entry->late, &entry->open, err);
+    rc = pending_change_run (&call, &entry->late, &entry->open, err);
     call_end (&call);
     if (rc == 0)
         take_result (self);
@@ -222,7 +222,7 @@ static int commit_some (writing_t *self, dfs_error_t *err)
 }
 
 /* What is in the way of an entry and goes by itself: then it is tried again. */
-static bool mend (writing_t *self, int code)
+static bool mend (file_commit_t *self, int code)
 {
     dfs_attr_t attr;
 
@@ -246,7 +246,7 @@ static bool mend (writing_t *self, int code)
 
 /* The session of the last entry has expired: nobody remembers whether it was done. To
  * write the same once more does no harm, to append it does. 1: it was done. */
-static int look_whether_done (writing_t *self, dfs_error_t *err)
+static int look_whether_done (file_commit_t *self, dfs_error_t *err)
 {
     const entry_t *entry = &self->entry;
     int rc = entry->body.append
@@ -259,7 +259,7 @@ static int look_whether_done (writing_t *self, dfs_error_t *err)
     return rc;
 }
 
-static int commit_all (writing_t *self, dfs_error_t *err)
+static int commit_all (file_commit_t *self, dfs_error_t *err)
 {
     unsigned expired = 0;
     int rc;
@@ -281,9 +281,9 @@ static int commit_all (writing_t *self, dfs_error_t *err)
     return rc;
 }
 
-static void forget_entry (writing_t *self)
+static void forget_entry (file_commit_t *self)
 {
-    late_drop (self->file->dfs, &self->entry.late);
+    pending_change_drop (self->file->dfs, &self->entry.late);
     self->entry.open = false;
 }
 
@@ -302,7 +302,7 @@ static int wait_calm (dfs_file_t *self, bool forever, dfs_error_t *err)
 }
 
 /* What is left of SENDING goes back below what was written meanwhile. */
-static void take_back (dfs_file_t *self, const writing_t *writing, overlay_t *instead)
+static void take_back (dfs_file_t *self, const file_commit_t *writing, overlay_t *instead)
 {
     if (instead) {
         overlay_clear (&self->sending);
@@ -318,7 +318,7 @@ static void take_back (dfs_file_t *self, const writing_t *writing, overlay_t *in
 
 /* Goes on with WRITING, which is taken, and stays with SELF as long as nobody knows
  * whether its last entry is done. */
-static int send_on (dfs_file_t *self, writing_t *writing, overlay_t *instead,
+static int send_on (dfs_file_t *self, file_commit_t *writing, overlay_t *instead,
                     dfs_error_t *err)
 {
     self->unsure = NULL;
@@ -338,19 +338,19 @@ static int send_on (dfs_file_t *self, writing_t *writing, overlay_t *instead,
         overlay_clear (&self->sending);
         free (writing);
     }
-    file_count (self);
+    file_account_memory (self);
     self->committing = false;
     pthread_cond_broadcast (&self->calm);
     return rc;
 }
 
-int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
+int file_commit_sending (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
                dfs_error_t *err)
 {
-    writing_t *writing = malloc (sizeof *writing);
+    file_commit_t *writing = malloc (sizeof *writing);
 
     assert (writing);
-    memset (writing, 0, offsetof (writing_t, entry.ranges));
+    memset (writing, 0, offsetof (file_commit_t, entry.ranges));
     writing->file = self;
     writing->runs = &self->sending;
     writing->place.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
@@ -367,17 +367,17 @@ int file_send (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
     return send_on (self, writing, instead, err);
 }
 
-int file_settle (dfs_file_t *self, dfs_error_t *err)
+int file_resolve_commit (dfs_file_t *self, dfs_error_t *err)
 {
     int rc = wait_calm (self, false, err);
 
     return rc == 0 && self->unsure ? send_on (self, self->unsure, NULL, err) : rc;
 }
 
-void file_forget (dfs_file_t *self)
+void file_discard_changes (dfs_file_t *self)
 {
     wait_calm (self, true, NULL);
-    writing_t *writing = self->unsure;
+    file_commit_t *writing = self->unsure;
     self->unsure = NULL;
     if (writing) {
         self->committing = true;
@@ -392,7 +392,7 @@ void file_forget (dfs_file_t *self)
     overlay_clear (&self->dirty);
     self->before = UINT64_MAX;
     self->set_fields = self->sent_fields = 0;
-    file_count (self);
+    file_account_memory (self);
 }
 
 /* Shells close what they have just opened, and programs what is committed. */
@@ -417,16 +417,16 @@ int file_commit (dfs_file_t *self, bool later, dfs_error_t *err)
         return rc;
     pthread_mutex_lock (&self->lock);
     rc = self->lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
-                    : file_settle (self, err);
+                    : file_resolve_commit (self, err);
     if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
         memset (&self->dirty, 0, sizeof self->dirty);
         self->dirty.append = self->sending.append;
         if (later)
-            overlay_keep_rest (&self->sending, &self->dirty, FILE_EARLY,
+            overlay_split_off (&self->sending, &self->dirty, FILE_WRITEBACK_BYTES,
                                self->chunk_size);
         overlay_join (&self->sending, self->chunk_size);
-        rc = file_send (self, NULL, 0, err);
+        rc = file_commit_sending (self, NULL, 0, err);
     }
     pthread_mutex_unlock (&self->lock);
     call_end (&outer);

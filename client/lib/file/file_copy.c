@@ -20,7 +20,7 @@ static int take_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
                         body->n_inline_, body->has_more && body->more, err);
 }
 
-int file_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
+int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
                   extents_t *extents, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -43,7 +43,7 @@ int file_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
 /* The newest version, or the one that dfs_file_open found. */
 static int look (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
 {
-    int rc = from->inode != 0 ? file_renew (from, err) : 0;
+    int rc = from->inode != 0 ? file_reload (from, err) : 0;
 
     pthread_mutex_lock (&from->lock);
     file_version (from, version);
@@ -68,7 +68,7 @@ static uint64_t share (extents_t *extents, uint64_t number, uint64_t offset,
         extent->chunk_offset += skip;
         extent->offset = extent->offset + skip - offset + to_offset;
         done += extent->length;
-        overlay_extent (runs, extent, number);
+        overlay_add_extent (runs, extent, number);
     }
     return done;
 }
@@ -91,7 +91,7 @@ static int lock_without_bytes (dfs_file_t *to, dfs_error_t *err)
 {
     for (;;) {
         pthread_mutex_lock (&to->lock);
-        int rc = file_settle (to, err);
+        int rc = file_resolve_commit (to, err);
         if (rc == 0 && !overlay_has_content (&to->dirty))
             return 0;
         pthread_mutex_unlock (&to->lock);
@@ -110,7 +110,7 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
     extents_t extents = {0};
     uint64_t done = 0;
     int rc = offset < version->size
-                 ? file_extents (to->dfs, version, offset, &extents, err)
+                 ? file_fetch_extents (to->dfs, version, offset, &extents, err)
                  : 0;
 
     if (rc == 0 && extents.n > 0)
@@ -122,7 +122,7 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
         memset (&to->dirty, 0, sizeof to->dirty);
         done =
             share (&extents, version->number, offset, length, &to->sending, to_offset);
-        rc = file_send (to, &before, 0, err);
+        rc = file_commit_sending (to, &before, 0, err);
         pthread_mutex_unlock (&to->lock);
         overlay_clear (&before);
     }

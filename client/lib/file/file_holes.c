@@ -18,7 +18,7 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size)
  * not cached. */
 static enum content classify (const dfs_file_t *self, uint64_t offset, uint64_t *len)
 {
-    uint64_t base = file_below (self);
+    uint64_t base = file_base_size (self);
     uint64_t sent = overlay_size (&self->sending, base);
     uint64_t size = overlay_size (&self->dirty, sent);
 
@@ -48,14 +48,14 @@ static int load_extents (dfs_file_t *self, uint64_t offset, dfs_error_t *err)
 
     file_version (self, &version);
     pthread_mutex_unlock (&self->lock);
-    int rc = version.handle_len ? file_extents (self->dfs, &version, offset, &page, err)
+    int rc = version.handle_len ? file_fetch_extents (self->dfs, &version, offset, &page, err)
                                 : DFS_ESTALE;
     if (rc == 0 && !extents_find (&page, offset))
         rc = fail (err, DFS_EPROTO,
                    "the broker's extent list ends before the end of the file");
     bool loaded = rc == 0;
     if (rc == DFS_ESTALE)
-        rc = file_renew (self, err);
+        rc = file_reload (self, err);
     pthread_mutex_lock (&self->lock);
     if (loaded && version.number == self->attr.layout) {
         extents_t before = self->extents;
@@ -102,7 +102,7 @@ static int extend_in_cluster (dfs_file_t *self, uint64_t size, dfs_error_t *err)
     op.op_case = DFS__OP__OP_WRITE;
     op.write = &body;
     int rc = at_change (self->dfs, &op, at, NULL, err);
-    return rc < 0 ? rc : file_renew (self, err);
+    return rc < 0 ? rc : file_reload (self, err);
 }
 
 int dfs_file_extend (dfs_file_t *self, uint64_t size, dfs_error_t *err)

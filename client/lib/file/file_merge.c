@@ -49,14 +49,14 @@ static int merge (dfs_file_t *self, const file_version_t *version, const row_t *
                          row->offset, err);
     if (rc == 0) {
         pthread_mutex_lock (&self->lock);
-        rc = file_settle (self, err);
+        rc = file_resolve_commit (self, err);
         if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields ||
                         self->attr.layout != version->number))
             rc = fail (err, DFS_ECONFLICT,
                        "cannot merge extents while the file is being written");
         if (rc == 0) {
             overlay_write (&self->sending, buf, row->length, row->offset, OVERLAY_END);
-            rc = file_send (self, &nothing, self->attr.version, err);
+            rc = file_commit_sending (self, &nothing, self->attr.version, err);
         }
         pthread_mutex_unlock (&self->lock);
     }
@@ -74,7 +74,7 @@ static int find (dfs_file_t *self, const file_version_t *version, row_t *row,
     *row = (row_t){.offset = row->offset + row->length};
     while (rc == 0 && !whole && row->offset + row->length < version->size) {
         extents_t page = {0};
-        rc = file_extents (self->dfs, version, row->offset + row->length, &page, err);
+        rc = file_fetch_extents (self->dfs, version, row->offset + row->length, &page, err);
         whole = page.n == 0;
         for (size_t i = 0; i < page.n && !whole; i++)
             whole = !add (self, row, &page.list[i]);
@@ -97,7 +97,7 @@ int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
     while (rc == 0 && row.offset + row.length < version.size) {
         if (version.handle_len == 0) { /* the first, or of a version before */
-            rc = file_renew (self, err);
+            rc = file_reload (self, err);
             pthread_mutex_lock (&self->lock);
             file_version (self, &version);
             pthread_mutex_unlock (&self->lock);

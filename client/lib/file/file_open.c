@@ -21,7 +21,7 @@ struct file_table *file_table_new (void)
 
     pthread_mutex_init (&self->lock, NULL);
     TAILQ_INIT (&self->open);
-    TAILQ_INIT (&self->lates);
+    TAILQ_INIT (&self->pending_changes);
     self->spares = buffer_cache_new ();
     return self;
 }
@@ -54,7 +54,7 @@ static bool is_open (const dfs_t *dfs, uint64_t inode)
     return false;
 }
 
-size_t file_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
+size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
 {
     const dfs_file_t *file;
     dfs_attr_t attr;
@@ -94,7 +94,7 @@ void file_release (dfs_t *dfs, uint64_t inode)
                     (unsigned long long)inode, err.text);
 }
 
-void file_kept (dfs_t *dfs, uint64_t inode)
+void file_mark_kept (dfs_t *dfs, uint64_t inode)
 {
     dfs_file_t *file;
     bool open = false;
@@ -213,7 +213,7 @@ dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
 void dfs_file_discard (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    file_forget (self);
+    file_discard_changes (self);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -248,7 +248,7 @@ int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
         return rc;
     pthread_mutex_lock (&self->lock);
     *attr = self->attr;
-    attr->size = overlay_size (&self->sending, file_below (self));
+    attr->size = overlay_size (&self->sending, file_base_size (self));
     attr->size = overlay_size (&self->dirty, attr->size);
     attr->hole_bytes = file_hole_bytes (self, attr->size);
     int fields = self->set_fields | self->sent_fields;
@@ -326,7 +326,7 @@ int dfs_file_refresh (dfs_file_t *self, dfs_error_t *err)
 
 int dfs_file_revalidate (dfs_file_t *self, dfs_error_t *err)
 {
-    return file_renew (self, err);
+    return file_reload (self, err);
 }
 
 bool dfs_file_lost_locks (const dfs_file_t *self)

@@ -18,7 +18,7 @@ static int know_version (dfs_file_t *self, file_version_t *version, dfs_error_t 
         pthread_mutex_unlock (&self->lock);
         if (version->handle_len > 0 || rc < 0)
             return rc;
-        rc = file_renew (self, err);
+        rc = file_reload (self, err);
     }
 }
 
@@ -36,7 +36,7 @@ static int pass (dfs_file_t *self, call_t *call, const file_version_t *version,
     if (version->number == self->attr.layout)
         extents_copy (&self->extents, offset, offset + len, &known);
     pthread_mutex_unlock (&self->lock);
-    int rc = file_range (call, self->path, self->inode, version, &known, to, len,
+    int rc = file_read_range (call, self->path, self->inode, version, &known, to, len,
                          offset, NULL, err);
     if (data && rc == 0 && take (data, len, arg) != 0)
         rc = fail (err, DFS_ECANCELED, "canceled");

@@ -55,7 +55,7 @@ static void view_clear (view_t *view)
 static bool take_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offset,
                        view_t *view)
 {
-    uint64_t base = file_below (self);
+    uint64_t base = file_base_size (self);
     uint64_t sent = overlay_size (&self->sending, base);
     uint64_t size = overlay_size (&self->dirty, sent);
 
@@ -75,7 +75,7 @@ static bool take_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offs
     return view->n == 0 || view->version.handle_len > 0;
 }
 
-int file_range (call_t *call, const char *path, uint64_t inode,
+int file_read_range (call_t *call, const char *path, uint64_t inode,
                 const file_version_t *version, extents_t *known, file_sink_t to,
                 size_t len, uint64_t offset, const dfs_get_options_t *options,
                 dfs_error_t *err)
@@ -112,7 +112,7 @@ static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
                   dfs_error_t *err)
 {
     bool missed = known->n == 0;
-    int rc = file_range (call, self->path, self->inode, version, known, to, len, offset,
+    int rc = file_read_range (call, self->path, self->inode, version, known, to, len, offset,
                          NULL, err);
     extents_t extents = *known;
 
@@ -169,16 +169,16 @@ static size_t take_ahead (dfs_file_t *self, const view_t *view, uint8_t *buf,
                           size_t len, uint64_t offset)
 {
     size_t got = 0;
-    lent_t lent;
+    read_ahead_ref_t lent;
 
     pthread_mutex_lock (&self->lock);
     while (got < len &&
-           ahead_lend (self, view->version.number, len - got, offset + got, &lent)) {
+           read_ahead_borrow (self, view->version.number, len - got, offset + got, &lent)) {
         pthread_mutex_unlock (&self->lock);
         memcpy (buf + got, lent.data, lent.len);
         got += lent.len;
         pthread_mutex_lock (&self->lock);
-        ahead_return (self, &lent);
+        read_ahead_release (self, &lent);
     }
     pthread_mutex_unlock (&self->lock);
     return got;
@@ -240,13 +240,13 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
          * commit follows the other, nothing was read. */
         if (ready && (rc != DFS_ESTALE || self->inode == 0 || renewed++ == RENEWALS))
             break;
-        rc = file_renew (self, err);
+        rc = file_reload (self, err);
         if (rc < 0)
             break;
     }
     if (rc == 0 && got > 0) {
         pthread_mutex_lock (&self->lock);
-        ahead_note (self, offset, got);
+        read_ahead_advance (self, offset, got);
         pthread_mutex_unlock (&self->lock);
     }
     call_end (&call);
@@ -257,19 +257,19 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
 
 /* With the lock, which is let go meanwhile: what was read ahead of LEN bytes at OFFSET,
  * in up to PARTS_MAX parts. Returns how many; 0: not all of it is there. */
-static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, lent_t *parts)
+static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead_ref_t *parts)
 {
     uint64_t number = self->attr.layout;
     size_t got = 0;
     int n = 0;
 
     while (n < PARTS_MAX && got < len &&
-           ahead_lend (self, number, len - got, offset + got, &parts[n]))
+           read_ahead_borrow (self, number, len - got, offset + got, &parts[n]))
         got += parts[n++].len;
     if (got == len)
         return n;
     while (n > 0)
-        ahead_return (self, &parts[--n]);
+        read_ahead_release (self, &parts[--n]);
     return 0;
 }
 
@@ -278,7 +278,7 @@ static size_t lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *u
                     void *arg)
 {
     struct iovec list[PARTS_MAX];
-    lent_t parts[PARTS_MAX];
+    read_ahead_ref_t parts[PARTS_MAX];
     uint64_t size = self->attr.size;
     int n = 0;
 
@@ -293,8 +293,8 @@ static size_t lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *u
     use (list, n, arg);
     pthread_mutex_lock (&self->lock);
     for (int i = 0; i < n; i++)
-        ahead_return (self, &parts[i]);
-    ahead_note (self, offset, len);
+        read_ahead_release (self, &parts[i]);
+    read_ahead_advance (self, offset, len);
     return len;
 }
 

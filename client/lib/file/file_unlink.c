@@ -27,7 +27,7 @@ static int take_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
     rc = call_change (&call, op, take_kept, &kept, err);
     call_end (&call);
     if (!kept.known || kept.inode != 0)
-        file_kept (dfs, kept.inode);
+        file_mark_kept (dfs, kept.inode);
     return rc;
 }
 
@@ -46,7 +46,7 @@ int dfs_at_remove (dfs_t *dfs, dfs_at_t at, bool directory, dfs_error_t *err)
     }
     AT_PUT (unlink, path, at);
     unlink.keep = keep;
-    unlink.n_keep = file_keep (dfs, at, keep);
+    unlink.n_keep = file_inodes_to_keep (dfs, at, keep);
     op.op_case = DFS__OP__OP_UNLINK;
     op.unlink = &unlink;
     return take_name (dfs, &op, err);
@@ -64,7 +64,7 @@ int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
     body.has_no_replace = true;
     body.no_replace = no_replace;
     body.keep = keep;
-    body.n_keep = no_replace ? 0 : file_keep (dfs, to, keep);
+    body.n_keep = no_replace ? 0 : file_inodes_to_keep (dfs, to, keep);
     op.op_case = DFS__OP__OP_RENAME;
     op.rename = &body;
     return take_name (dfs, &op, err);

@@ -12,7 +12,7 @@
 #define PIECE    (1 * MIB) /* written at once */
 #define RUNS_MAX 4096      /* of one file: small ones cost more than their bytes */
 
-void file_count (dfs_file_t *self)
+void file_account_memory (dfs_file_t *self)
 {
     uint64_t now = self->dirty.memory + self->sending.memory;
 
@@ -82,7 +82,7 @@ static int commit_later (dfs_t *dfs, void *arg, dfs_error_t *err)
 static bool is_worth_it (const dfs_file_t *self)
 {
     return !self->queued && !self->committing && !self->dirty.cut &&
-           (self->dirty.memory >= FILE_EARLY || self->dirty.n >= RUNS_MAX);
+           (self->dirty.memory >= FILE_WRITEBACK_BYTES || self->dirty.n >= RUNS_MAX);
 }
 
 static void start_commit (dfs_file_t *self)
@@ -139,7 +139,7 @@ static void unlock (dfs_file_t *self)
     /* Who looks at the file before and after it is committed finds the same time. */
     self->changed_ns = self->set.mtime_ns = (int64_t)clock_wall ();
     self->set_fields |= DFS_ATTR_MTIME;
-    file_count (self);
+    file_account_memory (self);
     bool start = is_worth_it (self);
     self->queued |= start;
     pthread_mutex_unlock (&self->lock);
@@ -205,7 +205,7 @@ int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,
         rc = lock_for (self, false, err);
     if (rc < 0)
         return rc;
-    uint64_t sent = overlay_size (&self->sending, file_below (self));
+    uint64_t sent = overlay_size (&self->sending, file_base_size (self));
     uint64_t size = overlay_size (&self->dirty, sent);
     if (offset < size && length > 0)
         overlay_punch (&self->dirty, offset,

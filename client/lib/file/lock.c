@@ -34,7 +34,7 @@ struct lock_table {
     pthread_mutex_t mutex; /* guards RANGES */
     TAILQ_HEAD (, lock_range) ranges;
     atomic_uint doubtful; /* unanswered lock requests that are being undone */
-    uint64_t checked_at, pinged_at; /* by locks_watch, in the I/O thread */
+    uint64_t checked_at, pinged_at; /* by lock_table_keep_alive, in the I/O thread */
 };
 
 struct lock_table *lock_table_new (void)
@@ -129,7 +129,7 @@ static size_t take_inodes (dfs_t *dfs, uint64_t *inodes)
 
 /* --- when they are lost --- */
 
-void locks_lose (dfs_t *dfs)
+void lock_table_mark_lost (dfs_t *dfs)
 {
     uint64_t inodes[RELEASE_MAX];
     dfs_file_t *file;
@@ -146,7 +146,7 @@ void locks_lose (dfs_t *dfs)
     }
     if (lost == 0)
         return;
-    late_stop (dfs);
+    pending_change_fail_lost (dfs);
     client_log (dfs, LOG_ERROR, "locks_lost files=%zu", lost);
 }
 
@@ -165,7 +165,7 @@ static void say (dfs_t *dfs)
         zmq_msg_close (&msg);
 }
 
-void locks_watch (dfs_t *dfs)
+void lock_table_keep_alive (dfs_t *dfs)
 {
     uint64_t now = clock_boot (), before = dfs->locks->checked_at;
 
@@ -173,14 +173,14 @@ void locks_watch (dfs_t *dfs)
     /* This program was stopped, or slept, or the brokers are out of reach. */
     if ((before && now - before >= SILENCE) ||
         clock_mono () - conn_heard (dfs->conn) >= SILENCE)
-        locks_lose (dfs);
+        lock_table_mark_lost (dfs);
     if (conn_up (dfs->conn) && now - dfs->locks->pinged_at >= SAY_EVERY) {
         say (dfs);
         dfs->locks->pinged_at = now;
     }
 }
 
-void locks_free (dfs_t *dfs)
+void lock_table_release_all (dfs_t *dfs)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpRelease body = DFS__OP_RELEASE__INIT;

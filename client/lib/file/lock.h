@@ -11,10 +11,10 @@ void lock_table_destroy (struct lock_table **self_p);
 
 /* In each turn of the I/O thread: lets the broker hear that this end is there, and
  * looks whether the locks are lost. */
-void locks_watch (struct dfs *dfs);
+void lock_table_keep_alive (struct dfs *dfs);
 /* In the I/O thread: they are lost, as the session is another. */
-void locks_lose (struct dfs *dfs);
+void lock_table_mark_lost (struct dfs *dfs);
 /* Lets go of all, at the end. */
-void locks_free (struct dfs *dfs);
+void lock_table_release_all (struct dfs *dfs);
 
 #endif

@@ -300,7 +300,7 @@ void overlay_truncate (overlay_t *self, uint64_t size)
     self->size = self->end = size;
 }
 
-void overlay_extent (overlay_t *self, const extent_t *extent, uint64_t index)
+void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index)
 {
     uint64_t end = extent->offset + extent->length;
     run_t *run = insert (self, carve (self, extent->offset, end));
@@ -418,7 +418,7 @@ void overlay_join (overlay_t *self, uint64_t chunk_size)
     self->n = self->n ? n + 1 : 0;
 }
 
-void overlay_keep_rest (overlay_t *self, overlay_t *next, uint64_t memory,
+void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
                         uint64_t chunk_size)
 {
     size_t keep = self->n, i;
@@ -448,7 +448,7 @@ void overlay_keep_rest (overlay_t *self, overlay_t *next, uint64_t memory,
     self->memory -= next->memory;
 }
 
-void overlay_done (overlay_t *self, size_t n)
+void overlay_drop_committed (overlay_t *self, size_t n)
 {
     if (n == 0)
         return;

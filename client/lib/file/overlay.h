@@ -53,7 +53,7 @@ void overlay_punch (overlay_t *self, uint64_t offset, uint64_t length);
 void overlay_truncate (overlay_t *self, uint64_t size);
 /* EXTENT, whose place is in it; there since log index INDEX. It cannot be read from
  * here. */
-void overlay_extent (overlay_t *self, const extent_t *extent, uint64_t index);
+void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index);
 
 /* Where the file ends over BELOW bytes. */
 uint64_t overlay_size (const overlay_t *self, uint64_t below);
@@ -75,10 +75,10 @@ void overlay_merge (overlay_t *self, overlay_t *later);
 void overlay_join (overlay_t *self, uint64_t chunk_size);
 /* Leaves about MEMORY, from its start, and gives the rest to NEXT, which is empty; also
  * the last run when it may yet grow. */
-void overlay_keep_rest (overlay_t *self, overlay_t *next, uint64_t memory,
+void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
                         uint64_t chunk_size);
 /* The first N runs are committed. */
-void overlay_done (overlay_t *self, size_t n);
+void overlay_drop_committed (overlay_t *self, size_t n);
 
 /* DATA of a run, or already shared, stays as it is until it is given back as often,
  * whatever becomes of the run. */

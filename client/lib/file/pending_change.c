@@ -8,13 +8,13 @@
 
 typedef struct wait {
     op_t op;
-    late_t *late;
-    bool open; /* as late_change has it */
+    pending_change_t *late;
+    bool open; /* as pending_change_run has it */
 } wait_t;
 
-static late_t *late_of (change_t *change)
+static pending_change_t *late_of (change_t *change)
 {
-    return (late_t *)((char *)change - offsetof (late_t, change));
+    return (pending_change_t *)((char *)change - offsetof (pending_change_t, change));
 }
 
 static void late_build (change_t *change, arena_t *arena, Dfs__Op *op)
@@ -33,9 +33,9 @@ static void end_wait (op_t *op, int code, const char *text, bool open)
     op_end (op, code, text, NULL, 0);
 }
 
-static void answer (late_t *late, int code, const dfs_error_t *err)
+static void answer (pending_change_t *late, int code, const dfs_error_t *err)
 {
-    TAILQ_REMOVE (&late->anchor.dfs->files->lates, late, link);
+    TAILQ_REMOVE (&late->anchor.dfs->files->pending_changes, late, link);
     late->answered = true;
     late->code = code;
     late->err = *err;
@@ -46,20 +46,20 @@ static void answer (late_t *late, int code, const dfs_error_t *err)
 static void late_done (change_t *change, int code, const Dfs__OpResult *result,
                        const dfs_error_t *err)
 {
-    late_t *late = late_of (change);
+    pending_change_t *late = late_of (change);
 
     if (result && result->attr)
         attr_take (result->attr, &late->attr);
     answer (late, code, err);
 }
 
-void late_stop (dfs_t *dfs)
+void pending_change_fail_lost (dfs_t *dfs)
 {
-    late_t *late, *next;
+    pending_change_t *late, *next;
     dfs_error_t err = {0};
 
     fail (&err, DFS_ESTALE, "the locks on this file were lost");
-    for (late = TAILQ_FIRST (&dfs->files->lates); late; late = next) {
+    for (late = TAILQ_FIRST (&dfs->files->pending_changes); late; late = next) {
         next = TAILQ_NEXT (late, link);
         if (!*late->lost)
             continue;
@@ -70,7 +70,7 @@ void late_stop (dfs_t *dfs)
 
 static void wait_begin (op_t *op)
 {
-    late_t *late = ((wait_t *)op)->late;
+    pending_change_t *late = ((wait_t *)op)->late;
 
     if (late->answered) {
         end_wait (op, late->code, late->err.text, false);
@@ -84,16 +84,16 @@ static void wait_begin (op_t *op)
     late->change.build = late_build;
     late->change.done = late_done;
     late->change.attr = true;
-    TAILQ_INSERT_TAIL (&op->dfs->files->lates, late, link);
+    TAILQ_INSERT_TAIL (&op->dfs->files->pending_changes, late, link);
     changes_add (op->dfs->changes, &late->anchor, &late->change);
     if (*late->lost)
-        late_stop (op->dfs);
+        pending_change_fail_lost (op->dfs);
 }
 
 /* The change gets on when its anchor does. */
 static void wait_turn (op_t *op, uint64_t now)
 {
-    const late_t *late = ((wait_t *)op)->late;
+    const pending_change_t *late = ((wait_t *)op)->late;
 
     (void)now;
     if (late->anchor.progress_at > op->progress_at)
@@ -107,12 +107,12 @@ static void wait_abort (op_t *op, int code, const char *text)
 
     if (!open) { /* nobody has heard of it */
         changes_drop (op->dfs->changes, change);
-        TAILQ_REMOVE (&op->dfs->files->lates, ((wait_t *)op)->late, link);
+        TAILQ_REMOVE (&op->dfs->files->pending_changes, ((wait_t *)op)->late, link);
     }
     end_wait (op, code, text, open);
 }
 
-int late_change (call_t *call, late_t *late, bool *open, dfs_error_t *err)
+int pending_change_run (call_t *call, pending_change_t *late, bool *open, dfs_error_t *err)
 {
     static const op_kind_t kind = {
         .begin = wait_begin, .turn = wait_turn, .abort = wait_abort};
@@ -125,11 +125,11 @@ int late_change (call_t *call, late_t *late, bool *open, dfs_error_t *err)
 
 static void drop_begin (op_t *op)
 {
-    late_t *late = ((wait_t *)op)->late;
+    pending_change_t *late = ((wait_t *)op)->late;
 
     if (!late->answered) {
         changes_drop (op->dfs->changes, &late->change);
-        TAILQ_REMOVE (&op->dfs->files->lates, late, link);
+        TAILQ_REMOVE (&op->dfs->files->pending_changes, late, link);
     }
     op_end (op, 0, NULL, NULL, 0);
 }
@@ -141,7 +141,7 @@ static void drop_abort (op_t *op, int code, const char *text)
     op_end (op, 0, NULL, NULL, 0);
 }
 
-void late_drop (dfs_t *dfs, late_t *late)
+void pending_change_drop (dfs_t *dfs, pending_change_t *late)
 {
     static const op_kind_t kind = {.begin = drop_begin, .abort = drop_abort};
     wait_t wait = {.late = late};

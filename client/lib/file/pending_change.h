@@ -7,7 +7,7 @@
 
 #include "client/lib/session/client.h"
 
-/* The I/O thread's, but for OP before the first late_change. */
+/* The I/O thread's, but for OP before the first pending_change_run. */
 typedef struct late {
     const Dfs__Op *what;     /* stays as it is until the answer is there */
     const atomic_bool *lost; /* DFS_ESTALE when this is true before it is done */
@@ -19,14 +19,14 @@ typedef struct late {
     int code;
     dfs_error_t err;
     dfs_attr_t attr; /* afterwards; inode 0: the answer had none */
-} late_t;
+} pending_change_t;
 
 /* Asks for WHAT of LATE, unless that was done, and waits. Returns the result; *OPEN:
  * that is why waiting ended, and the answer is still to come. */
-int late_change (call_t *call, late_t *late, bool *open, dfs_error_t *err);
+int pending_change_run (call_t *call, pending_change_t *late, bool *open, dfs_error_t *err);
 /* In the I/O thread: gives up those whose LOST is true. */
-void late_stop (dfs_t *dfs);
+void pending_change_fail_lost (dfs_t *dfs);
 /* Nobody will ask for the answer any more. */
-void late_drop (dfs_t *dfs, late_t *late);
+void pending_change_drop (dfs_t *dfs, pending_change_t *late);
 
 #endif

@@ -23,8 +23,8 @@
 
 enum load_state { LOAD_QUEUED, LOAD_RUNNING, LOAD_READY, LOAD_FAILED };
 
-typedef struct ahead_piece {
-    TAILQ_ENTRY (ahead_piece) link;
+typedef struct read_ahead_piece {
+    TAILQ_ENTRY (read_ahead_piece) link;
     dfs_file_t *file; /* a reference, while it is on its way */
     enum load_state state;
     bool dropped;  /* not in the list any more: freed by who loads it, or has it last */
@@ -35,7 +35,7 @@ typedef struct ahead_piece {
     get_frame_t *frames; /* its bytes, as they came */
 } piece_t;
 
-void ahead_init (ahead_t *self)
+void read_ahead_init (read_ahead_t *self)
 {
     memset (self, 0, sizeof *self);
     TAILQ_INIT (&self->pieces);
@@ -56,7 +56,7 @@ static void drop (dfs_file_t *file, piece_t *piece)
         free_piece (file->dfs, piece);
 }
 
-void ahead_clear (dfs_file_t *file)
+void read_ahead_clear (dfs_file_t *file)
 {
     piece_t *piece;
 
@@ -142,7 +142,7 @@ static bool wait_for (dfs_file_t *file, piece_t *piece, uint64_t since)
 }
 
 /* The first of LEN bytes of PIECE from AT on that lie in one place. */
-static lent_t first_of (piece_t *piece, size_t at, size_t len)
+static read_ahead_ref_t first_of (piece_t *piece, size_t at, size_t len)
 {
     static uint8_t zeros[1 * MIB]; /* of holes */
     const get_frame_t *frame = piece->frames;
@@ -156,11 +156,11 @@ static lent_t first_of (piece_t *piece, size_t at, size_t len)
         n = frame->len - (at - frame->at);
     } else if (frame && frame->at - at < n)
         n = frame->at - at;
-    return (lent_t){piece, data, n < len ? n : len};
+    return (read_ahead_ref_t){piece, data, n < len ? n : len};
 }
 
-bool ahead_lend (dfs_file_t *file, uint64_t number, size_t len, uint64_t offset,
-                 lent_t *lent)
+bool read_ahead_borrow (dfs_file_t *file, uint64_t number, size_t len, uint64_t offset,
+                 read_ahead_ref_t *lent)
 {
     uint64_t since = clock_mono ();
     piece_t *piece;
@@ -177,7 +177,7 @@ bool ahead_lend (dfs_file_t *file, uint64_t number, size_t len, uint64_t offset,
     return true;
 }
 
-void ahead_return (dfs_file_t *file, const lent_t *lent)
+void read_ahead_release (dfs_file_t *file, const read_ahead_ref_t *lent)
 {
     piece_t *piece = lent->piece;
 
@@ -192,7 +192,7 @@ void ahead_return (dfs_file_t *file, const lent_t *lent)
 /* Bytes that are there, or on their way, end here. */
 static uint64_t end_of (const dfs_file_t *file)
 {
-    const piece_t *last = TAILQ_LAST (&file->ahead.pieces, ahead_pieces);
+    const piece_t *last = TAILQ_LAST (&file->ahead.pieces, read_ahead_pieces);
     uint64_t end = last ? last->offset + last->len : 0;
 
     return end > file->ahead.next ? end : file->ahead.next;
@@ -212,14 +212,14 @@ static uint64_t window_of (const dfs_file_t *file)
     return window < WINDOW_MIN ? WINDOW_MIN : window > most ? most : window;
 }
 
-void ahead_note (dfs_file_t *file, uint64_t offset, size_t len)
+void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
 {
-    ahead_t *self = &file->ahead;
+    read_ahead_t *self = &file->ahead;
     piece_t *first = TAILQ_FIRST (&self->pieces);
     bool in_order = offset + SLACK >= self->next && offset <= self->next + SLACK;
 
     if (!in_order || (first && first->number != file->attr.layout))
-        ahead_clear (file);
+        read_ahead_clear (file);
     if (self->in_order++ == 0)
         self->began = self->next = offset;
     self->next = offset + len > self->next ? offset + len : self->next;

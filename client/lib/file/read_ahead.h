@@ -10,35 +10,35 @@
 #include <sys/queue.h>
 
 struct dfs_file;
-struct ahead_piece;
-TAILQ_HEAD (ahead_pieces, ahead_piece);
+struct read_ahead_piece;
+TAILQ_HEAD (read_ahead_pieces, read_ahead_piece);
 
 /* Of one file, under its lock. */
 typedef struct ahead {
-    struct ahead_pieces pieces; /* by offset */
+    struct read_ahead_pieces pieces; /* by offset */
     uint64_t began, next;       /* what was read in order */
     unsigned in_order;          /* reads of that */
-} ahead_t;
+} read_ahead_t;
 
 /* Bytes that were read ahead, until they are given back. */
 typedef struct lent {
-    struct ahead_piece *piece;
+    struct read_ahead_piece *piece;
     const uint8_t *data;
     size_t len;
-} lent_t;
+} read_ahead_ref_t;
 
-void ahead_init (ahead_t *self);
+void read_ahead_init (read_ahead_t *self);
 
 /* With the lock of FILE, which is let go meanwhile. Lends the first of LEN bytes of
  * version NUMBER at OFFSET, as many as are in one place, and waits for what is on its
  * way; false: none are. */
-bool ahead_lend (struct dfs_file *file, uint64_t number, size_t len, uint64_t offset,
-                 lent_t *lent);
+bool read_ahead_borrow (struct dfs_file *file, uint64_t number, size_t len, uint64_t offset,
+                 read_ahead_ref_t *lent);
 /* With the lock. */
-void ahead_return (struct dfs_file *file, const lent_t *lent);
+void read_ahead_release (struct dfs_file *file, const read_ahead_ref_t *lent);
 /* With the lock: LEN bytes at OFFSET were read. Begins to fetch what will be next. */
-void ahead_note (struct dfs_file *file, uint64_t offset, size_t len);
+void read_ahead_advance (struct dfs_file *file, uint64_t offset, size_t len);
 /* With the lock: nothing of it is wanted any more. */
-void ahead_clear (struct dfs_file *file);
+void read_ahead_clear (struct dfs_file *file);
 
 #endif

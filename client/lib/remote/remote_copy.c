@@ -66,7 +66,7 @@ static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *er
     self->set.uid = attr->uid;
     self->set.has_gid = attr->has_gid;
     self->set.gid = attr->gid;
-    self->xattrs = xattr_set_of (attr);
+    self->xattrs = xattr_set_from_attr (attr);
     return extents_add (&self->extents, result->extents, result->n_extents,
                         result->inline_, result->n_inline_,
                         result->has_more && result->more, err);
@@ -98,7 +98,7 @@ static void take_rest (dfs_t *dfs, version_t *self)
 {
     while (self->code == 0 && self->extents.more && !self->brief) {
         size_t had = self->extents.n;
-        self->code = file_extents (dfs, &self->at, extents_end (&self->extents),
+        self->code = file_fetch_extents (dfs, &self->at, extents_end (&self->extents),
                                    &self->extents, &self->error);
         if (self->code == 0 && self->extents.n == had)
             self->code =
@@ -196,7 +196,7 @@ static bool same_file (const version_t *source, const version_t *dest)
 {
     return source->at.size == dest->at.size && source->mode == dest->mode &&
            source->mtime_ns == dest->mtime_ns &&
-           xattr_set_same (&source->xattrs, &dest->xattrs) &&
+           xattr_set_equal (&source->xattrs, &dest->xattrs) &&
            same_contents (&source->extents, &dest->extents);
 }
 
@@ -206,10 +206,10 @@ static void replace (carried_t *file, version_t *dest, version_t *base)
 {
     xattr_set_t own = file->source.xattrs;
 
-    xattr_set_forget_content (&dest->xattrs);
+    xattr_set_drop_content_attrs (&dest->xattrs);
     if (base)
-        xattr_set_forget_content (&base->xattrs);
-    file->source.xattrs = xattr_set_changes (&own, &dest->xattrs, base ? &base->xattrs : NULL);
+        xattr_set_drop_content_attrs (&base->xattrs);
+    file->source.xattrs = xattr_set_diff (&own, &dest->xattrs, base ? &base->xattrs : NULL);
     xattr_set_clear (&own);
 }
 
@@ -275,7 +275,7 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
         return rc;
     read_window_acquire (self->options->window, &read, len, cancel);
     extents_copy (&self->source.extents, offset, offset + len, &known);
-    rc = file_range (&call, self->item->source, 0, &self->source.at, &known,
+    rc = file_read_range (&call, self->item->source, 0, &self->source.at, &known,
                      (file_sink_t){.buf = buf}, len, offset, &options, err);
     read_window_release (self->options->window, &read, rc == 0);
     extents_clear (&known);

@@ -7,7 +7,7 @@
 static int keep (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 {
     (void)err;
-    *(xattr_set_t *)arg = xattr_set_of (attr);
+    *(xattr_set_t *)arg = xattr_set_from_attr (attr);
     return 0;
 }
 
@@ -33,7 +33,7 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
             rc = 0;
     }
     if (rc == 0)
-        changes = xattr_set_changes (&its, &there, base ? &before : NULL);
+        changes = xattr_set_diff (&its, &there, base ? &before : NULL);
     if (changes.n > 0) {
         AT_PUT (body, path, at);
         body.xattrs = changes.list;

@@ -40,7 +40,7 @@ static void add (xattr_set_t *self, const ProtobufCBinaryData *name,
     self->list[self->n++] = xattr;
 }
 
-xattr_set_t xattr_set_of (const Dfs__Attr *attr)
+xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr)
 {
     xattr_set_t self = with_room (attr->n_xattrs);
 
@@ -64,7 +64,7 @@ void xattr_set_clear (xattr_set_t *self)
     *self = (xattr_set_t){0};
 }
 
-void xattr_set_forget_content (xattr_set_t *self)
+void xattr_set_drop_content_attrs (xattr_set_t *self)
 {
     size_t kept = 0;
 
@@ -99,7 +99,7 @@ static bool agree (const xattr_set_t *a, const xattr_set_t *b,
     return one && other ? same_data (one, other) : one == other;
 }
 
-bool xattr_set_same (const xattr_set_t *a, const xattr_set_t *b)
+bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b)
 {
     bool same = a->n == b->n;
 
@@ -115,7 +115,7 @@ static bool is_due (const xattr_set_t *source, const xattr_set_t *there,
     return !agree (source, there, name) && (!base || agree (there, base, name));
 }
 
-xattr_set_t xattr_set_changes (const xattr_set_t *source, const xattr_set_t *there,
+xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *there,
                                const xattr_set_t *base)
 {
     xattr_set_t self = with_room (source->n + there->n);

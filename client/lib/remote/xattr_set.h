@@ -14,14 +14,14 @@ typedef struct xattr_set {
     size_t n;
 } xattr_set_t;
 
-xattr_set_t xattr_set_of (const Dfs__Attr *attr);
+xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr);
 void xattr_set_clear (xattr_set_t *self);
 /* Without those that new bytes take from a file. */
-void xattr_set_forget_content (xattr_set_t *self);
-bool xattr_set_same (const xattr_set_t *a, const xattr_set_t *b);
+void xattr_set_drop_content_attrs (xattr_set_t *self);
+bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b);
 /* What has to be set, or without a value to go, so that THERE is like SOURCE. With
  * BASE, which both had: only what has changed at SOURCE since, and has not THERE. */
-xattr_set_t xattr_set_changes (const xattr_set_t *source, const xattr_set_t *there,
+xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *there,
                                const xattr_set_t *base);
 
 #endif

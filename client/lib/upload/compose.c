@@ -99,7 +99,7 @@ static int add_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_
     }
     while (rc == 0 && at < version.size) {
         extents_t extents = {0};
-        rc = file_extents (self->dfs, &version, at, &extents, err);
+        rc = file_fetch_extents (self->dfs, &version, at, &extents, err);
         for (size_t i = 0; rc == 0 && i < extents.n; i++) {
             rc = add (self, page, &extents.list[i], version.number, err);
             at += extents.list[i].length;
