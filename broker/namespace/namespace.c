@@ -30,8 +30,8 @@ static int load (namespace_t *self, dfs_error_t *err)
     if (rc > 0) {
         self->applied = self->durable = state->applied;
         self->term = state->term;
-        self->sum = (unsigned __int128)get64 (state->hash.data) << 64 |
-                    get64 (state->hash.data + 8);
+        self->sum = (unsigned __int128)get_be64 (state->hash.data) << 64 |
+                    get_be64 (state->hash.data + 8);
         memcpy (self->counters, state->counters,
                 state->n_counters * sizeof *self->counters);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the LMDB baseline of t/bench/time with plain cursors on the namespace's
+ * tables. */
 #include "t/bench/time_lmdb.h"
 
 #include <inttypes.h>
@@ -13,10 +15,10 @@
 #include "broker/namespace/db/tables.h"
 
 enum {
-    ROWS = 90000,    /* in all */
-    PER_TXN = 20000, /* rows, as beside commits */
-    TOGETHER = 1650, /* chunks of an entry */
-    VERSION_KEY = 21 /* of a row in the queue: policy, index, table, inode */
+    ROWS = 90000,    /* rows to prune in total */
+    PER_TXN = 20000, /* rows, as when pruning between commits */
+    TOGETHER = 1650, /* chunks freed by one log entry */
+    VERSION_KEY = 21 /* key length in the queue: policy, index, table, inode */
 };
 enum which { DUE, PAST_INODE, PAGE, PAGE_REFS, CHUNK, FREE, USED };
 
@@ -82,7 +84,7 @@ static void free_chunks (bare_t *self)
         check (mdb_cursor_put (self->cursors[CHUNK], &k, &v, MDB_CURRENT));
         memcpy (row + 8, self->chunks[i], COPYKEY_LEN);
         k = (MDB_val){sizeof row, row};
-        v.mv_size = 10; /* a time */
+        v.mv_size = 10; /* the size of a timestamp */
         check (mdb_cursor_put (self->cursors[FREE], &k, &v, MDB_NOOVERWRITE));
     }
     self->n_chunks = 0;
@@ -96,7 +98,7 @@ static void drop_page (bare_t *self, uint64_t id)
     if (id == 0)
         return;
     if (mdb_cursor_get (self->cursors[PAGE_REFS], &k, &v, MDB_SET) == 0) {
-        check (mdb_cursor_del (self->cursors[PAGE_REFS], 0)); /* others have it, too */
+        check (mdb_cursor_del (self->cursors[PAGE_REFS], 0)); /* the page is shared */
         return;
     }
     k = (MDB_val){sizeof key, key};
@@ -111,7 +113,7 @@ static void drop_page (bare_t *self, uint64_t id)
     check (mdb_cursor_del (self->cursors[PAGE], 0));
 }
 
-/* False: there is no further version of a file. */
+/* Prunes the next file version. Returns false if there is none. */
 static bool prune_one (bare_t *self)
 {
     MDB_val k, v;
@@ -121,7 +123,7 @@ static bool prune_one (bare_t *self)
         return false;
     const uint8_t *row = k.mv_data;
     memcpy (past, row + 13, 8);
-    put64 (past + 8, ~get64 (row + 4));
+    put64 (past + 8, ~get_be64 (row + 4));
     check (mdb_cursor_del (self->cursors[DUE], 0));
     k = (MDB_val){sizeof past, past};
     check (mdb_cursor_get (self->cursors[PAST_INODE], &k, &v, MDB_SET));
@@ -172,7 +174,7 @@ double lmdb_prune (const char *file)
 
 /* --- sizes --- */
 
-/* Bytes of keys and values, with what LMDB needs to find them in a page. */
+/* Returns the bytes of all keys and values, including LMDB's overhead for each. */
 static uint64_t used (MDB_txn *txn, MDB_dbi dbi)
 {
     enum { NODE = 10 };
@@ -199,11 +201,13 @@ void lmdb_sizes (const char *file, uint64_t versions)
             continue;
         check (mdb_stat (txn, dbi, &st));
         uint64_t bytes =
-            (st.ms_leaf_pages + st.ms_branch_pages + st.ms_overflow_pages) * st.ms_psize;
+            (st.ms_leaf_pages + st.ms_branch_pages + st.ms_overflow_pages) *
+            st.ms_psize;
         all += bytes;
         if (bytes > 0 && st.ms_entries >= versions / 100)
             printf ("  %-11s %11zu rows of %4.0f bytes, pages %3.0f %% full\n",
-                    table_names[i], st.ms_entries, (double)bytes / (double)st.ms_entries,
+                    table_names[i], st.ms_entries,
+                    (double)bytes / (double)st.ms_entries,
                     100 * (double)used (txn, dbi) / (double)bytes);
     }
     printf ("  %-11s %11" PRIu64 " versions of %.0f bytes\n", "all", versions,

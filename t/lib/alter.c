@@ -27,8 +27,8 @@ static void amend (kv_t *kv, MDB_txn *txn, unsigned __int128 more)
     Dfs__RecState *state = dfs__rec_state__unpack (NULL, len, value);
     if (!state || state->hash.len != 16)
         die ("state is malformed");
-    unsigned __int128 sum = (unsigned __int128)get64 (state->hash.data) << 64 |
-                            get64 (state->hash.data + 8);
+    unsigned __int128 sum = (unsigned __int128)get_be64 (state->hash.data) << 64 |
+                            get_be64 (state->hash.data + 8);
     sum += more;
     put64 (put64 (hash, (uint64_t)(sum >> 64)), (uint64_t)sum);
     memcpy (state->hash.data, hash, sizeof hash);

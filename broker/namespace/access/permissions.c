@@ -202,7 +202,7 @@ static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
             return rc;
     }
     while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
-        uint64_t dir = get64 (k.mv_data);
+        uint64_t dir = get_be64 (k.mv_data);
         Dfs__RecAcl *acl =
             dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
         if (!acl)
@@ -299,7 +299,7 @@ static int find_minimum (view_t *view, arena_t *arena, uint32_t user, uint64_t d
     if (rc <= 0 || all->privates == 0)
         return rc < 0 ? rc : 0;
     while ((rc = table_seek (view, T_ACL, key, len, &k, &v, err)) > 0) {
-        uint64_t at = get64 (k.mv_data);
+        uint64_t at = get_be64 (k.mv_data);
         Dfs__RecAcl *acl =
             dfs__rec_acl__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
         if (!acl)
@@ -370,9 +370,9 @@ static int permission_by_links (view_t *view, arena_t *arena, uint32_t user,
 
     for (int i = 0; i < LINKS_CHECKED; i++) {
         rc = table_seek (view, T_LINK, key, len, &k, &v, err);
-        if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
+        if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != id)
             return rc < 0 ? rc : 0;
-        uint64_t dir = get64 ((const uint8_t *)k.mv_data + 8);
+        uint64_t dir = get_be64 ((const uint8_t *)k.mv_data + 8);
         int here;
         rc = permissions_at (view, arena, user, dir, &here, err);
         if (rc < 0)

@@ -243,7 +243,7 @@ int namespace_audit (namespace_t *self, const Dfs__Audit *request, uint32_t aske
     if (rc < 0 || !out->rows)
         return rc < 0 ? rc : fail (err, DFS_ENOMEM, "out of memory for the reply");
     while ((rc = table_seek (&self->view, T_AUDIT, key, len, &k, &v, err)) > 0) {
-        uint64_t index = get64 (k.mv_data);
+        uint64_t index = get_be64 (k.mv_data);
         const Dfs__RecAudit *rec =
             dfs__rec_audit__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
         Dfs__AuditRow *row = arena_alloc (arena, sizeof *row);

@@ -344,7 +344,7 @@ int page_reap (op_t *op, dfs_error_t *err)
         memcpy (key, k.mv_data, 8);
         index_t keep;
         Dfs__RecPage *page;
-        rc = look (op, get64 (key), &keep, &page, err);
+        rc = look (op, get_be64 (key), &keep, &page, err);
         if (rc < 0)
             return rc;
         size_t n = page->level ? page->n_child : page->n_extents;

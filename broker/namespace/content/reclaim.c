@@ -192,7 +192,7 @@ int op_uncondemn (op_t *op, const Dfs__OpUncondemn *uncondemn, dfs_error_t *err)
             return broken (op->view, err, DFS_EDAMAGED,
                            "a record of a chunk marked for deletion is malformed",
                            op->index);
-        uint64_t index = get64 (k.mv_data);
+        uint64_t index = get_be64 (k.mv_data);
         copykey_unpack ((const uint8_t *)k.mv_data + 8, &key);
         rc = chunk_read (op->view, op->scratch, &key, &rec, err);
         if (rc == 0 || (rc > 0 && rec->condemned != index))

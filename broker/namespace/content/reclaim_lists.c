@@ -129,7 +129,7 @@ static bool read_row (enum chunk_list list, const MDB_val *k, const MDB_val *v,
         if (!rec)
             return false;
         copykey_unpack (key, &out->key);
-        out->worker = get32 (key + COPYKEY_LEN);
+        out->worker = get_be32 (key + COPYKEY_LEN);
         out->limit = rec->birth_limit;
         out->index = rec->index;
         out->trim = rec->why == DFS__DROP_WHY__DROP_TRIM;
@@ -141,7 +141,7 @@ static bool read_row (enum chunk_list list, const MDB_val *k, const MDB_val *v,
                             : NULL;
     if (!rec)
         return false;
-    out->index = get64 (key);
+    out->index = get_be64 (key);
     copykey_unpack (key + 8, &out->key);
     out->time_ns = rec->time_ns;
     dfs__rec_free__free_unpacked (rec, NULL);

@@ -20,30 +20,14 @@ const char *const table_names[T_COUNT] = {
 
 uint8_t *put32 (uint8_t *p, uint32_t v)
 {
-    v = __builtin_bswap32 (v);
-    memcpy (p, &v, sizeof v);
+    put_be32 (p, v);
     return p + sizeof v;
 }
 
 uint8_t *put64 (uint8_t *p, uint64_t v)
 {
-    v = __builtin_bswap64 (v);
-    memcpy (p, &v, sizeof v);
+    put_be64 (p, v);
     return p + sizeof v;
-}
-
-uint32_t get32 (const uint8_t *p)
-{
-    uint32_t v;
-    memcpy (&v, p, sizeof v);
-    return __builtin_bswap32 (v);
-}
-
-uint64_t get64 (const uint8_t *p)
-{
-    uint64_t v;
-    memcpy (&v, p, sizeof v);
-    return __builtin_bswap64 (v);
 }
 
 size_t key_id (uint8_t key[KEY_MAX], uint64_t id)

@@ -6,12 +6,11 @@
 #define BROKER_NAMESPACE_DB_TABLES_H
 
 #include "broker/namespace/db/state.h"
+#include "common/bytes.h"
 
 /* Writes V big-endian and returns the byte behind it. */
 uint8_t *put32 (uint8_t *p, uint32_t v);
 uint8_t *put64 (uint8_t *p, uint64_t v);
-uint32_t get32 (const uint8_t *p);
-uint64_t get64 (const uint8_t *p);
 
 /* Returns 1, 0 or negative; the value is borrowed until the next change. */
 int table_fetch (view_t *view, enum table table, const void *key, size_t key_len,

@@ -168,34 +168,35 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         return;
     case T_DENTRY:
     case T_SNAPSHOT:
-        fprintf (file, "%" PRIu64 "/", get64 (key));
+        fprintf (file, "%" PRIu64 "/", get_be64 (key));
         print_text (file, key + 8, len - 8);
         return;
     case T_PAST_DENTRY:
-        fprintf (file, "%" PRIu64 "/", get64 (key));
+        fprintf (file, "%" PRIu64 "/", get_be64 (key));
         print_text (file, key + 8, len - 17);
-        fprintf (file, " until=%" PRIu64, ~get64 (key + len - 8));
+        fprintf (file, " until=%" PRIu64, ~get_be64 (key + len - 8));
         return;
     case T_PAST_INODE:
-        fprintf (file, "%" PRIu64 " until=%" PRIu64, get64 (key), ~get64 (key + 8));
+        fprintf (file, "%" PRIu64 " until=%" PRIu64, get_be64 (key),
+                 ~get_be64 (key + 8));
         return;
     case T_DUE:
-        fprintf (file, "%" PRIu32 " ", get32 (key));
+        fprintf (file, "%" PRIu32 " ", get_be32 (key));
         print_key (file, T_PAST_LOG, key + 4, len - 4);
         return;
     case T_KEPT:
-        fprintf (file, "%" PRIu64 " ", get64 (key));
+        fprintf (file, "%" PRIu64 " ", get_be64 (key));
         print_key (file, T_PAST_LOG, key + 8, len - 8);
         return;
     case T_PAST_LOG:
-        fprintf (file, "%" PRIu64 " %s ", get64 (key),
+        fprintf (file, "%" PRIu64 " %s ", get_be64 (key),
                  key[8] < T_COUNT ? table_names[key[8]] : "?");
-        fprintf (file, "%" PRIu64 "/", get64 (key + 9));
+        fprintf (file, "%" PRIu64 "/", get_be64 (key + 9));
         print_text (file, key + 17, len - 17);
         return;
     case T_FREE:
     case T_CONDEMNED:
-        fprintf (file, "%" PRIu64 " ", get64 (key));
+        fprintf (file, "%" PRIu64 " ", get_be64 (key));
         print_hex (file, key + 8, len - 8);
         return;
     case T_CHUNK:
@@ -207,23 +208,23 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
     case T_STAGED:
     case T_SESSION:
     case T_REQUEST:
-        fprintf (file, "%016" PRIx64, get64 (key));
+        fprintf (file, "%016" PRIx64, get_be64 (key));
         if (len >= 16)
-            fprintf (file, " %" PRIu64, get64 (key + 8));
+            fprintf (file, " %" PRIu64, get_be64 (key + 8));
         if (len == 20)
-            fprintf (file, " %" PRIu32, get32 (key + 16));
+            fprintf (file, " %" PRIu32, get_be32 (key + 16));
         return;
     case T_COPIED:
-        fprintf (file, "%" PRIu64 " %" PRIu64, get64 (key), get64 (key + 8));
+        fprintf (file, "%" PRIu64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
     case T_HELD:
-        fprintf (file, "%016" PRIx64 " %" PRIu64, get64 (key), get64 (key + 8));
+        fprintf (file, "%016" PRIx64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
     case T_LOCK:
-        fprintf (file, "%" PRIu64 " %016" PRIx64, get64 (key), get64 (key + 8));
+        fprintf (file, "%" PRIu64 " %016" PRIx64, get_be64 (key), get_be64 (key + 8));
         return;
     default:
-        fprintf (file, "%" PRIu64, len == 4 ? get32 (key) : get64 (key));
+        fprintf (file, "%" PRIu64, len == 4 ? get_be32 (key) : get_be64 (key));
     }
 }
 

@@ -83,7 +83,7 @@ static void compare_inode (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     const Dfs__RecInode *inode = rec;
     if (len != 8)
         return;
-    uint64_t id = get64 (key);
+    uint64_t id = get_be64 (key);
     uint64_t links = tally_get (f->map, TALLY_LINK, key, 8);
     if (id >= f->counters[C_NEXT_INODE] || inode->since > f->applied)
         fsck_fault (f,
@@ -138,7 +138,7 @@ static void compare_inode (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 static void compare_held (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     Dfs__RecInode *inode;
-    uint64_t session = get64 (key), id = get64 (key + 8);
+    uint64_t session = get_be64 (key), id = get_be64 (key + 8);
     (void)len;
     (void)rec;
     arena_reset (f->scratch);
@@ -155,11 +155,11 @@ static void compare_lock (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     const Dfs__RecLocks *locks = rec;
     (void)len;
-    if (!locks->n_locks || !is_held (f, get64 (key + 8), get64 (key)))
+    if (!locks->n_locks || !is_held (f, get_be64 (key + 8), get_be64 (key)))
         fsck_fault (f,
                     "lock: the lock record of inode %" PRIu64
                     " is empty, or its session does not hold the inode",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 static void compare_past (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -169,7 +169,7 @@ static void compare_past (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         fsck_fault (f,
                     "past: a history record of inode %" PRIu64
                     " is missing from the history log",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 static void compare_page (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -177,7 +177,7 @@ static void compare_page (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     (void)rec;
     if (len != 8)
         return;
-    uint64_t id = get64 (key);
+    uint64_t id = get_be64 (key);
     uint64_t refs, found = tally_get (f->map, TALLY_PAGE, key, 8);
     const void *value;
     size_t size;
@@ -251,7 +251,7 @@ static void compare_free (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         table_read (&f->view, T_CHUNK, key + 8, COPYKEY_LEN,
                     &dfs__rec_chunk__descriptor, f->scratch, &chunk, NULL) <= 0 ||
         chunk->n_refs ||
-        (chunk->freed != get64 (key) && chunk->condemned != get64 (key)))
+        (chunk->freed != get_be64 (key) && chunk->condemned != get_be64 (key)))
         fsck_fault (f, "free: a chunk listed as unreferenced is missing, is "
                        "referenced, or has a different log index");
     else

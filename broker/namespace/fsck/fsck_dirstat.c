@@ -92,7 +92,7 @@ static int step (count_t *c)
 {
     fsck_t *f = c->f;
     level_t *level = &c->levels[c->n - 1];
-    uint64_t dir = get64 (level->name);
+    uint64_t dir = get_be64 (level->name);
     MDB_val k, v;
 
     level->name[level->len] = 0;
@@ -127,7 +127,7 @@ static void check_row (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     dirstat_t row;
     (void)rec;
-    if (len != 8 || dirstat_read (&f->view, get64 (key), &row, NULL) < 0) {
+    if (len != 8 || dirstat_read (&f->view, get_be64 (key), &row, NULL) < 0) {
         fsck_fault (f, "dirstat: a record is malformed");
         return;
     }
@@ -135,7 +135,7 @@ static void check_row (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     /* The walk misses nameless trees, which exist only while a job owns them. */
     if (!tally_get (f->map, TALLY_DIRSTAT, key, 8) && !f->counters[C_JOBS])
         fsck_fault (f, "dirstat %" PRIu64 ": the directory does not exist",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 static void check_link (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -150,18 +150,18 @@ static void check_link (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         return;
     }
     uint64_t found = tally_get (f->map, TALLY_NAMES, key, len);
-    if (found != get64 (value) && !f->counters[C_JOBS])
+    if (found != get_be64 (value) && !f->counters[C_JOBS])
         fsck_fault (f,
                     "link: inode %" PRIu64 ": %" PRIu64 " names in directory %" PRIu64
                     " recorded, but %" PRIu64 " found",
-                    get64 (key), get64 (value), get64 (key + 8), found);
+                    get_be64 (key), get_be64 (value), get_be64 (key + 8), found);
 }
 
 static void check_usage (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     usage_t usage = {0};
     (void)rec;
-    if (len != 4 || usage_read (&f->view, get32 (key), &usage, NULL) < 0) {
+    if (len != 4 || usage_read (&f->view, get_be32 (key), &usage, NULL) < 0) {
         fsck_fault (f, "usage: a record is malformed");
         return;
     }
@@ -173,7 +173,7 @@ static void check_usage (fsck_t *f, const uint8_t *key, size_t len, void *rec)
                     "usage: %" PRIu64 " bytes in %" PRIu64
                     " files recorded for user %" PRIu32 ", but %" PRIu64
                     " bytes in %" PRIu64 " files found",
-                    usage.bytes, usage.files, get32 (key), bytes, files);
+                    usage.bytes, usage.files, get_be32 (key), bytes, files);
 }
 
 int fsck_dirstat (fsck_t *f)

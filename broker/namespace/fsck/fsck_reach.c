@@ -57,10 +57,10 @@ static void check_reached (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     const Dfs__RecInode *inode = rec;
     if (len == 8 && inode->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
         !tally_get (f->map, TALLY_DIR, key, 8) &&
-        !tally_get (f->map, TALLY_DETACHED, key, 8) && get64 (key) != ROOT_INODE)
+        !tally_get (f->map, TALLY_DETACHED, key, 8) && get_be64 (key) != ROOT_INODE)
         fsck_fault (f,
                     "inode %" PRIu64 ": the directory is not reachable from the root",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 static void push_job (fsck_t *f, const uint8_t *key, size_t len, void *rec)

@@ -40,7 +40,7 @@ static void tally_dentry (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         return;
     }
     path_escape (key + 8, len - 8, name, sizeof name);
-    uint64_t parent = get64 (key);
+    uint64_t parent = get_be64 (key);
     key_id (id, dentry->inode);
     tally_add (f->map, TALLY_LINK, id, 8, 1);
     if (dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY)
@@ -71,7 +71,7 @@ static void tally_inode (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     const Dfs__RecInode *inode = rec;
     if (len == 8)
-        tally_page (f, "inode", get64 (key), inode->root);
+        tally_page (f, "inode", get_be64 (key), inode->root);
     else
         fsck_fault (f, "inode: a key has an invalid length of %zu bytes", len);
 }
@@ -84,10 +84,10 @@ static void tally_past_inode (fsck_t *f, const uint8_t *key, size_t len, void *r
         fsck_fault (f, "past_inode: a key has an invalid length of %zu bytes", len);
         return;
     }
-    tally_page (f, "past inode", get64 (key), inode->root);
-    if (inode->since >= ~get64 (key + 8))
+    tally_page (f, "past inode", get_be64 (key), inode->root);
+    if (inode->since >= ~get_be64 (key + 8))
         fsck_fault (f, "past inode %" PRIu64 ": the version ends before it begins",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 static void tally_past_dentry (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -96,9 +96,9 @@ static void tally_past_dentry (fsck_t *f, const uint8_t *key, size_t len, void *
     f->counted[C_PAST]++;
     if (len < 8 + 1 + 1 + 8 || key[len - 9] != 0)
         fsck_fault (f, "past_dentry: a key of %zu bytes is malformed", len);
-    else if (dentry->since >= ~get64 (key + len - 8))
+    else if (dentry->since >= ~get_be64 (key + len - 8))
         fsck_fault (f, "past dentry in %" PRIu64 ": the version ends before it begins",
-                    get64 (key));
+                    get_be64 (key));
 }
 
 /* Turns a key of the log into that of the record it stands for. */
@@ -111,7 +111,7 @@ static void tally_past_log (fsck_t *f, const uint8_t *key, size_t len, void *rec
         fsck_fault (f, "past_log: a key is malformed");
         return;
     }
-    uint64_t index = get64 (key);
+    uint64_t index = get_be64 (key);
     size_t n = len - 9;
     memcpy (name, key + 9, n);
     if (key[8] == T_PAST_DENTRY)
@@ -151,17 +151,17 @@ static void tally_kept (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         fsck_fault (f, "kept: a key is malformed");
         return;
     }
-    uint64_t index = get64 (key);
+    uint64_t index = get_be64 (key);
     f->counted[C_KEPT_BYTES] += ((const Dfs__RecPast *)rec)->bytes;
     tally_past_log (f, key + 8, len - 8, rec);
-    if (index >= get64 (key + 8))
+    if (index >= get_be64 (key + 8))
         fsck_fault (f,
                     "kept: the snapshot at version %" PRIu64
                     " retains a record that had already been replaced",
                     index);
     if (f->counters[C_JOBS] == 0 &&
         (table_seek (&f->view, T_SNAPSHOT, key, 8, &k, &v, NULL) <= 0 ||
-         get64 (k.mv_data) != index))
+         get_be64 (k.mv_data) != index))
         fsck_fault (f,
                     "kept: a record is retained for a snapshot at version %" PRIu64
                     ", which does not exist",
@@ -175,7 +175,7 @@ static void check_copied (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     if (len != 16 || f->counters[C_JOBS] == 0)
         fsck_fault (
             f, "copied: a record for inode %" PRIu64 " is left over from a restore",
-            get64 (key));
+            get_be64 (key));
 }
 
 static void check_moment (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -189,10 +189,10 @@ static void check_moment (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         fsck_fault (f, "moment: a record is malformed");
         return;
     }
-    uint64_t index = get64 (value);
+    uint64_t index = get_be64 (value);
     if (index <= f->last_moment || index > f->applied)
         fsck_fault (f, "moment %" PRIu64 ": log entry %" PRIu64 " is out of order",
-                    get64 (key), index);
+                    get_be64 (key), index);
     f->last_moment = index;
 }
 
@@ -201,7 +201,7 @@ static void tally_upload (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     (void)rec;
     f->counted[C_UPLOADS]++;
     if (len != 16 || !exists (f, T_SESSION, key, 8))
-        if (len != 16 || get64 (key) != 0)
+        if (len != 16 || get_be64 (key) != 0)
             fsck_fault (f, "upload: the session of an upload is missing");
 }
 
@@ -215,7 +215,7 @@ static void tally_staged (fsck_t *f, const uint8_t *key, size_t len, void *rec)
                     f->scratch, &upload, NULL) <= 0)
         fsck_fault (f, "staged page %" PRIu64 ": its upload is missing", row->page);
     else if (!upload->committed)
-        tally_page (f, "staged page of upload", get64 (key + 8), row->page);
+        tally_page (f, "staged page of upload", get_be64 (key + 8), row->page);
 }
 
 static void tally_content (fsck_t *f, uint64_t page, const Dfs__RecPage *rec,
@@ -296,7 +296,7 @@ static void tally_one_page (fsck_t *f, const uint8_t *key, size_t len, void *rec
         fsck_fault (f, "page: a key has an invalid length of %zu bytes", len);
         return;
     }
-    uint64_t id = get64 (key);
+    uint64_t id = get_be64 (key);
     if (id >= f->counters[C_NEXT_PAGE])
         fsck_fault (f, "page %" PRIu64 ": its number is not allocated yet", id);
     if (!exists (f, T_REAP, key, 8))

@@ -36,7 +36,7 @@ static uint64_t read_complete_from (view_t *view, uint32_t policy)
     size_t len;
     put32 (key, policy);
     int rc = table_fetch (view, T_WHOLE, key, sizeof key, &value, &len, NULL);
-    return rc > 0 && len == 8 ? get64 (value) : 0;
+    return rc > 0 && len == 8 ? get_be64 (value) : 0;
 }
 
 static uint64_t complete_from (view_t *view, uint32_t policy)

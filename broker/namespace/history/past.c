@@ -112,7 +112,7 @@ static int find_after (view_t *view, enum table table, const void *key, size_t k
         return rc;
     if (k.mv_size != n + 8 || memcmp (k.mv_data, past, n) != 0)
         return 0;
-    *end = ~get64 ((const uint8_t *)k.mv_data + n);
+    *end = ~get_be64 ((const uint8_t *)k.mv_data + n);
     return 1;
 }
 
@@ -148,7 +148,7 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
     int rc = table_seek (&now, table, past, n + 8, &k, &v, err);
     if (rc <= 0 || k.mv_size != n + 8 || memcmp (k.mv_data, past, n) != 0)
         return rc < 0 ? rc : 0;
-    *end = ~get64 ((const uint8_t *)k.mv_data + n);
+    *end = ~get_be64 ((const uint8_t *)k.mv_data + n);
     *value = v.mv_data;
     *len = v.mv_size;
     return 1;

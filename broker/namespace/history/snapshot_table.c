@@ -15,7 +15,7 @@ int snapshot_unpack (view_t *view, arena_t *arena, const MDB_val *k, const MDB_v
     size_t n = k->mv_size - 8;
     if (k->mv_size <= 8 || n > NAME_MAX_LEN)
         return broken (view, err, DFS_EDAMAGED, "a snapshot record is malformed", 0);
-    out->index = get64 (k->mv_data);
+    out->index = get_be64 (k->mv_data);
     memcpy (out->name, (const char *)k->mv_data + 8, n);
     out->name[n] = 0;
     out->rec =

@@ -24,8 +24,8 @@ static int row_from (view_t *view, uint64_t second, uint64_t *found, uint64_t *i
     if (k.mv_size != 8 || v.mv_size != 8)
         return broken (view, err, DFS_EDAMAGED,
                        "a record of the time index is malformed", second);
-    *found = get64 (k.mv_data);
-    *index = get64 (v.mv_data);
+    *found = get_be64 (k.mv_data);
+    *index = get_be64 (v.mv_data);
     return 1;
 }
 
@@ -38,8 +38,8 @@ static int row_before (view_t *view, uint64_t second, uint64_t *found, uint64_t 
     int rc = table_before (view, T_MOMENT, key, key_id (key, second), &k, &v, err);
     if (rc <= 0)
         return rc;
-    *found = get64 (k.mv_data);
-    *index = get64 (v.mv_data);
+    *found = get_be64 (k.mv_data);
+    *index = get_be64 (v.mv_data);
     return 1;
 }
 

@@ -86,7 +86,7 @@ static int forget_below (op_t *op, uint64_t session, uint64_t low, unsigned max,
         if (rc <= 0)
             return rc;
         const uint8_t *found = k.mv_data;
-        if (memcmp (found, key, 8) != 0 || get64 (found + 8) >= low)
+        if (memcmp (found, key, 8) != 0 || get_be64 (found + 8) >= low)
             return 0;
         uint8_t first[16];
         memcpy (first, found, sizeof first);

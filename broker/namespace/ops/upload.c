@@ -190,7 +190,7 @@ static int next_row (op_t *op, uint64_t session, uint64_t id, uint32_t *page,
         return rc;
     if (k.mv_size != len || memcmp (k.mv_data, key, 16) != 0)
         return 0;
-    *page = get32 ((const uint8_t *)k.mv_data + 16);
+    *page = get_be32 ((const uint8_t *)k.mv_data + 16);
     return 1;
 }
 
@@ -267,7 +267,7 @@ int upload_drop_session (op_t *op, uint64_t session, dfs_error_t *err)
         int rc = table_seek (op->view, T_UPLOAD, from, len, &k, &v, err);
         if (rc <= 0 || memcmp (k.mv_data, from, 8) != 0)
             return rc < 0 ? rc : 0;
-        uint64_t id = get64 ((const uint8_t *)k.mv_data + 8);
+        uint64_t id = get_be64 ((const uint8_t *)k.mv_data + 8);
         Dfs__RecUpload *rec = dfs__rec_upload__unpack (arena_allocator (op->scratch),
                                                        v.mv_size, v.mv_data);
         if (!rec)

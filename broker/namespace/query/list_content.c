@@ -27,7 +27,7 @@ static int add_content (lister_t *l, const Dfs__RecExtent *e)
         if (!out->contents || !out->content_lengths)
             return refuse (l->err, DFS_ENOMEM);
     }
-    uint64_t id = get64 (e->digest.data);
+    uint64_t id = get_be64 (e->digest.data);
     uint32_t bits = l->asked->content_bits < 63 ? l->asked->content_bits : 63;
     if (id & ((1ULL << bits) - 1))
         return 0;

@@ -123,7 +123,7 @@ static int step (deleted_lister_t *r)
     if (len > PATH_MAX_LEN)
         return 0;
     memcpy (r->path + level->prefix, level->names.key + 8, n);
-    rc = dentry_read (r->view, r->scratch, get64 (level->names.key),
+    rc = dentry_read (r->view, r->scratch, get_be64 (level->names.key),
                       level->names.key + 8, n, &dentry, r->err);
     if (rc < 0)
         return rc;

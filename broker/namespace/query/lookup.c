@@ -245,7 +245,7 @@ uint64_t namespace_next_job (namespace_t *self)
         MDB_val k, v;
         if (table_seek (&self->view, T_JOB, key, len, &k, &v, NULL) <= 0)
             return 0;
-        uint64_t id = get64 (k.mv_data);
+        uint64_t id = get_be64 (k.mv_data);
         arena_reset (self->leaf);
         Dfs__RecJob *job =
             dfs__rec_job__unpack (arena_allocator (self->leaf), v.mv_size, v.mv_data);
@@ -297,10 +297,10 @@ size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *f
         Dfs__RecSession *rec = dfs__rec_session__unpack (
             arena_allocator (self->scratch), v.mv_size, v.mv_data);
         if (rec && rec->seen_ns < (rec->expired ? tombstone : time_ns))
-            out[n++] = get64 (k.mv_data);
+            out[n++] = get_be64 (k.mv_data);
         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
-    *from = rc == 0 ? get64 (k.mv_data) : 0;
+    *from = rc == 0 ? get_be64 (k.mv_data) : 0;
     mdb_cursor_close (cursor);
     return n;
 }
@@ -326,7 +326,7 @@ size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *ou
     k = (MDB_val){.mv_size = at->len, .mv_data = at->key};
     int rc = mdb_cursor_get (cursor, &k, &v, at->len ? MDB_SET_RANGE : MDB_FIRST);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
-        uint64_t session = get64 ((const uint8_t *)k.mv_data + 8);
+        uint64_t session = get_be64 ((const uint8_t *)k.mv_data + 8);
         if (!has_number (out, n, session))
             out[n++] = session;
         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);

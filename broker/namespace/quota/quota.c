@@ -341,7 +341,7 @@ size_t namespace_quotas_used (namespace_t *self, uint32_t asker,
     for (int i = 0; i < QUOTAS_SCANNED && n < max; i++) {
         if (table_seek (&self->view, T_QUOTA, key, len, &k, &v, NULL) <= 0)
             break;
-        uint64_t dir = get64 (k.mv_data);
+        uint64_t dir = get_be64 (k.mv_data);
         len = key_id (key, dir + 1);
         arena_reset (self->leaf);
         n += format_dir_warning (self, asker, dir, out[n]);

@@ -23,7 +23,7 @@ int dentry_find (view_t *view, arena_t *arena, const void *key, size_t n,
                  const void **value, size_t *len, Dfs__RecDentry **out,
                  dfs_error_t *err)
 {
-    uint64_t parent = get64 (key);
+    uint64_t parent = get_be64 (key);
     int rc = table_fetch (view, T_DENTRY, key, n, value, len, err);
     if (rc > 0)
         rc = unpack (view, arena, parent, *value, *len, out, err);
@@ -143,25 +143,25 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
     int rc = table_fetch (op->view, T_DENTRY, key, n, &value, &len, err);
     if (rc == 0)
         return broken (op->view, err, DFS_EDAMAGED, "a directory entry is missing",
-                       get64 (key));
+                       get_be64 (key));
     arena_reset (leaf);
     if (rc > 0)
-        rc = unpack (op->view, leaf, get64 (key), value, len, &old, err);
+        rc = unpack (op->view, leaf, get_be64 (key), value, len, &old, err);
     if (rc > 0) {
         uint64_t id = old->inode;
-        recent_changes_add (op, get64 (key), key + 8, n - 8, id);
+        recent_changes_add (op, get_be64 (key), key + 8, n - 8, id);
         rc = dirstat_backfill_pending (op, key, n, old->since, err);
         op->uncounted = rc > 0;
         rc = rc < 0 ? rc : policy_of (op, id, &inode, err);
     }
     if (rc == 0)
-        rc = policy_of (op, get64 (key), &dir, err);
+        rc = policy_of (op, get_be64 (key), &dir, err);
     arena_reset (leaf);
     if (rc == 0 && namespace_level (op->ns) >= 2) {
-        rc = unpack (op->view, leaf, get64 (key), value, len, &old, err);
+        rc = unpack (op->view, leaf, get_be64 (key), value, len, &old, err);
         if (rc > 0 && !(value = pack_end (op, leaf, old, replaced, &len)))
             return broken (op->view, err, DFS_ENOMEM,
-                           "the name in a directory entry is too long", get64 (key));
+                           "the name in a directory entry is too long", get_be64 (key));
     }
     return rc < 0
                ? rc

@@ -30,7 +30,7 @@ static int read_lineage (view_t *view, uint64_t dir, lineage_t *out, dfs_error_t
     if (len != 16)
         return broken (view, err, DFS_EDAMAGED,
                        "a record of table successor is malformed", dir);
-    *out = (lineage_t){get64 (value), get64 ((const uint8_t *)value + 8)};
+    *out = (lineage_t){get_be64 (value), get_be64 ((const uint8_t *)value + 8)};
     return 0;
 }
 

@@ -71,7 +71,7 @@ int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err)
         return broken (view, err, DFS_EDAMAGED,
                        "the usage record of a directory is malformed", dir);
     for (int i = 0; i < D_COUNT; i++)
-        out->n[i] = get64 ((const uint8_t *)value + (size_t)i * 8);
+        out->n[i] = get_be64 ((const uint8_t *)value + (size_t)i * 8);
     return 1;
 }
 

@@ -29,7 +29,7 @@ static int detach_deleted_trees (op_t *op, dfs_error_t *err)
         int rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err);
         if (rc <= 0)
             return rc;
-        id = get64 (k.mv_data) + 1;
+        id = get_be64 (k.mv_data) + 1;
         arena_reset (op->ns->leaf);
         Dfs__RecJob *job =
             dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);
@@ -139,7 +139,7 @@ int dirstat_backfill_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
                            "a directory entry is malformed", 0);
         len = k.mv_size;
         memcpy (key, k.mv_data, len);
-        uint64_t dir = get64 (key);
+        uint64_t dir = get_be64 (key);
         rc = dir == batch.dir ? 0 : flush_batch (op, &batch, dir, err);
         if (rc == 0 && dentry->since <= job->index)
             rc = count_name (op, &batch, dir, dentry, err);

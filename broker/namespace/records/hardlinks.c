@@ -47,7 +47,7 @@ static int adjust_count (op_t *op, uint64_t id, uint64_t dir, int by, uint64_t *
     if (rc > 0 && len != sizeof value)
         return broken (op->view, err, DFS_EDAMAGED, "a hard link record is malformed",
                        id);
-    *left = (rc > 0 ? get64 (found) : 0) + (uint64_t)by;
+    *left = (rc > 0 ? get_be64 (found) : 0) + (uint64_t)by;
     if (*left == 0)
         return table_del (op, T_LINK, key, n, err);
     put64 (value, *left);
@@ -62,7 +62,7 @@ static int find_any_dir (op_t *op, uint64_t id, uint64_t *dir, dfs_error_t *err)
     int rc = table_seek (op->view, T_LINK, key, key_id (key, id), &k, &v, err);
 
     *dir = rc > 0 && k.mv_size == 16 && memcmp (k.mv_data, key, 8) == 0
-               ? get64 ((const uint8_t *)k.mv_data + 8)
+               ? get_be64 ((const uint8_t *)k.mv_data + 8)
                : 0;
     return rc < 0 ? rc : 0;
 }
@@ -140,9 +140,9 @@ int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
         MDB_val k, v;
         int rc =
             table_seek (view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v, err);
-        if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != id)
+        if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != id)
             return rc < 0 ? rc : which == HARDLINKS_ALL;
-        dir = get64 ((const uint8_t *)k.mv_data + 8);
+        dir = get_be64 ((const uint8_t *)k.mv_data + 8);
         rc = dirstat_is_within (view, arena, dir, top, err);
         if (rc < 0 || rc == (which == HARDLINKS_ANY))
             return rc;

@@ -113,7 +113,7 @@ int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t
         int rc = table_seek (op->view, T_HELD, key, len, &k, &v, err);
         if (rc <= 0 || k.mv_size != len || memcmp (k.mv_data, key, 8) != 0)
             return rc < 0 ? rc : 0;
-        uint64_t id = get64 ((const uint8_t *)k.mv_data + 8);
+        uint64_t id = get_be64 ((const uint8_t *)k.mv_data + 8);
         if (op->records + DROP_RECORDS > op->limit)
             return 1;
         if ((rc = release_inode (op, session, id, locks, err)) < 0)
@@ -155,7 +155,7 @@ static int find_conflict (op_t *op, uint64_t id, const Dfs__Lock *wanted,
         int rc = table_seek (op->view, T_LOCK, key, len, &k, &v, err);
         if (rc <= 0 || k.mv_size != len || memcmp (k.mv_data, key, 8) != 0)
             return rc < 0 ? rc : 0;
-        uint64_t session = get64 ((const uint8_t *)k.mv_data + 8);
+        uint64_t session = get_be64 ((const uint8_t *)k.mv_data + 8);
         if ((rc = read_locks (op, id, session, &rec, err)) < 0)
             return rc;
         for (size_t i = 0; i < rec->n_locks; i++) {

@@ -32,7 +32,8 @@ int usage_read (view_t *view, uint32_t user, usage_t *out, dfs_error_t *err)
         return broken (view, err, DFS_EDAMAGED,
                        "the usage record of a user is malformed", user);
     p = value;
-    *out = (usage_t){get64 (p), get64 (p + 8), get64 (p + 16), get64 (p + 24)};
+    *out =
+        (usage_t){get_be64 (p), get_be64 (p + 8), get_be64 (p + 16), get_be64 (p + 24)};
     return 0;
 }
 

@@ -34,13 +34,13 @@ static int lmdb (locations_t *self, int rc, dfs_error_t *err)
 static void key_copy (const copykey_t *key, uint32_t disk, uint8_t out[COPY_KEY])
 {
     copykey_pack (key, out);
-    disks_put32 (out + COPYKEY_LEN, disk);
+    put_be32 (out + COPYKEY_LEN, disk);
 }
 
 static void key_on_disk (uint32_t disk, const uint8_t copy[COPYKEY_LEN],
                          uint8_t out[COPY_KEY])
 {
-    disks_put32 (out, disk);
+    put_be32 (out, disk);
     memcpy (out + 4, copy, COPYKEY_LEN);
 }
 
@@ -285,7 +285,7 @@ int locations_find (locations_t *self, const copykey_t *key,
     rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && n < LOCATIONS_MAX && k.mv_size == COPY_KEY &&
            memcmp (k.mv_data, from, COPYKEY_LEN) == 0) {
-        uint32_t number = disks_get32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
+        uint32_t number = get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
         const disk_t *disk = disks_live (self, number);
         copy_t copy;
         if (disk && v.mv_size == sizeof copy) {
@@ -322,7 +322,7 @@ int locations_between (locations_t *self, const uint8_t from[32], const uint8_t 
         copykey_unpack (k.mv_data, &key);
         if (key.domain != 0 || memcmp (key.digest, to, 32) > 0)
             break;
-        if (disks_live (self, disks_get32 ((const uint8_t *)k.mv_data + COPYKEY_LEN)) &&
+        if (disks_live (self, get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN)) &&
             (n == 0 || copykey_cmp (&out[n - 1], &key) != 0))
             out[n++] = key;
     }

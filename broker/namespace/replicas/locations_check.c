@@ -71,7 +71,7 @@ static bool count_copies (check_t *self)
         if (k.mv_size != COPY_KEY || v.mv_size != sizeof copy)
             return false;
         memcpy (&copy, v.mv_data, sizeof copy);
-        uint32_t number = disks_get32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
+        uint32_t number = get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
         if (!known || number != last)
             tally = tally_of (self, number, &known);
         if (!known)

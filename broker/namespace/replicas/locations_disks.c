@@ -5,19 +5,6 @@
 
 #include "broker/namespace/replicas/locations_disks.h"
 
-void disks_put32 (uint8_t *p, uint32_t v)
-{
-    v = __builtin_bswap32 (v);
-    memcpy (p, &v, sizeof v);
-}
-
-uint32_t disks_get32 (const uint8_t *p)
-{
-    uint32_t v;
-    memcpy (&v, p, sizeof v);
-    return __builtin_bswap32 (v);
-}
-
 /* --- where they are --- */
 
 /* The array of disks moves when it grows, so the maps hold a position plus one. */
@@ -106,8 +93,8 @@ int disks_bury (locations_t *self, uint32_t number, uint32_t worker, dfs_error_t
     assert (self->dead);
     self->dead[self->n_dead++] = (dead_t){number, worker};
     uint8_t key[4], value[4];
-    disks_put32 (key, number);
-    disks_put32 (value, worker);
+    put_be32 (key, number);
+    put_be32 (value, worker);
     return kv_put (self->kv, self->txn, L_DEAD, key, 4, value, 4, err);
 }
 
@@ -139,7 +126,7 @@ int disks_renew (locations_t *self, disk_t **disk, uint32_t worker,
 
 static void key_disk (const disk_t *disk, uint8_t key[20])
 {
-    disks_put32 (key, disk->worker);
+    put_be32 (key, disk->worker);
     memcpy (key + 4, disk->store, 16);
 }
 
@@ -189,7 +176,7 @@ static int clear_number (locations_t *self, uint32_t number, size_t *max,
                          dfs_error_t *err)
 {
     uint8_t prefix[4], copy[COPY_KEY];
-    disks_put32 (prefix, number);
+    put_be32 (prefix, number);
     MDB_cursor *cursor;
     int rc = mdb_cursor_open (self->txn, kv_dbi (self->kv, L_ON_DISK), &cursor);
     if (rc != 0)
@@ -226,7 +213,7 @@ int disks_clear (locations_t *self, size_t max, dfs_error_t *err)
         if (rc <= 0)
             return rc;
         uint8_t key[4];
-        disks_put32 (key, number);
+        put_be32 (key, number);
         rc = kv_del (self->kv, self->txn, L_DEAD, key, 4, err);
         if (rc < 0)
             return rc;
@@ -271,7 +258,7 @@ int disks_read (locations_t *self, dfs_error_t *err)
         self->dead = realloc (self->dead, (self->n_dead + 1) * sizeof *self->dead);
         assert (self->dead);
         self->dead[self->n_dead++] =
-            (dead_t){disks_get32 (k.mv_data), disks_get32 (v.mv_data)};
+            (dead_t){get_be32 (k.mv_data), get_be32 (v.mv_data)};
     }
     mdb_cursor_close (cursor);
     if (rc == MDB_NOTFOUND)

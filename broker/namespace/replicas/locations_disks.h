@@ -5,6 +5,7 @@
 #define BROKER_NAMESPACE_REPLICAS_LOCATIONS_DISKS_H
 
 #include "broker/namespace/replicas/locations.h"
+#include "common/bytes.h"
 #include "common/kv.h"
 #include "common/map.h"
 
@@ -62,8 +63,6 @@ void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *cop
 /* Looks at every record of the table at PATH. LMDB may end the process when it is torn. */
 bool disks_whole (const char *path);
 
-void disks_put32 (uint8_t *p, uint32_t v);
-uint32_t disks_get32 (const uint8_t *p);
 disk_t *disks_find (locations_t *self, uint32_t worker, const uint8_t store[16]);
 /* The store with NUMBER; NULL when its records are dead or not complete yet. */
 const disk_t *disks_live (const locations_t *self, uint32_t number);

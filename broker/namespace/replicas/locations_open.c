@@ -35,7 +35,7 @@ static int stamp (uint8_t out[STAMP_LEN], dfs_error_t *err)
     if (rc < 0)
         return rc;
     memset (out, 0, STAMP_LEN);
-    disks_put32 (out, FORMAT);
+    put_be32 (out, FORMAT);
     memcpy (out + 4, text, len < 36 ? len : 36);
     free (text);
     return 0;

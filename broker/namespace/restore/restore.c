@@ -302,7 +302,7 @@ static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
 
     for (uint64_t id = 0;
          (rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err)) > 0;
-         id = get64 (k.mv_data) + 1) {
+         id = get_be64 (k.mv_data) + 1) {
         arena_reset (op->ns->leaf);
         const Dfs__RecJob *job =
             dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);

@@ -26,7 +26,7 @@ int restore_links_find (op_t *op, uint64_t root, uint64_t source, uint64_t *id,
     if (rc > 0 && len != 8)
         return broken (op->view, err, DFS_EDAMAGED,
                        "a record of table copied is malformed", root);
-    *id = rc > 0 ? get64 (value) : 0;
+    *id = rc > 0 ? get_be64 (value) : 0;
     return rc;
 }
 
@@ -48,7 +48,7 @@ static int first_row (op_t *op, uint64_t root, uint8_t key[KEY_MAX], size_t *len
     MDB_val k, v;
     int rc = table_seek (op->view, T_COPIED, key, key_id (key, root), &k, &v, err);
 
-    if (rc <= 0 || k.mv_size != 16 || get64 (k.mv_data) != root)
+    if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != root)
         return rc < 0 ? rc : 0;
     memcpy (key, k.mv_data, k.mv_size);
     *len = k.mv_size;

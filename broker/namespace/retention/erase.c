@@ -245,7 +245,7 @@ static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
                                  uint64_t *at, dfs_error_t *err)
 {
     Dfs__RecDentry *dentry;
-    int rc = dentry_read (e->op->view, e->op->scratch, get64 (key), key + 8, n - 8,
+    int rc = dentry_read (e->op->view, e->op->scratch, get_be64 (key), key + 8, n - 8,
                           &dentry, err);
     if (rc > 0)
         rc = drop_versions (e, dentry->inode, err);

@@ -30,7 +30,7 @@ typedef struct head {
 
 int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
 {
-    uint64_t index = get64 (row->key), root = 0;
+    uint64_t index = get_be64 (row->key), root = 0;
     enum table table = (enum table)row->key[8];
     uint8_t key[KEY_MAX];
     size_t n = past_prefix (table, row->key + 9, row->len - 9, key);
@@ -51,7 +51,7 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     past_alter (op);
     op->ns->counters[C_PAST]--;
     if (rc == 0 && table == T_PAST_INODE)
-        rc = dir_settings_prune (op, get64 (row->key + 9), err);
+        rc = dir_settings_prune (op, get_be64 (row->key + 9), err);
     return rc < 0 ? rc : page_release (op, root, err);
 }
 
@@ -71,7 +71,7 @@ static int find_head (view_t *view, arena_t *arena, uint32_t policy, head_t *out
         !past_row ((const uint8_t *)k.mv_data + 4, k.mv_size - 4, &out->row))
         return broken (view, err, DFS_EDAMAGED,
                        "a record of the history expiry queue is malformed", policy);
-    out->policy = get32 (k.mv_data);
+    out->policy = get_be32 (k.mv_data);
     return 1;
 }
 
@@ -168,7 +168,7 @@ static int prune_one (op_t *op, const Dfs__OpPrune *prune, const head_t *head,
         return rc < 0 ? rc : 0;
     rc = past_drop (op, &head->row, err);
     if (rc == 0 && other != head->policy)
-        rc = history_set_complete_from (op, other, get64 (head->row.key), err);
+        rc = history_set_complete_from (op, other, get_be64 (head->row.key), err);
     return rc < 0 ? rc : 1;
 }
 
@@ -192,7 +192,7 @@ static int prune_turn (op_t *op, const Dfs__OpPrune *prune, uint32_t policy,
         rc = prune_one (op, prune, &head, err);
         if (rc < 0)
             return rc;
-        last = rc > 0 ? get64 (head.row.key) : last;
+        last = rc > 0 ? get_be64 (head.row.key) : last;
     }
     if (rc >= 0 && last)
         rc = history_set_complete_from (op, policy, last, err);

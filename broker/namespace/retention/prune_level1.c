@@ -20,7 +20,7 @@ enum {
 static int policy_of (view_t *view, arena_t *arena, const past_row_t *row,
                       uint32_t *out, dfs_error_t *err)
 {
-    uint64_t index = get64 (row->key);
+    uint64_t index = get_be64 (row->key);
     enum table table = (enum table)row->key[8];
     uint8_t key[KEY_MAX];
     size_t n = row->len - 9;

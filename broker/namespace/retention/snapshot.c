@@ -193,7 +193,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
                         err);
     if (rc == 0)
         rc = table_seek (op->view, T_KEPT, key, key_id (key, row.index), &k, &v, err);
-    if (rc <= 0 || get64 (k.mv_data) != row.index ||
+    if (rc <= 0 || get_be64 (k.mv_data) != row.index ||
         PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
         return rc < 0 ? rc : 0;
     Dfs__RecJob job = DFS__REC_JOB__INIT;

@@ -28,7 +28,7 @@ static int find_covering (op_t *op, uint64_t since, uint64_t end, uint32_t polic
         MDB_val k, v;
         snapshot_row_t row;
         int rc = table_before (op->view, T_SNAPSHOT, key, n, &k, &v, err);
-        if (rc <= 0 || get64 (k.mv_data) < since)
+        if (rc <= 0 || get_be64 (k.mv_data) < since)
             return rc < 0 ? rc : 0;
         arena_reset (op->ns->leaf);
         rc = snapshot_unpack (op->view, op->ns->leaf, &k, &v, &row, err);
@@ -53,10 +53,10 @@ static int record_since (op_t *op, const past_row_t *row, uint64_t *since,
     const void *value;
     size_t len;
     arena_t *leaf = op->ns->leaf;
-    int rc = past_last (op->view, table, row->key + 9, row->len - 9, get64 (row->key),
-                        &value, &len, &end, err);
+    int rc = past_last (op->view, table, row->key + 9, row->len - 9,
+                        get_be64 (row->key), &value, &len, &end, err);
     arena_reset (leaf);
-    if (rc > 0 && end == get64 (row->key)) {
+    if (rc > 0 && end == get_be64 (row->key)) {
         Dfs__RecInode *inode = NULL;
         Dfs__RecDentry *dentry = NULL;
         if (table == T_PAST_INODE)
@@ -69,7 +69,7 @@ static int record_since (op_t *op, const past_row_t *row, uint64_t *since,
     }
     return rc < 0 ? rc
                   : broken (op->view, err, DFS_EDAMAGED, "a history record is missing",
-                            get64 (row->key));
+                            get_be64 (row->key));
 }
 
 int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
@@ -83,7 +83,7 @@ int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
         return 0;
     int rc = record_since (op, row, &since, err);
     if (rc == 0)
-        rc = find_covering (op, since, get64 (row->key), policy,
+        rc = find_covering (op, since, get_be64 (row->key), policy,
                             rec->has_other ? rec->other : policy, false, &index, err);
     if (rc <= 0)
         return rc;
@@ -103,7 +103,7 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         past_row_t row;
         memcpy (key, job->after.data, n);
         int rc = table_seek (op->view, T_KEPT, key, n, &k, &v, err);
-        if (rc <= 0 || get64 (k.mv_data) != job->at)
+        if (rc <= 0 || get_be64 (k.mv_data) != job->at)
             return rc < 0 ? rc : 1;
         arena_reset (op->ns->item);
         Dfs__RecPast *rec = dfs__rec_past__unpack (arena_allocator (op->ns->item),
@@ -120,9 +120,9 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         if (rc == 0) {
             rc = past_drop (op, &row, err);
             if (rc == 0)
-                rc = history_set_complete_from (op, policy, get64 (row.key), err);
+                rc = history_set_complete_from (op, policy, get_be64 (row.key), err);
             if (rc == 0 && other != policy)
-                rc = history_set_complete_from (op, other, get64 (row.key), err);
+                rc = history_set_complete_from (op, other, get_be64 (row.key), err);
         }
         if (rc < 0)
             return rc;
@@ -144,7 +144,7 @@ int snapshot_locks_record (op_t *op, const past_row_t *row, uint32_t policy,
         return 0;
     int rc = record_since (op, row, &since, err);
     return rc < 0 ? rc
-                  : find_covering (op, since, get64 (row->key), policy,
+                  : find_covering (op, since, get_be64 (row->key), policy,
                                    rec->has_other ? rec->other : policy, true, &index,
                                    err);
 }
@@ -157,7 +157,7 @@ int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err)
         Dfs__RecPast *found;
         arena_reset (op->ns->leaf);
         int rc = snapshot_next (op->view, op->ns->leaf, at.index, at.name, &at, err);
-        if (rc <= 0 || at.index >= get64 (row->key))
+        if (rc <= 0 || at.index >= get_be64 (row->key))
             return rc < 0 ? rc : 0;
         memcpy (put64 (key, at.index), row->key, row->len);
         rc = table_read (op->view, T_KEPT, key, 8 + row->len,
