@@ -37,6 +37,28 @@ test_expect_success 'a door has of libdfs what everybody has' '
     grep -nE "#include \"client/lib/" -r client/gateway client/mount | grep -vE "client/lib/dfs(_[a-z]+)?\.h\"" | none
 '
 
+test_expect_success 'the other programs use the public headers of libdfs and internal.h' '
+    grep -nE "#include \"client/lib/" -r client/cli client/cluster client/link client/tool |
+        grep -vE "client/lib/(dfs(_[a-z]+)?|internal)\.h\"" | none
+'
+
+test_expect_success 'folders follow the order in t/lint/layers, and none has too many files' '
+    python3 t/lint/layers.py
+'
+
+test_expect_success 'that check finds an upward include, an upward call and an unlisted folder' '
+    (
+        cd "$SHARNESS_TRASH_DIRECTORY" && mkdir -p t/lint top/low top/high top/other &&
+        printf "top\n    low/\n    high/\n" >t/lint/layers && touch top/high/high.h top/other/other.c &&
+        printf "void high (void)\n{\n    low ();\n}\n" >top/high/high.c &&
+        printf "#include \"top/high/high.h\"\nvoid low (void)\n{\n    high ();\n}\n" >top/low/low.c &&
+        test_expect_code 1 python3 "$srcdir/t/lint/layers.py" top >actual &&
+        printf "%s\n" "top/other/other.c: is in no layer of top" "top/low/low.c: includes top/high/high.h" \
+            "top/low/low.c: calls high in top/high/high.c" >expected &&
+        test_cmp expected actual
+    )
+'
+
 test_expect_success 'the core does no I/O' '
     grep -nE "#include <(zmq|czmq|pthread|fcntl|sys/socket|lmdb)" -r broker/core | none
 '

@@ -16,6 +16,7 @@ from pathlib import Path
 MAX_SOURCES = 24
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 COMMENT_OR_LITERAL = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'""", re.DOTALL)
+ATTRIBUTE = re.compile(r"__attribute__ \(\((?:[^()]|\([^()]*\))*\)\)\s*")
 DEFINITION = re.compile(r"^(static\s)?(?:\w[\w\s*]*?[\s*])?(\w+) \([^;{}]*\)\n\{", re.MULTILINE)
 CALL = re.compile(r"(?<![.>\w])(\w+) \(")
 
@@ -44,7 +45,7 @@ def layer_of(name: str, layers: list[list[str]]) -> int | None:
 
 def calls_and_definitions(text: str) -> tuple[set[str], set[str]]:
     """Returns the external functions that the code calls, and those that it defines."""
-    code = COMMENT_OR_LITERAL.sub("", text)
+    code = ATTRIBUTE.sub("", COMMENT_OR_LITERAL.sub("", text))
     definitions = DEFINITION.findall(code)
     indented = "\n".join(line for line in code.splitlines() if line[:1].isspace())
     called = set(CALL.findall(indented)) - {name for _, name in definitions}
