@@ -35,7 +35,7 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     /* What was committed meanwhile is newer than this answer. */
     if (rc == 0 && attr_layout (result->attr) >= self->attr.layout) {
         if (self->sending.append && !overlay_is_empty (&self->sending))
-            self->before = file_base_size (self);
+            self->size_before_append = file_base_size (self);
         attr_take (result->attr, &self->attr);
         memcpy (self->handle, result->handle.data, result->handle.len);
         self->handle_len = result->handle.len;
@@ -71,7 +71,7 @@ int file_reload (dfs_file_t *self, dfs_error_t *err)
 
 uint64_t file_base_size (const dfs_file_t *self)
 {
-    return least (self->attr.size, self->before);
+    return least (self->attr.size, self->size_before_append);
 }
 
 void file_version (const dfs_file_t *self, file_version_t *version)
@@ -79,7 +79,7 @@ void file_version (const dfs_file_t *self, file_version_t *version)
     memcpy (version->handle, self->handle, self->handle_len);
     version->handle_len = self->handle_len;
     version->size = self->attr.size;
-    version->number = self->attr.layout;
+    version->layout = self->attr.layout;
 }
 
 /* --- its life --- */
@@ -94,10 +94,10 @@ dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at)
     self->path = strdup (at.path ? at.path : "");
     assert (self->path);
     self->refs = 1;
-    self->before = UINT64_MAX;
+    self->size_before_append = UINT64_MAX;
     read_ahead_init (&self->ahead);
     pthread_mutex_init (&self->lock, NULL);
-    thread_cond_init (&self->calm);
+    thread_cond_init (&self->io_done);
     return self;
 }
 
@@ -110,7 +110,7 @@ void file_free (dfs_file_t **self_p)
     read_ahead_clear (self);
     extents_clear (&self->extents);
     pthread_mutex_destroy (&self->lock);
-    pthread_cond_destroy (&self->calm);
+    pthread_cond_destroy (&self->io_done);
     free (self->path);
     free (self);
     *self_p = NULL;

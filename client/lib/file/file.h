@@ -16,7 +16,7 @@
 #include "common/units.h"
 #include "msgs/check.h"
 
-typedef struct writing file_commit_t;
+typedef struct file_commit file_commit_t;
 
 #define FILE_WRITEBACK_BYTES                                                                     \
     (16 * MIB) /* of one file in memory: a thread of the library commits them */
@@ -29,7 +29,7 @@ struct file_table {
     atomic_ullong written; /* bytes in memory that are not committed */
     atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
     buffer_cache_t *spares;
-    TAILQ_HEAD (, late) pending_changes; /* unanswered commits; belongs to the I/O thread */
+    TAILQ_HEAD (, pending_change) pending_changes; /* unanswered commits; belongs to the I/O thread */
 };
 
 struct dfs_file {
@@ -37,13 +37,13 @@ struct dfs_file {
     dfs_t *dfs;
     char *path;     /* as it was opened; "" with an inode */
     uint64_t inode; /* 0: of dfs_file_open, at one version */
-    bool writes;
+    bool writable;
     uint64_t chunk_size; /* runs of writes are cut at multiples of it */
-    atomic_bool lost;    /* so are its locks: it must be opened anew */
+    atomic_bool locks_lost;    /* so are its locks: it must be opened anew */
     /* under the lock of the file table */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, when it has an inode */
     unsigned refs;
-    bool held; /* the session keeps it, as it has no name any more */
+    bool kept; /* the session keeps it, as it has no name any more */
 
     pthread_mutex_t lock; /* of what follows */
     dfs_attr_t attr;      /* of the last version that is known */
@@ -55,13 +55,13 @@ struct dfs_file {
     overlay_t sending; /* below it: what is being committed */
     /* As long as nobody knows whether an append is done, the file may have it already:
      * it had so many bytes before. UINT64_MAX: that is no question. */
-    uint64_t before;
+    uint64_t size_before_append;
     bool committing;
-    file_commit_t *unsure;     /* SENDING may have been committed: that is asked first */
-    pthread_cond_t calm;   /* no more */
-    bool queued;           /* a thread of the library will commit it */
+    file_commit_t *unresolved;     /* SENDING may have been committed: that is asked first */
+    pthread_cond_t io_done;   /* no more */
+    bool commit_queued;           /* a thread of the library will commit it */
     bool store_queued;     /* … will bring its chunks to workers */
-    atomic_ullong counted; /* memory of both, as it is in the file table */
+    atomic_ullong accounted; /* memory of both, as it is in the file table */
     dfs_attr_t set;        /* attributes that go with the next commit … */
     int set_fields;        /* … those */
     int sent_fields;       /* … and those that are being committed */
@@ -83,7 +83,7 @@ int file_reload (dfs_file_t *self, dfs_error_t *err);
 typedef struct file_version {
     uint8_t handle[256];
     size_t handle_len; /* 0: file_reload must be called first */
-    uint64_t size, number; /* number: dfs_attr_t.layout */
+    uint64_t size, layout; /* number: dfs_attr_t.layout */
 } file_version_t;
 /* With the lock: how many bytes lie below SENDING. */
 uint64_t file_base_size (const dfs_file_t *self);
@@ -103,7 +103,7 @@ int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
 /* LEN bytes at OFFSET of VERSION of the file that is at PATH, from INODE on if that is
  * not 0. KNOWN may have extents of them, and has those that were used afterwards. */
 int file_read_range (call_t *call, const char *path, uint64_t inode,
-                const file_version_t *version, extents_t *known, file_sink_t to,
+                const file_version_t *version, extents_t *cached, file_sink_t to,
                 size_t len, uint64_t offset, const dfs_get_options_t *options,
                 dfs_error_t *err);
 /* file_copy.c: a page of its extents into EXTENTS: behind those that it has, or
@@ -141,15 +141,15 @@ void file_account_memory (dfs_file_t *self);
  * written; the commit finds it there. */
 void file_store_early (dfs_file_t *self);
 /* Brings the bytes of all runs of SENDING to where they will stay. */
-int file_store (dfs_file_t *self, const put_placement_t *place, dfs_error_t *err);
+int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err);
 
 /* file_commit.c: commits what was written before the call. LATER: only about FILE_WRITEBACK_BYTES
  * of it, and nothing that may yet grow. */
-int file_commit (dfs_file_t *self, bool later, dfs_error_t *err);
+int file_commit (dfs_file_t *self, bool background, dfs_error_t *err);
 /* With the lock, which is let go meanwhile: commits SENDING. When that fails, it is to
  * be committed yet, or INSTEAD, which is taken then, if that is not NULL. IF_VERSION
  * not 0: these are bytes that this version has, and replace only those. */
-int file_commit_sending (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
+int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_version,
                dfs_error_t *err);
 /* With the lock, which is let go meanwhile: waits until nothing is being committed, and
  * finds out about what may have been. */

@@ -5,19 +5,19 @@
 
 #include "client/lib/file/file.h"
 
-static bool is_same (const extent_t *has, const Dfs__Extent *wanted)
+static bool extent_equals (const extent_t *actual, const Dfs__Extent *wanted)
 {
-    return has->kind == (enum extent_kind)wanted->kind &&
-           has->length == wanted->length && has->chunk_offset == wanted->chunk_offset &&
-           memcmp (has->digest, wanted->digest.data, 32) == 0;
+    return actual->kind == (enum extent_kind)wanted->kind &&
+           actual->length == wanted->length && actual->chunk_offset == wanted->chunk_offset &&
+           memcmp (actual->digest, wanted->digest.data, 32) == 0;
 }
 
 /* Are the N extents WANTED there, one behind the other? */
-static bool has_row (const extents_t *extents, Dfs__Extent *const *wanted, size_t n)
+static bool contains_sequence (const extents_t *extents, Dfs__Extent *const *wanted, size_t n)
 {
     for (size_t i = 0; i + n <= extents->n; i++) {
         size_t k = 0;
-        while (k < n && is_same (&extents->list[i + k], wanted[k]))
+        while (k < n && extent_equals (&extents->list[i + k], wanted[k]))
             k++;
         if (k == n)
             return true;
@@ -43,9 +43,9 @@ static int search (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
             break;
         at = end;
     }
-    bool there = rc == 0 && n > 0 && has_row (&extents, wanted, n);
+    bool found = rc == 0 && n > 0 && contains_sequence (&extents, wanted, n);
     extents_clear (&extents);
-    return rc < 0 ? rc : there;
+    return rc < 0 ? rc : found;
 }
 
 int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,

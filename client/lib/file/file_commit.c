@@ -15,20 +15,20 @@
 #include "common/units.h"
 
 #define RANGES_MAX 512 /* in one entry; so many extents as well */
-#define INLINE_SUM (256 * KIB)
-#define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */
+#define INLINE_BYTES_MAX (256 * KIB)
+#define POLL_INTERVAL (100 * MS) /* whether a thread that waits was interrupted */
 #define EXPIRED_MAX 8          /* sessions that may expire during one commit */
 
 /* One entry, while it is asked for. */
 typedef struct entry {
-    pending_change_t late;
-    bool open; /* it was asked for; whether it is done is not known */
+    pending_change_t pending;
+    bool in_flight; /* it was asked for; whether it is done is not known */
     Dfs__Op op;
     Dfs__OpWrite body;
     Dfs__OpSetattr set;
     size_t n_extents, n_runs; /* of SENDING, from its start */
     uint64_t inlined;
-    uint64_t below; /* the file had so many bytes at least */
+    uint64_t base_size; /* the file had so many bytes at least */
     bool rewrites;  /* it leaves nothing of the previous content */
     /* as far as they are used */
     Dfs__WriteRange ranges[RANGES_MAX], *range_list[RANGES_MAX];
@@ -36,10 +36,10 @@ typedef struct entry {
     Dfs__InlineData data[RANGES_MAX], *data_list[RANGES_MAX];
 } entry_t;
 
-struct writing {
+struct file_commit {
     dfs_file_t *file;
     overlay_t *runs; /* those being committed */
-    put_placement_t place;
+    put_placement_t placement;
     uint64_t if_version; /* 0: whatever was there */
     bool merge;          /* with if_version: the cluster is to hide the change */
     int set_fields;
@@ -50,7 +50,7 @@ struct writing {
 /* --- the entry --- */
 
 /* Bytes must be brought once more: all, or those that go INLINE. */
-static void forget_stored (file_commit_t *self, bool only_inline)
+static void mark_unstored (file_commit_t *self, bool only_inline)
 {
     for (size_t i = 0; i < self->runs->n; i++) {
         run_t *run = &self->runs->runs[i];
@@ -60,7 +60,7 @@ static void forget_stored (file_commit_t *self, bool only_inline)
     }
 }
 
-static void put_extent (entry_t *entry, const run_t *run)
+static void entry_add_extent (entry_t *entry, const run_t *run)
 {
     Dfs__Extent *to = &entry->extents[entry->n_extents];
     const extent_t *from = &run->extent;
@@ -89,14 +89,14 @@ static void put_extent (entry_t *entry, const run_t *run)
 }
 
 /* Adds RUN; false when the entry is full. */
-static bool put_run_in (entry_t *entry, const run_t *run, uint64_t size)
+static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size)
 {
     size_t at = entry->body.n_ranges;
     Dfs__WriteRange *last = at > 0 ? entry->range_list[at - 1] : NULL;
     uint64_t length = run->length;
 
     if (entry->n_extents == RANGES_MAX || at == RANGES_MAX ||
-        entry->inlined > INLINE_SUM)
+        entry->inlined > INLINE_BYTES_MAX)
         return false;
     if (run->offset >= size)
         return true; /* a hole behind the end */
@@ -112,7 +112,7 @@ static bool put_run_in (entry_t *entry, const run_t *run, uint64_t size)
     }
     last->length += length;
     if (run->kind != RUN_HOLE) {
-        put_extent (entry, run);
+        entry_add_extent (entry, run);
         last->n_extents++;
     }
     return true;
@@ -120,7 +120,7 @@ static bool put_run_in (entry_t *entry, const run_t *run, uint64_t size)
 
 /* Where the file ends as long as only the first N runs are there. When all that follows
  * is written anew, it ends before that: nobody sees a new start with an old end. */
-static uint64_t end_so_far (const overlay_t *runs, size_t n)
+static uint64_t interim_size (const overlay_t *runs, size_t n)
 {
     uint64_t start = n < runs->n ? runs->runs[n].offset : runs->size, end = start;
 
@@ -129,7 +129,7 @@ static uint64_t end_so_far (const overlay_t *runs, size_t n)
     return end >= runs->size && start < runs->size ? start : runs->size;
 }
 
-static void fill (file_commit_t *self)
+static void build_entry (file_commit_t *self)
 {
     entry_t *entry = &self->entry;
     const overlay_t *runs = self->runs;
@@ -137,19 +137,19 @@ static void fill (file_commit_t *self)
 
     memset (entry, 0, offsetof (entry_t, ranges));
     pthread_mutex_lock (&self->file->lock);
-    entry->below = self->file->attr.size;
+    entry->base_size = self->file->attr.size;
     uint64_t generation = self->file->attr.generation;
     pthread_mutex_unlock (&self->file->lock);
     dfs__op__init (&entry->op);
     entry->op.op_case = DFS__OP__OP_WRITE;
     entry->op.write = &entry->body;
-    entry->late.what = &entry->op;
-    entry->late.lost = &self->file->lost;
+    entry->pending.request = &entry->op;
+    entry->pending.locks_lost = &self->file->locks_lost;
     dfs__op_write__init (&entry->body);
     AT_PUT (entry->body, path, ((dfs_at_t){self->file->inode, ""}));
     for (; entry->n_runs < runs->n; entry->n_runs++) {
         const run_t *run = &runs->runs[entry->n_runs];
-        if (!put_run_in (entry, run, runs->cut ? runs->size : OVERLAY_END))
+        if (!entry_add_run (entry, run, runs->truncated ? runs->size : OVERLAY_END))
             break;
         if (run->kind != RUN_HOLE && run->index < index)
             index = run->index;
@@ -157,8 +157,8 @@ static void fill (file_commit_t *self)
     entry->body.ranges = entry->range_list;
     entry->body.inline_ = entry->data_list;
     entry->body.has_append = entry->body.append = runs->append;
-    entry->body.has_size = runs->cut;
-    entry->body.size = end_so_far (runs, entry->n_runs);
+    entry->body.has_size = runs->truncated;
+    entry->body.size = interim_size (runs, entry->n_runs);
     entry->body.has_expected_version = self->if_version != 0;
     entry->body.expected_version = self->if_version;
     entry->body.has_merge = entry->body.merge = self->merge;
@@ -168,8 +168,8 @@ static void fill (file_commit_t *self)
     entry->body.expected_generation = generation;
     entry->body.has_placed_index = index != UINT64_MAX;
     entry->body.placed_index = index;
-    entry->body.has_placed_policy = self->place.policy.id != 0;
-    entry->body.placed_policy = self->place.policy.id;
+    entry->body.has_placed_policy = self->placement.policy.id != 0;
+    entry->body.placed_policy = self->placement.policy.id;
     dfs__op_setattr__init (&entry->set);
     attr_set (&self->set, self->set_fields, &entry->set);
     if (self->set_fields && !self->merge)
@@ -177,10 +177,10 @@ static void fill (file_commit_t *self)
 }
 
 /* The entry is done: its runs are of the file that the cluster has. */
-static void take_result (file_commit_t *self)
+static void apply_result (file_commit_t *self)
 {
     dfs_file_t *file = self->file;
-    dfs_attr_t attr = self->entry.late.attr;
+    dfs_attr_t attr = self->entry.pending.attr;
 
     /* When the first answer got lost, the second has no attributes. */
     bool known = attr.inode != 0 || dfs_at_stat (file->dfs, (dfs_at_t){file->inode, ""},
@@ -192,7 +192,7 @@ static void take_result (file_commit_t *self)
     }
     self->set_fields &= DFS_ATTR_MTIME; /* what else is written has it, too */
     overlay_drop_committed (self->runs, self->entry.n_runs);
-    file->before = UINT64_MAX;
+    file->size_before_append = UINT64_MAX;
     file_account_memory (file);
     if (attr.layout >= file->attr.layout &&
         (attr.generation == file->attr.generation || self->entry.rewrites)) {
@@ -204,7 +204,7 @@ static void take_result (file_commit_t *self)
 }
 
 /* Commits the first runs, as many as one entry has room for. */
-static int commit_some (file_commit_t *self, dfs_error_t *err)
+static int commit_entry (file_commit_t *self, dfs_error_t *err)
 {
     entry_t *entry = &self->entry;
     call_t call;
@@ -212,17 +212,17 @@ static int commit_some (file_commit_t *self, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    if (!entry->open)
-        fill (self);
-    rc = pending_change_run (&call, &entry->late, &entry->open, err);
+    if (!entry->in_flight)
+        build_entry (self);
+    rc = pending_change_run (&call, &entry->pending, &entry->in_flight, err);
     call_end (&call);
     if (rc == 0)
-        take_result (self);
+        apply_result (self);
     return rc;
 }
 
 /* What is in the way of an entry and goes by itself: then it is tried again. */
-static bool mend (file_commit_t *self, int code)
+static bool recover (file_commit_t *self, int code)
 {
     dfs_attr_t attr;
 
@@ -231,31 +231,31 @@ static bool mend (file_commit_t *self, int code)
         return true;
     }
     enum put_remedy remedy =
-        put_recover (&self->place, code, self->entry.body.n_inline_ > 0);
+        put_recover (&self->placement, code, self->entry.body.n_inline_ > 0);
     if (remedy == PUT_REMEDY_NONE)
         return false;
-    forget_stored (self, remedy == PUT_REMEDY_NO_INLINE);
+    mark_unstored (self, remedy == PUT_REMEDY_NO_INLINE);
     if (remedy != PUT_REMEDY_NEW_POLICY)
         return true;
     if (dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
                      NULL) < 0)
         return false;
-    self->place.policy = (put_policy_t){attr.policy, attr.replicas};
+    self->placement.policy = (put_policy_t){attr.policy, attr.replicas};
     return true;
 }
 
 /* The session of the last entry has expired: nobody remembers whether it was done. To
  * write the same once more does no harm, to append it does. 1: it was done. */
-static int look_whether_done (file_commit_t *self, dfs_error_t *err)
+static int check_after_expiry (file_commit_t *self, dfs_error_t *err)
 {
     const entry_t *entry = &self->entry;
     int rc = entry->body.append
-                 ? file_has_appended (self->file, entry->below, entry->extent_list,
+                 ? file_has_appended (self->file, entry->base_size, entry->extent_list,
                                       entry->n_extents, err)
                  : 0;
 
     if (rc > 0)
-        take_result (self);
+        apply_result (self);
     return rc;
 }
 
@@ -265,15 +265,15 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
     int rc;
 
     do {
-        rc = self->entry.open ? 0 : file_store (self->file, &self->place, err);
+        rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
         if (rc == 0)
-            rc = commit_some (self, err);
+            rc = commit_entry (self, err);
         bool done = rc == 0; /* an entry may have attributes alone */
-        if (rc == DFS_EEXPIRED && !self->entry.open && expired++ < EXPIRED_MAX) {
-            rc = look_whether_done (self, err);
+        if (rc == DFS_EEXPIRED && !self->entry.in_flight && expired++ < EXPIRED_MAX) {
+            rc = check_after_expiry (self, err);
             done = rc > 0;
         }
-        if (rc < 0 && !self->entry.open && mend (self, rc))
+        if (rc < 0 && !self->entry.in_flight && recover (self, rc))
             rc = 0;
         if (done && self->runs->n == 0)
             return 0;
@@ -281,148 +281,148 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
     return rc;
 }
 
-static void forget_entry (file_commit_t *self)
+static void abandon_entry (file_commit_t *self)
 {
-    pending_change_drop (self->file->dfs, &self->entry.late);
-    self->entry.open = false;
+    pending_change_drop (self->file->dfs, &self->entry.pending);
+    self->entry.in_flight = false;
 }
 
 /* --- from here on with the lock --- */
 
 /* Waits until nothing is being committed; unless FOREVER not for longer than the
  * program wants. */
-static int wait_calm (dfs_file_t *self, bool forever, dfs_error_t *err)
+static int wait_for_commit (dfs_file_t *self, bool uninterruptible, dfs_error_t *err)
 {
     while (self->committing) {
-        if (!forever && client_interrupted (self->dfs))
+        if (!uninterruptible && client_interrupted (self->dfs))
             return fail (err, DFS_ECANCELED, "canceled");
-        thread_cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
+        thread_cond_wait (&self->io_done, &self->lock, POLL_INTERVAL);
     }
     return 0;
 }
 
 /* What is left of SENDING goes back below what was written meanwhile. */
-static void take_back (dfs_file_t *self, const file_commit_t *writing, overlay_t *instead)
+static void restore_dirty (dfs_file_t *self, const file_commit_t *commit, overlay_t *fallback)
 {
-    if (instead) {
+    if (fallback) {
         overlay_clear (&self->sending);
-        self->sending = *instead;
-        memset (instead, 0, sizeof *instead);
+        self->sending = *fallback;
+        memset (fallback, 0, sizeof *fallback);
     }
     overlay_merge (&self->sending, &self->dirty);
     self->dirty = self->sending;
     memset (&self->sending, 0, sizeof self->sending);
-    if (writing->if_version == 0)
-        self->set_fields |= writing->set_fields;
+    if (commit->if_version == 0)
+        self->set_fields |= commit->set_fields;
 }
 
 /* Goes on with WRITING, which is taken, and stays with SELF as long as nobody knows
  * whether its last entry is done. */
-static int send_on (dfs_file_t *self, file_commit_t *writing, overlay_t *instead,
+static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallback,
                     dfs_error_t *err)
 {
-    self->unsure = NULL;
+    self->unresolved = NULL;
     self->committing = true;
     pthread_mutex_unlock (&self->lock);
-    int rc = commit_all (writing, err);
-    if (writing->entry.open && instead) /* what is copied can be asked for anew */
-        forget_entry (writing);
+    int rc = commit_all (commit, err);
+    if (commit->entry.in_flight && fallback) /* what is copied can be asked for anew */
+        abandon_entry (commit);
     pthread_mutex_lock (&self->lock);
-    if (writing->entry.open)
-        self->unsure = writing;
+    if (commit->entry.in_flight)
+        self->unresolved = commit;
     else {
         self->sent_fields = 0;
-        self->before = UINT64_MAX;
+        self->size_before_append = UINT64_MAX;
         if (rc < 0)
-            take_back (self, writing, instead);
+            restore_dirty (self, commit, fallback);
         overlay_clear (&self->sending);
-        free (writing);
+        free (commit);
     }
     file_account_memory (self);
     self->committing = false;
-    pthread_cond_broadcast (&self->calm);
+    pthread_cond_broadcast (&self->io_done);
     return rc;
 }
 
-int file_commit_sending (dfs_file_t *self, overlay_t *instead, uint64_t if_version,
+int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_version,
                dfs_error_t *err)
 {
-    file_commit_t *writing = malloc (sizeof *writing);
+    file_commit_t *commit = malloc (sizeof *commit);
 
-    assert (writing);
-    memset (writing, 0, offsetof (file_commit_t, entry.ranges));
-    writing->file = self;
-    writing->runs = &self->sending;
-    writing->place.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
-    writing->if_version = if_version;
+    assert (commit);
+    memset (commit, 0, offsetof (file_commit_t, entry.ranges));
+    commit->file = self;
+    commit->runs = &self->sending;
+    commit->placement.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
+    commit->if_version = if_version;
     if (if_version != 0) { /* nobody has written anything */
-        writing->merge = true;
-        writing->set.mtime_ns = self->attr.mtime_ns;
-        writing->set_fields = DFS_ATTR_MTIME;
+        commit->merge = true;
+        commit->set.mtime_ns = self->attr.mtime_ns;
+        commit->set_fields = DFS_ATTR_MTIME;
     } else {
-        writing->set = self->set;
-        writing->set_fields = self->sent_fields = self->set_fields;
+        commit->set = self->set;
+        commit->set_fields = self->sent_fields = self->set_fields;
         self->set_fields = overlay_is_empty (&self->dirty) ? 0 : DFS_ATTR_MTIME;
     }
-    return send_on (self, writing, instead, err);
+    return run_commit (self, commit, fallback, err);
 }
 
 int file_resolve_commit (dfs_file_t *self, dfs_error_t *err)
 {
-    int rc = wait_calm (self, false, err);
+    int rc = wait_for_commit (self, false, err);
 
-    return rc == 0 && self->unsure ? send_on (self, self->unsure, NULL, err) : rc;
+    return rc == 0 && self->unresolved ? run_commit (self, self->unresolved, NULL, err) : rc;
 }
 
 void file_discard_changes (dfs_file_t *self)
 {
-    wait_calm (self, true, NULL);
-    file_commit_t *writing = self->unsure;
-    self->unsure = NULL;
-    if (writing) {
+    wait_for_commit (self, true, NULL);
+    file_commit_t *commit = self->unresolved;
+    self->unresolved = NULL;
+    if (commit) {
         self->committing = true;
         pthread_mutex_unlock (&self->lock);
-        forget_entry (writing);
+        abandon_entry (commit);
         pthread_mutex_lock (&self->lock);
         self->committing = false;
-        pthread_cond_broadcast (&self->calm);
-        free (writing);
+        pthread_cond_broadcast (&self->io_done);
+        free (commit);
     }
     overlay_clear (&self->sending);
     overlay_clear (&self->dirty);
-    self->before = UINT64_MAX;
+    self->size_before_append = UINT64_MAX;
     self->set_fields = self->sent_fields = 0;
     file_account_memory (self);
 }
 
 /* Shells close what they have just opened, and programs what is committed. */
-static bool has_nothing (dfs_file_t *self)
+static bool is_clean (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    bool nothing = !self->committing && !self->unsure && !self->lost &&
+    bool clean = !self->committing && !self->unresolved && !self->locks_lost &&
                    !self->set_fields && overlay_is_empty (&self->dirty) &&
                    overlay_is_empty (&self->sending);
     pthread_mutex_unlock (&self->lock);
-    return nothing;
+    return clean;
 }
 
-int file_commit (dfs_file_t *self, bool later, dfs_error_t *err)
+int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
 {
     call_t outer; /* so that an interruption ends all of it */
 
-    if (has_nothing (self))
+    if (is_clean (self))
         return 0;
     int rc = call_begin (&outer, self->dfs, err);
     if (rc < 0)
         return rc;
     pthread_mutex_lock (&self->lock);
-    rc = self->lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
+    rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
                     : file_resolve_commit (self, err);
     if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
         memset (&self->dirty, 0, sizeof self->dirty);
         self->dirty.append = self->sending.append;
-        if (later)
+        if (background)
             overlay_split_off (&self->sending, &self->dirty, FILE_WRITEBACK_BYTES,
                                self->chunk_size);
         overlay_join (&self->sending, self->chunk_size);

@@ -8,10 +8,10 @@
 #include "client/lib/session/at.h"
 #include "common/units.h"
 
-#define STEP     (1 * MIB) /* where bytes must be moved after all */
-#define RENEWALS 8         /* versions that may come before anything is copied of one */
+#define COPY_BUFFER     (1 * MIB) /* where bytes must be moved after all */
+#define RELOADS_MAX 8         /* versions that may come before anything is copied of one */
 
-static int take_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
     if (env->body_case != DFS__ENVELOPE__BODY_EXTENTS_REPLY)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
@@ -35,13 +35,13 @@ int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offs
     body.offset = offset;
     env.body_case = DFS__ENVELOPE__BODY_EXTENTS;
     env.extents = &body;
-    rc = call_ask (&call, &env, 0, take_extents, extents, err);
+    rc = call_ask (&call, &env, 0, on_extents, extents, err);
     call_end (&call);
     return rc;
 }
 
 /* The newest version, or the one that dfs_file_open found. */
-static int look (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
+static int source_version (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
 {
     int rc = from->inode != 0 ? file_reload (from, err) : 0;
 
@@ -53,7 +53,7 @@ static int look (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
 
 /* Puts what EXTENTS, of version NUMBER, have of LENGTH bytes at OFFSET into RUNS, at
  * TO_OFFSET. Returns how many bytes that was. */
-static uint64_t share (extents_t *extents, uint64_t number, uint64_t offset,
+static uint64_t add_shared_extents (extents_t *extents, uint64_t layout, uint64_t offset,
                        uint64_t length, overlay_t *runs, uint64_t to_offset)
 {
     uint64_t end = offset + length, done = 0;
@@ -68,7 +68,7 @@ static uint64_t share (extents_t *extents, uint64_t number, uint64_t offset,
         extent->chunk_offset += skip;
         extent->offset = extent->offset + skip - offset + to_offset;
         done += extent->length;
-        overlay_add_extent (runs, extent, number);
+        overlay_add_extent (runs, extent, layout);
     }
     return done;
 }
@@ -87,7 +87,7 @@ static overlay_t copy_holes (const overlay_t *from)
 }
 
 /* Locks TO when it has no bytes to commit: only holes, and where it ends. */
-static int lock_without_bytes (dfs_file_t *to, dfs_error_t *err)
+static int lock_without_data (dfs_file_t *to, dfs_error_t *err)
 {
     for (;;) {
         pthread_mutex_lock (&to->lock);
@@ -114,17 +114,17 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
                  : 0;
 
     if (rc == 0 && extents.n > 0)
-        rc = lock_without_bytes (to, err);
+        rc = lock_without_data (to, err);
     if (rc == 0 && extents.n > 0) {
-        overlay_t before = copy_holes (&to->dirty);
+        overlay_t holes = copy_holes (&to->dirty);
         to->sending = to->dirty;
         to->sending.append = false;
         memset (&to->dirty, 0, sizeof to->dirty);
         done =
-            share (&extents, version->number, offset, length, &to->sending, to_offset);
-        rc = file_commit_sending (to, &before, 0, err);
+            add_shared_extents (&extents, version->layout, offset, length, &to->sending, to_offset);
+        rc = file_commit_sending (to, &holes, 0, err);
         pthread_mutex_unlock (&to->lock);
-        overlay_clear (&before);
+        overlay_clear (&holes);
     }
     extents_clear (&extents);
     return rc < 0 ? rc : (int64_t)done;
@@ -135,10 +135,10 @@ static int64_t copy_bytes (dfs_file_t *from, const file_version_t *version,
                            uint64_t offset, dfs_file_t *to, uint64_t to_offset,
                            uint64_t length, dfs_error_t *err)
 {
-    uint64_t there = version->size - offset;
-    size_t len = length < there ? length : there;
+    uint64_t available = version->size - offset;
+    size_t len = length < available ? length : available;
 
-    len = len < STEP ? len : STEP;
+    len = len < COPY_BUFFER ? len : COPY_BUFFER;
     void *buf = malloc (len);
     assert (buf);
     int rc = file_fetch (from, version, (file_sink_t){.buf = buf}, len, offset, err);
@@ -154,18 +154,18 @@ int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
                        uint64_t to_offset, uint64_t length, dfs_error_t *err)
 {
     int rc = client_check (from->dfs, err);
-    uint64_t farthest = from_offset > to_offset ? from_offset : to_offset;
+    uint64_t max_offset = from_offset > to_offset ? from_offset : to_offset;
     file_version_t version;
     int64_t done = 0;
-    int renewals = 0;
+    int reloads = 0;
 
-    if (rc == 0 && !to->writes)
+    if (rc == 0 && !to->writable)
         rc = fail (err, DFS_EINVAL, "the destination file is not open for writing");
-    if (rc == 0 && farthest > OVERLAY_END)
+    if (rc == 0 && max_offset > OVERLAY_END)
         rc = fail (err, DFS_ETOOBIG,
                    "the offset or length exceeds the maximum file size");
-    if (rc == 0 && length > OVERLAY_END - farthest)
-        length = OVERLAY_END - farthest;
+    if (rc == 0 && length > OVERLAY_END - max_offset)
+        length = OVERLAY_END - max_offset;
     if (rc == 0 && from->attr.inode == to->inode && from_offset < to_offset + length &&
         to_offset < from_offset + length)
         rc = fail (err, DFS_EINVAL,
@@ -173,19 +173,19 @@ int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
     if (rc == 0 && from->inode != 0)
         rc = file_commit (from, false, err);
     if (rc == 0)
-        rc = look (from, &version, err);
+        rc = source_version (from, &version, err);
     while (rc == 0 && (uint64_t)done < length) {
-        uint64_t at = from_offset + (uint64_t)done, behind = to_offset + (uint64_t)done;
+        uint64_t at = from_offset + (uint64_t)done, to_at = to_offset + (uint64_t)done;
         uint64_t left = length - (uint64_t)done;
-        int64_t n = copy_page (&version, at, to, behind, left, err);
+        int64_t n = copy_page (&version, at, to, to_at, left, err);
         if (n == DFS_EMISSING)
-            n = copy_bytes (from, &version, at, to, behind, left, err);
-        if (n == DFS_ESTALE && from->inode != 0 && renewals++ < RENEWALS) {
-            uint64_t number = version.number; /* too old to be read on */
-            rc = look (from, &version, err);
+            n = copy_bytes (from, &version, at, to, to_at, left, err);
+        if (n == DFS_ESTALE && from->inode != 0 && reloads++ < RELOADS_MAX) {
+            uint64_t layout = version.layout; /* too old to be read on */
+            rc = source_version (from, &version, err);
             /* What is copied stays of one version; within a file each copy makes one.
              */
-            if (done > 0 && version.number != number && from->inode != to->inode)
+            if (done > 0 && version.layout != layout && from->inode != to->inode)
                 break;
             continue;
         }

@@ -57,10 +57,10 @@ static int load_extents (dfs_file_t *self, uint64_t offset, dfs_error_t *err)
     if (rc == DFS_ESTALE)
         rc = file_reload (self, err);
     pthread_mutex_lock (&self->lock);
-    if (loaded && version.number == self->attr.layout) {
-        extents_t before = self->extents;
+    if (loaded && version.layout == self->attr.layout) {
+        extents_t previous = self->extents;
         self->extents = page;
-        page = before;
+        page = previous;
     }
     extents_clear (&page);
     return rc;
@@ -110,7 +110,7 @@ int dfs_file_extend (dfs_file_t *self, uint64_t size, dfs_error_t *err)
     if (size <= dfs_file_size (self))
         return 0;
     pthread_mutex_lock (&self->lock);
-    bool truncated = self->dirty.cut;
+    bool truncated = self->dirty.truncated;
     pthread_mutex_unlock (&self->lock);
     if (truncated) /* the next commit sets the size in any case */
         return dfs_file_truncate (self, size, err);

@@ -36,7 +36,7 @@ void file_table_destroy (struct file_table **self_p)
     *self_p = NULL;
 }
 
-static void enter (dfs_file_t *self)
+static void add_to_table (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->dfs->files->lock);
     TAILQ_INSERT_TAIL (&self->dfs->files->open, self, link);
@@ -102,7 +102,7 @@ void file_mark_kept (dfs_t *dfs, uint64_t inode)
     pthread_mutex_lock (&dfs->files->lock);
     TAILQ_FOREACH (file, &dfs->files->open, link)
     if (file->inode == inode || inode == 0)
-        open = file->held = true;
+        open = file->kept = true;
     pthread_mutex_unlock (&dfs->files->lock);
     if (open)
         client_hold (dfs);
@@ -124,19 +124,19 @@ void file_unref (dfs_file_t **self_p)
 
     *self_p = NULL;
     pthread_mutex_lock (&dfs->files->lock);
-    bool last = --self->refs == 0, alone = true;
+    bool last = --self->refs == 0, only_instance = true;
     if (last)
         TAILQ_REMOVE (&dfs->files->open, self, link);
     if (last)
         TAILQ_FOREACH (other, &dfs->files->open, link)
     if (other->inode == self->inode) {
-        other->held |= self->held; /* it may have been opened since */
-        alone = false;
+        other->kept |= self->kept; /* it may have been opened since */
+        only_instance = false;
     }
     pthread_mutex_unlock (&dfs->files->lock);
     if (!last)
         return;
-    if (self->held && alone)
+    if (self->kept && only_instance)
         file_release (dfs, self->inode);
     file_free (&self);
 }
@@ -147,28 +147,28 @@ void file_unref (dfs_file_t **self_p)
 static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
                    dfs_error_t *err)
 {
-    static const dfs_attr_t plain = {
+    static const dfs_attr_t defaults = {
         .mode = 0644, .uid = UINT32_MAX, .gid = UINT32_MAX};
-    dfs_attr_t wanted = attr ? *attr : plain;
+    dfs_attr_t wanted = attr ? *attr : defaults;
 
     wanted.mode = S_IFREG | (wanted.mode & 07777);
     return at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
                     err);
 }
 
-static int open_it (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
+static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
                     dfs_error_t *err)
 {
-    bool make = (flags & O_CREAT) != 0;
-    int rc = make && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
+    bool may_create = (flags & O_CREAT) != 0;
+    int rc = may_create && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
 
-    if (rc == DFS_ENOENT && make)
+    if (rc == DFS_ENOENT && may_create)
         rc = create (self, at, flags, attr, err);
     return rc;
 }
 
 /* Completes SELF, whose attributes are loaded. */
-static void set_up (dfs_file_t *self, bool writes)
+static void finish_open (dfs_file_t *self, bool writable)
 {
     self->inode = self->attr.inode;
     self->path[0] = 0;
@@ -177,8 +177,8 @@ static void set_up (dfs_file_t *self, bool writes)
                                             : client_facts (self->dfs).chunk_size;
     if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
         self->chunk_size = CHUNK_SIZE_MIN;
-    self->writes = writes;
-    enter (self);
+    self->writable = writable;
+    add_to_table (self);
 }
 
 dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
@@ -189,7 +189,7 @@ dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
     if (file_load (self, &any, err) < 0)
         file_free (&self);
     else
-        set_up (self, true);
+        finish_open (self, true);
     return self;
 }
 
@@ -199,13 +199,13 @@ dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
     if (at_check (dfs, err) < 0)
         return NULL;
     dfs_file_t *self = file_new (dfs, at);
-    int rc = open_it (self, at, flags, attr, err);
+    int rc = load_or_create (self, at, flags, attr, err);
     if (rc < 0) {
         file_free (&self);
         return NULL;
     }
-    set_up (self, (flags & O_ACCMODE) != O_RDONLY);
-    if ((flags & O_TRUNC) && self->writes && self->attr.size > 0)
+    finish_open (self, (flags & O_ACCMODE) != O_RDONLY);
+    if ((flags & O_TRUNC) && self->writable && self->attr.size > 0)
         dfs_file_truncate (self, 0, NULL);
     return self;
 }
@@ -269,26 +269,26 @@ int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
 }
 
 /* Attributes of a file that has something to commit go along with that. */
-static bool set_later (dfs_file_t *self, const dfs_attr_t *attr, int fields)
+static bool defer_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields)
 {
     pthread_mutex_lock (&self->lock);
-    bool later = self->committing || !overlay_is_empty (&self->dirty);
-    if (later && (fields & DFS_ATTR_MODE))
+    bool defer = self->committing || !overlay_is_empty (&self->dirty);
+    if (defer && (fields & DFS_ATTR_MODE))
         self->set.mode = attr->mode;
-    if (later && (fields & DFS_ATTR_UID))
+    if (defer && (fields & DFS_ATTR_UID))
         self->set.uid = attr->uid;
-    if (later && (fields & DFS_ATTR_GID))
+    if (defer && (fields & DFS_ATTR_GID))
         self->set.gid = attr->gid;
-    if (later && (fields & DFS_ATTR_MTIME))
+    if (defer && (fields & DFS_ATTR_MTIME))
         self->set.mtime_ns = attr->mtime_ns;
-    if (later && (fields & DFS_ATTR_ATIME))
+    if (defer && (fields & DFS_ATTR_ATIME))
         self->set.atime_ns = attr->atime_ns;
-    if (later) {
+    if (defer) {
         self->set_fields |= fields;
         self->changed_ns = (int64_t)clock_wall ();
     }
     pthread_mutex_unlock (&self->lock);
-    return later;
+    return defer;
 }
 
 int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
@@ -301,7 +301,7 @@ int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
             return rc;
     }
     fields &= ~DFS_ATTR_SIZE;
-    if (fields == 0 || set_later (self, attr, fields))
+    if (fields == 0 || defer_setattr (self, attr, fields))
         return 0;
     int rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields,
                              &after, err);
@@ -331,5 +331,5 @@ int dfs_file_revalidate (dfs_file_t *self, dfs_error_t *err)
 
 bool dfs_file_lost_locks (const dfs_file_t *self)
 {
-    return self->lost;
+    return self->locks_lost;
 }

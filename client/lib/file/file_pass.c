@@ -6,9 +6,9 @@
 
 #include "client/lib/file/file.h"
 
-#define SHORT (256 * 1024) /* read in one go */
+#define SHORT_READ (256 * 1024) /* read in one go */
 
-static int know_version (dfs_file_t *self, file_version_t *version, dfs_error_t *err)
+static int current_version (dfs_file_t *self, file_version_t *version, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -22,26 +22,26 @@ static int know_version (dfs_file_t *self, file_version_t *version, dfs_error_t 
     }
 }
 
-static int pass (dfs_file_t *self, call_t *call, const file_version_t *version,
+static int pass_range (dfs_file_t *self, call_t *call, const file_version_t *version,
                  uint64_t len, uint64_t offset, dfs_take_f *take, void *arg,
                  dfs_error_t *err)
 {
-    void *data = len <= SHORT ? malloc (len) : NULL;
+    void *data = len <= SHORT_READ ? malloc (len) : NULL;
     const file_sink_t to = {
-        .buf = data, .take = len <= SHORT ? NULL : take, .arg = arg};
-    extents_t known = {0};
+        .buf = data, .take = len <= SHORT_READ ? NULL : take, .arg = arg};
+    extents_t cached = {0};
 
-    assert (data || len > SHORT);
+    assert (data || len > SHORT_READ);
     pthread_mutex_lock (&self->lock);
-    if (version->number == self->attr.layout)
-        extents_copy (&self->extents, offset, offset + len, &known);
+    if (version->layout == self->attr.layout)
+        extents_copy (&self->extents, offset, offset + len, &cached);
     pthread_mutex_unlock (&self->lock);
-    int rc = file_read_range (call, self->path, self->inode, version, &known, to, len,
+    int rc = file_read_range (call, self->path, self->inode, version, &cached, to, len,
                          offset, NULL, err);
     if (data && rc == 0 && take (data, len, arg) != 0)
         rc = fail (err, DFS_ECANCELED, "canceled");
     free (data);
-    extents_clear (&known);
+    extents_clear (&cached);
     return rc;
 }
 
@@ -54,15 +54,15 @@ int64_t dfs_file_pass (dfs_file_t *self, uint64_t len, uint64_t offset,
 
     if (rc < 0)
         return rc;
-    rc = self->writes ? dfs_file_sync (self, NULL, err) : 0;
+    rc = self->writable ? dfs_file_sync (self, NULL, err) : 0;
     if (rc == 0)
-        rc = know_version (self, &version, err);
+        rc = current_version (self, &version, err);
     if (rc == 0) {
         uint64_t left = offset < version.size ? version.size - offset : 0;
         len = len < left ? len : left;
     }
     if (rc == 0 && len > 0)
-        rc = pass (self, &call, &version, len, offset, take, arg, err);
+        rc = pass_range (self, &call, &version, len, offset, take, arg, err);
     call_end (&call);
     return rc < 0 ? rc : (int64_t)len;
 }

@@ -9,12 +9,12 @@
 #include "client/lib/file/read_ahead.h"
 #include "client/lib/get/get.h"
 
-#define EXTENTS_KEPT 4096
-#define RENEWALS     8  /* versions that may come while one is read */
+#define CACHED_EXTENTS_MAX 4096
+#define RELOADS_MAX     8  /* versions that may come while one is read */
 #define PARTS_MAX    32 /* of one read without a copy */
 #define FRAMES_MAX   80 /* of bytes that stay where they came */
 
-static uint64_t least (uint64_t a, uint64_t b)
+static uint64_t min_u64 (uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
@@ -52,14 +52,14 @@ static void view_clear (view_t *view)
 }
 
 /* False when the committed version must be asked for first. */
-static bool take_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offset,
+static bool make_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offset,
                        view_t *view)
 {
     uint64_t base = file_base_size (self);
     uint64_t sent = overlay_size (&self->sending, base);
     uint64_t size = overlay_size (&self->dirty, sent);
 
-    *view = (view_t){.len = offset < size ? least (len, size - offset) : 0};
+    *view = (view_t){.len = offset < size ? min_u64 (len, size - offset) : 0};
     file_version (self, &view->version);
     for (size_t at = 0, n; at < view->len; at += n) {
         uint64_t from = offset + at;
@@ -67,16 +67,16 @@ static bool take_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offs
         if (overlay_read (&self->dirty, sent, buf + at, from, &n) ||
             overlay_read (&self->sending, base, buf + at, from, &n))
             continue;
-        uint64_t there = from < base ? least (n, base - from) : 0;
-        memset (buf + at + there, 0, n - there);
-        if (there > 0)
-            add_part (view, self, at, there, from);
+        uint64_t committed = from < base ? min_u64 (n, base - from) : 0;
+        memset (buf + at + committed, 0, n - committed);
+        if (committed > 0)
+            add_part (view, self, at, committed, from);
     }
     return view->n == 0 || view->version.handle_len > 0;
 }
 
 int file_read_range (call_t *call, const char *path, uint64_t inode,
-                const file_version_t *version, extents_t *known, file_sink_t to,
+                const file_version_t *version, extents_t *cached, file_sink_t to,
                 size_t len, uint64_t offset, const dfs_get_options_t *options,
                 dfs_error_t *err)
 {
@@ -86,7 +86,7 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
 
     get->next_item = get->opened_items = 1;
     file->inode = inode;
-    file->layout = version->number;
+    file->layout = version->layout;
     file->size = version->size;
     file->begin = file->next = offset;
     file->end = offset + len;
@@ -97,9 +97,9 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
     file->frames = to.frames;
     memcpy (file->handle, version->handle, version->handle_len);
     file->handle_len = version->handle_len;
-    file->extents = *known;
-    memset (known, 0, sizeof *known);
-    file->lend = known;
+    file->extents = *cached;
+    memset (cached, 0, sizeof *cached);
+    file->lend = cached;
     get_file_stage (file, FILE_CUTTING);
     int rc = get_run (get, call, err);
     get_destroy (&get);
@@ -108,20 +108,20 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
 
 /* As file_fetch, for CALL; KNOWN, which is taken, may have extents of that range. */
 static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
-                  extents_t *known, file_sink_t to, size_t len, uint64_t offset,
+                  extents_t *cached, file_sink_t to, size_t len, uint64_t offset,
                   dfs_error_t *err)
 {
-    bool missed = known->n == 0;
-    int rc = file_read_range (call, self->path, self->inode, version, known, to, len, offset,
+    bool missed = cached->n == 0;
+    int rc = file_read_range (call, self->path, self->inode, version, cached, to, len, offset,
                          NULL, err);
-    extents_t extents = *known;
+    extents_t extents = *cached;
 
-    memset (known, 0, sizeof *known);
+    memset (cached, 0, sizeof *cached);
     pthread_mutex_lock (&self->lock);
-    if (missed && extents.n <= EXTENTS_KEPT && version->number == self->attr.layout) {
-        extents_t before = self->extents;
+    if (missed && extents.n <= CACHED_EXTENTS_MAX && version->layout == self->attr.layout) {
+        extents_t previous = self->extents;
         self->extents = extents;
-        extents = before;
+        extents = previous;
     }
     pthread_mutex_unlock (&self->lock);
     extents_clear (&extents);
@@ -130,7 +130,7 @@ static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
 
 /* For bytes of many extents, or nobody knows how many: who reads them would look for
  * each, which may be a small part of the frame that it came in. */
-static get_frame_t *one_frame (size_t len)
+static get_frame_t *new_contiguous_frame (size_t len)
 {
     get_frame_t *frame = calloc (1, sizeof *frame);
 
@@ -145,56 +145,56 @@ static get_frame_t *one_frame (size_t len)
 int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
                 size_t len, uint64_t offset, dfs_error_t *err)
 {
-    extents_t known = {0};
+    extents_t cached = {0};
     call_t call;
     int rc = call_begin (&call, self->dfs, err);
 
     if (rc < 0)
         return rc;
     pthread_mutex_lock (&self->lock);
-    if (version->number == self->attr.layout)
-        extents_copy (&self->extents, offset, offset + len, &known);
+    if (version->layout == self->attr.layout)
+        extents_copy (&self->extents, offset, offset + len, &cached);
     pthread_mutex_unlock (&self->lock);
-    if (to.frames && (known.n == 0 || known.n > FRAMES_MAX || known.more)) {
-        *to.frames = one_frame (len);
+    if (to.frames && (cached.n == 0 || cached.n > FRAMES_MAX || cached.more)) {
+        *to.frames = new_contiguous_frame (len);
         to = (file_sink_t){.buf = zmq_msg_data (&(*to.frames)->bytes)};
     }
-    rc = fetch (self, &call, version, &known, to, len, offset, err);
+    rc = fetch (self, &call, version, &cached, to, len, offset, err);
     call_end (&call);
     return rc;
 }
 
 /* What was fetched ahead need not be asked for. */
-static size_t take_ahead (dfs_file_t *self, const view_t *view, uint8_t *buf,
+static size_t copy_read_ahead (dfs_file_t *self, const view_t *view, uint8_t *buf,
                           size_t len, uint64_t offset)
 {
     size_t got = 0;
-    read_ahead_ref_t lent;
+    read_ahead_ref_t ref;
 
     pthread_mutex_lock (&self->lock);
     while (got < len &&
-           read_ahead_borrow (self, view->version.number, len - got, offset + got, &lent)) {
+           read_ahead_borrow (self, view->version.layout, len - got, offset + got, &ref)) {
         pthread_mutex_unlock (&self->lock);
-        memcpy (buf + got, lent.data, lent.len);
-        got += lent.len;
+        memcpy (buf + got, ref.data, ref.len);
+        got += ref.len;
         pthread_mutex_lock (&self->lock);
-        read_ahead_release (self, &lent);
+        read_ahead_release (self, &ref);
     }
     pthread_mutex_unlock (&self->lock);
     return got;
 }
 
 /* Nor need holes, and what came along with the extents: it was checked then. */
-static size_t take_known (const extents_t *known, uint8_t *buf, size_t len,
+static size_t copy_from_extents (const extents_t *cached, uint8_t *buf, size_t len,
                           uint64_t offset)
 {
     const extent_t *extent;
     size_t got = 0;
 
-    while (got < len && (extent = extents_find (known, offset + got)) &&
+    while (got < len && (extent = extents_find (cached, offset + got)) &&
            (extent->data || extent->kind == EXTENT_HOLE)) {
         uint64_t skip = offset + got - extent->offset;
-        size_t n = least (len - got, extent->length - skip);
+        size_t n = min_u64 (len - got, extent->length - skip);
         if (extent->data)
             memcpy (buf + got, extent->data + extent->chunk_offset + skip, n);
         else
@@ -209,8 +209,8 @@ static int read_part (dfs_file_t *self, call_t *call, const view_t *view, part_t
 {
     buf += part->at;
     offset += part->at;
-    size_t got = take_ahead (self, view, buf, part->len, offset);
-    got += take_known (&part->extents, buf + got, part->len - got, offset + got);
+    size_t got = copy_read_ahead (self, view, buf, part->len, offset);
+    got += copy_from_extents (&part->extents, buf + got, part->len - got, offset + got);
     if (got == part->len)
         return 0;
     extents_trim (&part->extents, offset + got);
@@ -228,9 +228,9 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
 
     if (rc < 0)
         return rc;
-    for (int renewed = 0;;) {
+    for (int reloads = 0;;) {
         pthread_mutex_lock (&self->lock);
-        bool ready = take_view (self, buf, len, offset, &view);
+        bool ready = make_view (self, buf, len, offset, &view);
         pthread_mutex_unlock (&self->lock);
         for (size_t k = 0; ready && rc == 0 && k < view.n; k++)
             rc = read_part (self, &call, &view, &view.parts[k], buf, offset, err);
@@ -238,7 +238,7 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
         view_clear (&view);
         /* That version may be too old to be read on. While it is not even known, as one
          * commit follows the other, nothing was read. */
-        if (ready && (rc != DFS_ESTALE || self->inode == 0 || renewed++ == RENEWALS))
+        if (ready && (rc != DFS_ESTALE || self->inode == 0 || reloads++ == RELOADS_MAX))
             break;
         rc = file_reload (self, err);
         if (rc < 0)
@@ -257,14 +257,14 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
 
 /* With the lock, which is let go meanwhile: what was read ahead of LEN bytes at OFFSET,
  * in up to PARTS_MAX parts. Returns how many; 0: not all of it is there. */
-static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead_ref_t *parts)
+static int borrow_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead_ref_t *parts)
 {
-    uint64_t number = self->attr.layout;
+    uint64_t layout = self->attr.layout;
     size_t got = 0;
     int n = 0;
 
     while (n < PARTS_MAX && got < len &&
-           read_ahead_borrow (self, number, len - got, offset + got, &parts[n]))
+           read_ahead_borrow (self, layout, len - got, offset + got, &parts[n]))
         got += parts[n++].len;
     if (got == len)
         return n;
@@ -274,7 +274,7 @@ static int lend_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead_r
 }
 
 /* Returns how much USE got; 0: it was not called. */
-static size_t lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *use,
+static size_t lend_read_ahead (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *use,
                     void *arg)
 {
     struct iovec list[PARTS_MAX];
@@ -282,9 +282,9 @@ static size_t lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *u
     uint64_t size = self->attr.size;
     int n = 0;
 
-    len = offset < size ? least (len, size - offset) : 0;
+    len = offset < size ? min_u64 (len, size - offset) : 0;
     if (overlay_is_empty (&self->dirty) && overlay_is_empty (&self->sending))
-        n = lend_all (self, len, offset, parts);
+        n = borrow_all (self, len, offset, parts);
     if (n == 0)
         return 0;
     pthread_mutex_unlock (&self->lock);
@@ -306,22 +306,22 @@ ssize_t dfs_file_lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f
 
     if (rc < 0)
         return rc;
-    bool counts = self->inode != 0; /* it may be closed once USE was called */
-    if (counts)
+    bool refcounted = self->inode != 0; /* it may be closed once USE was called */
+    if (refcounted)
         file_ref (self);
     pthread_mutex_lock (&self->lock);
-    ssize_t got = (ssize_t)lend (self, len, offset, use, arg);
+    ssize_t got = (ssize_t)lend_read_ahead (self, len, offset, use, arg);
     pthread_mutex_unlock (&self->lock);
     if (got == 0) {
-        struct iovec whole = {.iov_base = malloc (len + 1)};
-        assert (whole.iov_base);
-        got = dfs_file_read (self, whole.iov_base, len, offset, err);
-        whole.iov_len = got > 0 ? (size_t)got : 0;
+        struct iovec copy = {.iov_base = malloc (len + 1)};
+        assert (copy.iov_base);
+        got = dfs_file_read (self, copy.iov_base, len, offset, err);
+        copy.iov_len = got > 0 ? (size_t)got : 0;
         if (got >= 0)
-            use (&whole, 1, arg);
-        free (whole.iov_base);
+            use (&copy, 1, arg);
+        free (copy.iov_base);
     }
-    if (counts)
+    if (refcounted)
         file_unref (&self);
     call_end (&call);
     return got;

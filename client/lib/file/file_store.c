@@ -10,15 +10,15 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define LOOK_AGAIN (100 * MS) /* whether a thread that waits was interrupted */
+#define POLL_INTERVAL (100 * MS) /* whether a thread that waits was interrupted */
 
 /* Runs that are being stored. The batch holds a reference to the bytes of each. */
-typedef struct load {
+typedef struct store_batch {
     size_t n;
     put_content_t *contents;
-} load_t;
+} store_batch_t;
 
-static void stored (run_t *run, const put_content_t *content, uint32_t policy)
+static void mark_stored (run_t *run, const put_content_t *content, uint32_t policy)
 {
     run->extent = (extent_t){.kind = content->is_inline ? EXTENT_INLINE : EXTENT_CHUNK,
                              .offset = run->offset,
@@ -30,67 +30,67 @@ static void stored (run_t *run, const put_content_t *content, uint32_t policy)
     run->stored = true;
 }
 
-static load_t new_load (const overlay_t *runs)
+static store_batch_t batch_new (const overlay_t *runs)
 {
-    return (load_t){.contents = memory_zalloc (runs->n * sizeof (put_content_t))};
+    return (store_batch_t){.contents = memory_zalloc (runs->n * sizeof (put_content_t))};
 }
 
-static void add (load_t *load, run_t *run)
+static void batch_add (store_batch_t *batch, run_t *run)
 {
     static const source_sharing_t sharing = {overlay_share, overlay_unshare};
-    put_source_t *source = &load->contents[load->n++].source;
+    put_source_t *source = &batch->contents[batch->n++].source;
 
-    run->leaving = true;
+    run->storing = true;
     *source = put_source_memory (overlay_share (run->data), run->length);
     source->memory.sharing = &sharing;
 }
 
 /* With the lock: what is still as it was is stored now, unless that has failed. */
-static void arrive (dfs_file_t *self, load_t *load, uint32_t policy)
+static void batch_finish (dfs_file_t *self, store_batch_t *batch, uint32_t policy)
 {
-    size_t next = 0, later = 0;
+    size_t next_sending = 0, next_dirty = 0;
 
-    for (size_t i = 0; i < load->n; i++) {
-        const put_content_t *content = &load->contents[i];
+    for (size_t i = 0; i < batch->n; i++) {
+        const put_content_t *content = &batch->contents[i];
         const uint8_t *data = content->source.memory.data;
-        run_t *run = overlay_find (&self->sending, data, content->source.size, &next);
+        run_t *run = overlay_find (&self->sending, data, content->source.size, &next_sending);
         if (!run)
-            run = overlay_find (&self->dirty, data, content->source.size, &later);
-        if (run && run->leaving) {
-            run->leaving = false;
+            run = overlay_find (&self->dirty, data, content->source.size, &next_dirty);
+        if (run && run->storing) {
+            run->storing = false;
             if (content->stored)
-                stored (run, content, policy);
+                mark_stored (run, content, policy);
         }
         overlay_unshare (data);
     }
-    pthread_cond_broadcast (&self->calm);
-    free (load->contents);
+    pthread_cond_broadcast (&self->io_done);
+    free (batch->contents);
 }
 
 /* --- before the commit --- */
 
-static bool is_whole (const dfs_file_t *self, const run_t *run)
+static bool is_full_chunk (const dfs_file_t *self, const run_t *run)
 {
-    return run->kind == RUN_DATA && !run->stored && !run->leaving &&
+    return run->kind == RUN_DATA && !run->stored && !run->storing &&
            run->length == self->chunk_size;
 }
 
 /* What fails here is tried again by the commit, which tells of it. */
-static int store_whole (dfs_t *dfs, void *arg, dfs_error_t *err)
+static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     dfs_file_t *self = arg;
     (void)dfs;
     pthread_mutex_lock (&self->lock);
-    const put_placement_t place = {.policy = {self->attr.policy, self->attr.replicas}};
-    load_t load = new_load (&self->dirty);
+    const put_placement_t placement = {.policy = {self->attr.policy, self->attr.replicas}};
+    store_batch_t batch = batch_new (&self->dirty);
     self->store_queued = false;
     for (size_t i = 0; i < self->dirty.n; i++)
-        if (is_whole (self, &self->dirty.runs[i]))
-            add (&load, &self->dirty.runs[i]);
+        if (is_full_chunk (self, &self->dirty.runs[i]))
+            batch_add (&batch, &self->dirty.runs[i]);
     pthread_mutex_unlock (&self->lock);
-    int rc = put_store_chunks (self->dfs, load.contents, load.n, &place, err);
+    int rc = put_store_chunks (self->dfs, batch.contents, batch.n, &placement, err);
     pthread_mutex_lock (&self->lock);
-    arrive (self, &load, place.policy.id);
+    batch_finish (self, &batch, placement.policy.id);
     pthread_mutex_unlock (&self->lock);
     file_unref (&self);
     return rc;
@@ -98,13 +98,13 @@ static int store_whole (dfs_t *dfs, void *arg, dfs_error_t *err)
 
 void file_store_early (dfs_file_t *self)
 {
-    const put_placement_t place = {.policy = {self->attr.policy, self->attr.replicas}};
+    const put_placement_t placement = {.policy = {self->attr.policy, self->attr.replicas}};
     const conn_facts_t facts = client_facts (self->dfs);
 
-    if (self->store_queued || put_fits_inline (&facts, &place, self->chunk_size))
+    if (self->store_queued || put_fits_inline (&facts, &placement, self->chunk_size))
         return;
     file_ref (self);
-    self->store_queued = async_run (self->dfs, store_whole, self);
+    self->store_queued = async_run (self->dfs, store_full_chunks, self);
     if (!self->store_queued)
         file_unref (&(dfs_file_t *){self});
 }
@@ -112,34 +112,34 @@ void file_store_early (dfs_file_t *self)
 /* --- with the commit --- */
 
 /* With the lock: waits for those of SENDING that are on their way already. */
-static int wait_for_others (dfs_file_t *self, dfs_error_t *err)
+static int wait_for_early_stores (dfs_file_t *self, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->sending.n; i++)
-        while (self->sending.runs[i].leaving) {
+        while (self->sending.runs[i].storing) {
             if (client_interrupted (self->dfs))
                 return fail (err, DFS_ECANCELED, "canceled");
-            thread_cond_wait (&self->calm, &self->lock, LOOK_AGAIN);
+            thread_cond_wait (&self->io_done, &self->lock, POLL_INTERVAL);
         }
     return 0;
 }
 
 /* Only the thread that commits changes SENDING, once nothing of it is on its way. */
-int file_store (dfs_file_t *self, const put_placement_t *place, dfs_error_t *err)
+int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
-    int rc = wait_for_others (self, err);
+    int rc = wait_for_early_stores (self, err);
     pthread_mutex_unlock (&self->lock);
     if (rc < 0)
         return rc;
-    load_t load = new_load (&self->sending);
+    store_batch_t batch = batch_new (&self->sending);
     for (size_t i = 0; i < self->sending.n; i++) {
         run_t *run = &self->sending.runs[i];
-        if (run->kind == RUN_DATA && !(run->stored && run->policy == place->policy.id))
-            add (&load, run);
+        if (run->kind == RUN_DATA && !(run->stored && run->policy == placement->policy.id))
+            batch_add (&batch, run);
     }
-    rc = put_store_chunks (self->dfs, load.contents, load.n, place, err);
+    rc = put_store_chunks (self->dfs, batch.contents, batch.n, placement, err);
     pthread_mutex_lock (&self->lock);
-    arrive (self, &load, place->policy.id);
+    batch_finish (self, &batch, placement->policy.id);
     pthread_mutex_unlock (&self->lock);
     return rc;
 }

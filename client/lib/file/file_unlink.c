@@ -10,13 +10,13 @@ typedef struct kept {
     bool known;
 } kept_t;
 
-static void take_kept (void *arg, const Dfs__OpResult *result)
+static void on_result (void *arg, const Dfs__OpResult *result)
 {
     *(kept_t *)arg = (kept_t){result->kept, true};
 }
 
 /* As at_change, for what takes a name away: the file may be open here. */
-static int take_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
+static int remove_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 {
     kept_t kept = {.known = false};
     call_t call;
@@ -24,7 +24,7 @@ static int take_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    rc = call_change (&call, op, take_kept, &kept, err);
+    rc = call_change (&call, op, on_result, &kept, err);
     call_end (&call);
     if (!kept.known || kept.inode != 0)
         file_mark_kept (dfs, kept.inode);
@@ -49,7 +49,7 @@ int dfs_at_remove (dfs_t *dfs, dfs_at_t at, bool directory, dfs_error_t *err)
     unlink.n_keep = file_inodes_to_keep (dfs, at, keep);
     op.op_case = DFS__OP__OP_UNLINK;
     op.unlink = &unlink;
-    return take_name (dfs, &op, err);
+    return remove_name (dfs, &op, err);
 }
 
 int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
@@ -67,5 +67,5 @@ int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
     body.n_keep = no_replace ? 0 : file_inodes_to_keep (dfs, to, keep);
     op.op_case = DFS__OP__OP_RENAME;
     op.rename = &body;
-    return take_name (dfs, &op, err);
+    return remove_name (dfs, &op, err);
 }

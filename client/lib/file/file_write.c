@@ -9,29 +9,29 @@
 #include "common/units.h"
 
 #define BUDGET   (64 * MIB)
-#define PIECE    (1 * MIB) /* written at once */
+#define WRITE_STEP    (1 * MIB) /* written at once */
 #define RUNS_MAX 4096      /* of one file: small ones cost more than their bytes */
 
 void file_account_memory (dfs_file_t *self)
 {
     uint64_t now = self->dirty.memory + self->sending.memory;
 
-    if (now == self->counted)
+    if (now == self->accounted)
         return;
-    uint64_t more = now - self->counted;
-    if (atomic_fetch_add (&self->dfs->files->written, more) + more == 0)
+    uint64_t delta = now - self->accounted;
+    if (atomic_fetch_add (&self->dfs->files->written, delta) + delta == 0)
         buffer_cache_trim (self->dfs->files->spares);
-    self->counted = now;
+    self->accounted = now;
 }
 
 /* The file that was written longest ago, with a reference; then it is the last. */
-static dfs_file_t *oldest (dfs_t *dfs)
+static dfs_file_t *least_recently_committed (dfs_t *dfs)
 {
     dfs_file_t *file;
 
     pthread_mutex_lock (&dfs->files->lock);
     TAILQ_FOREACH (file, &dfs->files->open, link)
-    if (file->counted > 0)
+    if (file->accounted > 0)
         break;
     if (file) {
         file->refs++;
@@ -44,33 +44,33 @@ static dfs_file_t *oldest (dfs_t *dfs)
 
 /* Waits until LEN more bytes may be written. What cannot be committed is no reason to
  * fail as long as others make room. */
-static int make_room (dfs_file_t *self, size_t len, dfs_error_t *err)
+static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
 {
     dfs_t *dfs = self->dfs;
-    const dfs_file_t *stuck = NULL;
+    const dfs_file_t *first_failed = NULL;
     int rc = 0;
 
     while (rc == 0 && dfs->files->written + len > BUDGET) {
-        dfs_file_t *file = oldest (dfs);
+        dfs_file_t *file = least_recently_committed (dfs);
         if (!file)
             break;
         int code = file_commit (file, true, err);
-        if (code < 0 && (file == self || file == stuck))
+        if (code < 0 && (file == self || file == first_failed))
             rc = code;
-        else if (code < 0 && !stuck)
-            stuck = file;
+        else if (code < 0 && !first_failed)
+            first_failed = file;
         file_unref (&file);
     }
     return rc;
 }
 
-static int commit_later (dfs_t *dfs, void *arg, dfs_error_t *err)
+static int write_back (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     dfs_file_t *file = arg;
 
     (void)dfs;
     pthread_mutex_lock (&file->lock);
-    file->queued = false;
+    file->commit_queued = false;
     pthread_mutex_unlock (&file->lock);
     int rc = file_commit (file, true, err);
     file_unref (&file);
@@ -79,20 +79,20 @@ static int commit_later (dfs_t *dfs, void *arg, dfs_error_t *err)
 
 /* With the lock. Content that replaces all that was there is not committed before it
  * has to be: others would see half of it. */
-static bool is_worth_it (const dfs_file_t *self)
+static bool needs_write_back (const dfs_file_t *self)
 {
-    return !self->queued && !self->committing && !self->dirty.cut &&
+    return !self->commit_queued && !self->committing && !self->dirty.truncated &&
            (self->dirty.memory >= FILE_WRITEBACK_BYTES || self->dirty.n >= RUNS_MAX);
 }
 
-static void start_commit (dfs_file_t *self)
+static void start_write_back (dfs_file_t *self)
 {
     dfs_file_t *file = self;
 
     file_ref (self);
-    if (!async_run (self->dfs, commit_later, self)) {
+    if (!async_run (self->dfs, write_back, self)) {
         pthread_mutex_lock (&self->lock);
-        self->queued = false;
+        self->commit_queued = false;
         pthread_mutex_unlock (&self->lock);
         file_unref (&file);
     }
@@ -100,13 +100,13 @@ static void start_commit (dfs_file_t *self)
 
 /* --- calls --- */
 
-static int begin (dfs_file_t *self, uint64_t offset, uint64_t length, dfs_error_t *err)
+static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length, dfs_error_t *err)
 {
     int rc = client_check (self->dfs, err);
 
-    if (rc == 0 && !self->writes)
+    if (rc == 0 && !self->writable)
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
-    if (rc == 0 && self->lost)
+    if (rc == 0 && self->locks_lost)
         rc = fail (err, DFS_ESTALE, "the locks on this file were lost");
     if (rc == 0 && (offset > OVERLAY_END || length > OVERLAY_END - offset))
         rc = fail (err, DFS_ETOOBIG,
@@ -116,14 +116,14 @@ static int begin (dfs_file_t *self, uint64_t offset, uint64_t length, dfs_error_
 
 /* Locks SELF so that bytes at places, or at the end, may be added: it is one or the
  * other that is not committed. */
-static int lock_for (dfs_file_t *self, bool append, dfs_error_t *err)
+static int lock_for_write (dfs_file_t *self, bool append, dfs_error_t *err)
 {
     for (;;) {
         pthread_mutex_lock (&self->lock);
-        bool other =
+        bool other_mode =
             (self->dirty.append != append && !overlay_is_empty (&self->dirty)) ||
             (self->sending.append != append && !overlay_is_empty (&self->sending));
-        if (!other)
+        if (!other_mode)
             break;
         pthread_mutex_unlock (&self->lock);
         int rc = file_commit (self, false, err);
@@ -134,29 +134,29 @@ static int lock_for (dfs_file_t *self, bool append, dfs_error_t *err)
     return 0;
 }
 
-static void unlock (dfs_file_t *self)
+static void unlock_after_write (dfs_file_t *self)
 {
     /* Who looks at the file before and after it is committed finds the same time. */
     self->changed_ns = self->set.mtime_ns = (int64_t)clock_wall ();
     self->set_fields |= DFS_ATTR_MTIME;
     file_account_memory (self);
-    bool start = is_worth_it (self);
-    self->queued |= start;
+    bool start = needs_write_back (self);
+    self->commit_queued |= start;
     pthread_mutex_unlock (&self->lock);
     if (start)
-        start_commit (self);
+        start_write_back (self);
 }
 
-static int write_pieces (dfs_file_t *self, const uint8_t *data, size_t len,
+static int write_in_steps (dfs_file_t *self, const uint8_t *data, size_t len,
                          uint64_t offset, bool append, dfs_error_t *err)
 {
-    int rc = begin (self, offset, len, err);
+    int rc = check_write (self, offset, len, err);
 
     while (rc == 0 && len > 0) {
-        size_t n = len < PIECE ? len : PIECE;
-        rc = make_room (self, n, err);
+        size_t n = len < WRITE_STEP ? len : WRITE_STEP;
+        rc = wait_for_budget (self, n, err);
         if (rc == 0)
-            rc = lock_for (self, append, err);
+            rc = lock_for_write (self, append, err);
         if (rc < 0)
             break;
         self->dirty.spares = self->dfs->files->spares;
@@ -164,7 +164,7 @@ static int write_pieces (dfs_file_t *self, const uint8_t *data, size_t len,
                        self->chunk_size);
         if ((append ? self->dirty.end : offset + n) % self->chunk_size == 0)
             file_store_early (self);
-        unlock (self);
+        unlock_after_write (self);
         data += n;
         len -= n;
         offset += n;
@@ -175,34 +175,34 @@ static int write_pieces (dfs_file_t *self, const uint8_t *data, size_t len,
 int dfs_file_write (dfs_file_t *self, const void *buf, size_t len, uint64_t offset,
                     dfs_error_t *err)
 {
-    return write_pieces (self, buf, len, offset, false, err);
+    return write_in_steps (self, buf, len, offset, false, err);
 }
 
 int dfs_file_append (dfs_file_t *self, const void *buf, size_t len, dfs_error_t *err)
 {
-    return write_pieces (self, buf, len, 0, true, err);
+    return write_in_steps (self, buf, len, 0, true, err);
 }
 
 int dfs_file_truncate (dfs_file_t *self, uint64_t size, dfs_error_t *err)
 {
-    int rc = begin (self, size, 0, err);
+    int rc = check_write (self, size, 0, err);
 
     if (rc == 0)
-        rc = lock_for (self, false, err);
+        rc = lock_for_write (self, false, err);
     if (rc < 0)
         return rc;
     overlay_truncate (&self->dirty, size);
-    unlock (self);
+    unlock_after_write (self);
     return 0;
 }
 
 int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,
                     dfs_error_t *err)
 {
-    int rc = begin (self, offset, length, err);
+    int rc = check_write (self, offset, length, err);
 
     if (rc == 0)
-        rc = lock_for (self, false, err);
+        rc = lock_for_write (self, false, err);
     if (rc < 0)
         return rc;
     uint64_t sent = overlay_size (&self->sending, file_base_size (self));
@@ -210,6 +210,6 @@ int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,
     if (offset < size && length > 0)
         overlay_punch (&self->dirty, offset,
                        length < size - offset ? length : size - offset);
-    unlock (self);
+    unlock_after_write (self);
     return 0;
 }

@@ -16,12 +16,12 @@
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
 
-#define AGAIN_MIN   (2 * MS)
-#define AGAIN_MAX   (500 * MS)
-#define SAY_EVERY   (5 * SEC)
-#define SILENCE     (20 * SEC) /* brokers count to 30 */
+#define BACKOFF_MIN   (2 * MS)
+#define BACKOFF_MAX   (500 * MS)
+#define PING_INTERVAL   (5 * SEC)
+#define LEASE_TIMEOUT     (20 * SEC) /* brokers count to 30 */
 #define RELEASE_MAX 1024       /* inodes in one entry */
-#define LAST_WAIT   (2 * SEC)  /* of a program that ends */
+#define CLOSE_TIMEOUT   (2 * SEC)  /* of a program that ends */
 
 /* Bytes that an owner has locked, one way or the other. */
 typedef struct lock_range {
@@ -33,7 +33,7 @@ typedef struct lock_range {
 struct lock_table {
     pthread_mutex_t mutex; /* guards RANGES */
     TAILQ_HEAD (, lock_range) ranges;
-    atomic_uint doubtful; /* unanswered lock requests that are being undone */
+    atomic_uint undoing; /* unanswered lock requests that are being undone */
     uint64_t checked_at, pinged_at; /* by lock_table_keep_alive, in the I/O thread */
 };
 
@@ -62,17 +62,17 @@ void lock_table_destroy (struct lock_table **self_p)
 
 /* --- the locked ranges --- */
 
-static void add_range (dfs_t *dfs, range_t what)
+static void add_range (dfs_t *dfs, range_t value)
 {
     range_t *range = malloc (sizeof *range);
 
     assert (range);
-    *range = what;
+    *range = value;
     TAILQ_INSERT_TAIL (&dfs->locks->ranges, range, link);
 }
 
 /* LOCK was set on INODE: it takes the place of what its owner had there. */
-static void note (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+static void record_lock (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     range_t *range, *next;
     range_t now = {.inode = inode,
@@ -105,7 +105,7 @@ static void note (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 }
 
 /* Up to RELEASE_MAX inodes that have locks, which are forgotten. */
-static size_t take_inodes (dfs_t *dfs, uint64_t *inodes)
+static size_t remove_inodes (dfs_t *dfs, uint64_t *inodes)
 {
     range_t *range, *next;
     size_t n = 0;
@@ -135,13 +135,13 @@ void lock_table_mark_lost (dfs_t *dfs)
     dfs_file_t *file;
     size_t n, lost = 0;
 
-    while ((n = take_inodes (dfs, inodes)) > 0) {
+    while ((n = remove_inodes (dfs, inodes)) > 0) {
         lost += n;
         pthread_mutex_lock (&dfs->files->lock);
         TAILQ_FOREACH (file, &dfs->files->open, link)
         for (size_t i = 0; i < n; i++)
             if (file->inode == inodes[i])
-                file->lost = true;
+                file->locks_lost = true;
         pthread_mutex_unlock (&dfs->files->lock);
     }
     if (lost == 0)
@@ -150,7 +150,7 @@ void lock_table_mark_lost (dfs_t *dfs)
     client_log (dfs, LOG_ERROR, "locks_lost files=%zu", lost);
 }
 
-static void say (dfs_t *dfs)
+static void send_ping (dfs_t *dfs)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Ping body = DFS__PING__INIT;
@@ -167,15 +167,15 @@ static void say (dfs_t *dfs)
 
 void lock_table_keep_alive (dfs_t *dfs)
 {
-    uint64_t now = clock_boot (), before = dfs->locks->checked_at;
+    uint64_t now = clock_boot (), previous = dfs->locks->checked_at;
 
     dfs->locks->checked_at = now;
     /* This program was stopped, or slept, or the brokers are out of reach. */
-    if ((before && now - before >= SILENCE) ||
-        clock_mono () - conn_heard (dfs->conn) >= SILENCE)
+    if ((previous && now - previous >= LEASE_TIMEOUT) ||
+        clock_mono () - conn_heard (dfs->conn) >= LEASE_TIMEOUT)
         lock_table_mark_lost (dfs);
-    if (conn_up (dfs->conn) && now - dfs->locks->pinged_at >= SAY_EVERY) {
-        say (dfs);
+    if (conn_up (dfs->conn) && now - dfs->locks->pinged_at >= PING_INTERVAL) {
+        send_ping (dfs);
         dfs->locks->pinged_at = now;
     }
 }
@@ -186,19 +186,19 @@ void lock_table_release_all (dfs_t *dfs)
     Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
     uint64_t inodes[RELEASE_MAX];
 
-    if (dfs->timeout_ns > LAST_WAIT)
-        dfs->timeout_ns = LAST_WAIT;
+    if (dfs->timeout_ns > CLOSE_TIMEOUT)
+        dfs->timeout_ns = CLOSE_TIMEOUT;
     body.inodes = inodes;
     op.op_case = DFS__OP__OP_RELEASE;
     op.release = &body;
-    while ((body.n_inodes = take_inodes (dfs, inodes)) > 0)
+    while ((body.n_inodes = remove_inodes (dfs, inodes)) > 0)
         if (at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, NULL) < 0)
             return; /* brokers free them after a while */
 }
 
 /* --- the call --- */
 
-static void take_lock (void *arg, const Dfs__OpResult *result)
+static void on_lock_result (void *arg, const Dfs__OpResult *result)
 {
     dfs_lock_t *lock = arg;
 
@@ -213,18 +213,18 @@ static void take_lock (void *arg, const Dfs__OpResult *result)
 }
 
 /* False: the call was interrupted meanwhile. */
-static bool rest (call_t *call, uint64_t ns)
+static bool sleep_interruptibly (call_t *call, uint64_t ns)
 {
     pthread_mutex_lock (&call->dfs->lock);
     while (!call->interrupted && thread_cond_wait (&call->wake, &call->dfs->lock, ns))
         ;
-    bool go_on = !call->interrupted;
+    bool completed = !call->interrupted;
     pthread_mutex_unlock (&call->dfs->lock);
-    return go_on;
+    return completed;
 }
 
 /* Whether the owner of LOCK has any of its bytes. */
-static bool has_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+static bool owner_holds_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     uint64_t to = lock->length ? lock->offset + lock->length : UINT64_MAX;
     const range_t *range;
@@ -239,43 +239,43 @@ static bool has_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     return any;
 }
 
-typedef struct doubt {
+typedef struct undo {
     uint64_t inode;
     dfs_lock_t lock;
-} doubt_t;
+} undo_t;
 
-static int give_back (dfs_t *dfs, void *arg, dfs_error_t *err)
+static int run_undo (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
-    doubt_t *doubt = arg;
-    int rc = dfs_lock (dfs, doubt->inode, &doubt->lock, false, false, err);
+    undo_t *undo = arg;
+    int rc = dfs_lock (dfs, undo->inode, &undo->lock, false, false, err);
 
-    free (doubt);
-    dfs->locks->doubtful--;
+    free (undo);
+    dfs->locks->undoing--;
     return rc;
 }
 
 /* Nobody waited for the answer: the lock may have been given, and would stay. What the
  * owner had there before it will let go of itself. */
-static void settle (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
+static void start_undo (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
-    if (lock->type == DFS_LOCK_NONE || has_any (dfs, inode, lock))
+    if (lock->type == DFS_LOCK_NONE || owner_holds_any (dfs, inode, lock))
         return;
-    doubt_t *doubt = malloc (sizeof *doubt);
-    assert (doubt);
-    *doubt = (doubt_t){inode, *lock};
-    doubt->lock.type = DFS_LOCK_NONE;
-    dfs->locks->doubtful++;
-    if (!async_run (dfs, give_back, doubt)) {
-        free (doubt);
-        dfs->locks->doubtful--;
+    undo_t *undo = malloc (sizeof *undo);
+    assert (undo);
+    *undo = (undo_t){inode, *lock};
+    undo->lock.type = DFS_LOCK_NONE;
+    dfs->locks->undoing++;
+    if (!async_run (dfs, run_undo, undo)) {
+        free (undo);
+        dfs->locks->undoing--;
     }
 }
 
 /* A program that repeats an interrupted request must not have its new lock undone. */
 static int wait_for_undo (call_t *call, dfs_error_t *err)
 {
-    while (call->dfs->locks->doubtful > 0)
-        if (!rest (call, AGAIN_MIN))
+    while (call->dfs->locks->undoing > 0)
+        if (!sleep_interruptibly (call, BACKOFF_MIN))
             return fail (err, DFS_ECANCELED, "canceled");
     return 0;
 }
@@ -284,10 +284,10 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
               dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpLock what = DFS__OP_LOCK__INIT;
+    Dfs__OpLock body = DFS__OP_LOCK__INIT;
     Dfs__Lock wanted = DFS__LOCK__INIT;
-    const dfs_lock_t own = *lock;
-    uint64_t again = AGAIN_MIN;
+    const dfs_lock_t requested = *lock;
+    uint64_t backoff = BACKOFF_MIN;
     call_t call;
     int rc = at_begin (&call, dfs, err);
 
@@ -300,11 +300,11 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
     wanted.length = lock->length;
     wanted.pid = lock->pid;
     wanted.flock = lock->flock;
-    what.inode = inode;
-    what.lock = &wanted;
-    what.has_test = what.test = test;
+    body.inode = inode;
+    body.lock = &wanted;
+    body.has_test = body.test = test;
     op.op_case = DFS__OP__OP_LOCK;
-    op.lock = &what;
+    op.lock = &body;
     if (!test && lock->type != DFS_LOCK_NONE) {
         client_hold (dfs);
         if ((rc = wait_for_undo (&call, err)) < 0) {
@@ -312,24 +312,24 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
             return rc;
         }
     }
-    while ((rc = call_change (&call, &op, take_lock, lock, err)) == DFS_EINUSE &&
+    while ((rc = call_change (&call, &op, on_lock_result, lock, err)) == DFS_EINUSE &&
            wait) {
-        if (!rest (&call, again)) {
+        if (!sleep_interruptibly (&call, backoff)) {
             rc = fail (err, DFS_ECANCELED, "canceled");
             break;
         }
-        again = 2 * again < AGAIN_MAX ? 2 * again : AGAIN_MAX;
+        backoff = 2 * backoff < BACKOFF_MAX ? 2 * backoff : BACKOFF_MAX;
     }
-    if (rc == DFS_ESTALE && own.type == DFS_LOCK_NONE && !test) {
+    if (rc == DFS_ESTALE && requested.type == DFS_LOCK_NONE && !test) {
         file_release (dfs, inode); /* another client has removed the file */
         rc = 0;
     }
     if (rc == 0)
-        *lock = own; /* not who was in the way before */
+        *lock = requested; /* not who was in the way before */
     if (rc == 0 && !test)
-        note (dfs, inode, lock);
+        record_lock (dfs, inode, lock);
     else if (rc < 0 && rc != DFS_EINUSE && !test)
-        settle (dfs, inode, &own);
+        start_undo (dfs, inode, &requested);
     call_end (&call);
     return rc;
 }

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROOM_FIRST  4096
-#define SPARE_LEAST MIB /* who has written so much at a place goes on */
+#define INITIAL_CAPACITY  4096
+#define CACHED_BUFFER_MIN MIB /* who has written so much at a place goes on */
 
-static uint64_t least (uint64_t a, uint64_t b)
+static uint64_t min_u64 (uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
@@ -50,37 +50,37 @@ void overlay_unshare (const uint8_t *data)
 }
 
 /* RUN gets ROOM bytes that nobody else has, or more from SPARES. */
-static void make_own (run_t *run, size_t room, buffer_cache_t *spares)
+static void make_exclusive (run_t *run, size_t capacity, buffer_cache_t *spares)
 {
-    bool alone = !run->data || atomic_load (&shared_of (run->data)->refs) == 1;
-    shared_t *old = alone && run->data ? shared_of (run->data) : NULL;
+    bool exclusive = !run->data || atomic_load (&shared_of (run->data)->refs) == 1;
+    shared_t *old = exclusive && run->data ? shared_of (run->data) : NULL;
 
-    if (old && room == run->room)
+    if (old && capacity == run->capacity)
         return;
-    bool large = spares && room >= SPARE_LEAST && room <= BUFFER_CACHE_PAYLOAD;
-    shared_t *own = large ? buffer_cache_get (spares) : NULL;
-    if (own) {
-        room = BUFFER_CACHE_PAYLOAD;
-        alone = !run->data;
+    bool large = spares && capacity >= CACHED_BUFFER_MIN && capacity <= BUFFER_CACHE_PAYLOAD;
+    shared_t *buffer = large ? buffer_cache_get (spares) : NULL;
+    if (buffer) {
+        capacity = BUFFER_CACHE_PAYLOAD;
+        exclusive = !run->data;
     } else
-        own = realloc (old, sizeof *own + room);
-    assert (own);
-    atomic_store (&own->refs, 1);
-    own->spares = room == BUFFER_CACHE_PAYLOAD ? spares : NULL;
-    if (!alone) {
-        memcpy (own + 1, run->data, run->length);
+        buffer = realloc (old, sizeof *buffer + capacity);
+    assert (buffer);
+    atomic_store (&buffer->refs, 1);
+    buffer->spares = capacity == BUFFER_CACHE_PAYLOAD ? spares : NULL;
+    if (!exclusive) {
+        memcpy (buffer + 1, run->data, run->length);
         overlay_unshare (run->data);
     }
-    run->data = (uint8_t *)(own + 1);
-    run->room = room;
+    run->data = (uint8_t *)(buffer + 1);
+    run->capacity = capacity;
 }
 
 /* The bytes of RUN will not be those that it had. */
-static void change (run_t *run)
+static void prepare_change (run_t *run)
 {
-    run->stored = run->leaving = false;
+    run->stored = run->storing = false;
     if (run->data)
-        make_own (run, run->room, shared_of (run->data)->spares);
+        make_exclusive (run, run->capacity, shared_of (run->data)->spares);
 }
 
 run_t *overlay_find (const overlay_t *self, const uint8_t *data, uint64_t length,
@@ -100,7 +100,7 @@ run_t *overlay_find (const overlay_t *self, const uint8_t *data, uint64_t length
 
 static void free_run (overlay_t *self, run_t *run)
 {
-    self->memory -= run->room;
+    self->memory -= run->capacity;
     overlay_unshare (run->data);
 }
 
@@ -122,7 +122,7 @@ bool overlay_has_content (const overlay_t *self)
 
 bool overlay_is_empty (const overlay_t *self)
 {
-    return self->n == 0 && !self->cut;
+    return self->n == 0 && !self->truncated;
 }
 
 /* The first run that ends behind OFFSET; n when there is none. */
@@ -155,21 +155,21 @@ static run_t *insert (overlay_t *self, size_t at)
     return run;
 }
 
-static void give_room (overlay_t *self, run_t *run, uint64_t length)
+static void reserve (overlay_t *self, run_t *run, uint64_t length)
 {
-    size_t room = run->room ? run->room : ROOM_FIRST;
+    size_t capacity = run->capacity ? run->capacity : INITIAL_CAPACITY;
 
-    while (room < length)
-        room *= 2;
-    self->memory -= run->room;
-    make_own (run, room, self->spares);
-    self->memory += run->room;
+    while (capacity < length)
+        capacity *= 2;
+    self->memory -= run->capacity;
+    make_exclusive (run, capacity, self->spares);
+    self->memory += run->capacity;
 }
 
 /* What is left of RUN without its first N bytes. */
 static void drop_front (run_t *run, uint64_t n)
 {
-    change (run);
+    prepare_change (run);
     run->offset += n;
     run->length -= n;
     if (run->kind == RUN_DATA)
@@ -182,7 +182,7 @@ static void drop_front (run_t *run, uint64_t n)
 static void drop_back (run_t *run, uint64_t n)
 {
     run->length -= n;
-    run->stored = run->leaving = false;
+    run->stored = run->storing = false;
     run->extent.length -= n;
 }
 
@@ -194,13 +194,13 @@ static void split (overlay_t *self, size_t i, uint64_t at)
 
     *tail = *head;
     tail->data = NULL;
-    tail->room = 0;
+    tail->capacity = 0;
     if (head->kind == RUN_DATA) {
-        give_room (self, tail, head->length - keep);
+        reserve (self, tail, head->length - keep);
         memcpy (tail->data, head->data + keep, head->length - keep);
         tail->offset = at;
         tail->length = head->length - keep;
-        tail->stored = tail->leaving = false;
+        tail->stored = tail->storing = false;
     } else {
         drop_front (tail, keep);
     }
@@ -208,7 +208,7 @@ static void split (overlay_t *self, size_t i, uint64_t at)
 }
 
 /* Nothing is left in [FROM, TO). Returns where a run for it belongs. */
-static size_t carve (overlay_t *self, uint64_t from, uint64_t to)
+static size_t clear_range (overlay_t *self, uint64_t from, uint64_t to)
 {
     size_t i = find (self, from), j;
 
@@ -230,7 +230,7 @@ static size_t carve (overlay_t *self, uint64_t from, uint64_t to)
 
 /* Bytes at OFFSET up to the next that are here already; at most to the end of the
  * chunk. */
-static uint64_t free_bytes (const overlay_t *self, uint64_t offset, uint64_t chunk_size)
+static uint64_t gap_length (const overlay_t *self, uint64_t offset, uint64_t chunk_size)
 {
     uint64_t stop = (offset / chunk_size + 1) * chunk_size;
 
@@ -245,8 +245,8 @@ static uint64_t free_bytes (const overlay_t *self, uint64_t offset, uint64_t chu
 static uint64_t add_bytes (overlay_t *self, const uint8_t *data, uint64_t len,
                            uint64_t offset, uint64_t chunk_size)
 {
-    uint64_t n = least (len, free_bytes (self, offset, chunk_size));
-    size_t at = carve (self, offset, offset + n);
+    uint64_t n = min_u64 (len, gap_length (self, offset, chunk_size));
+    size_t at = clear_range (self, offset, offset + n);
     run_t *run = at > 0 ? &self->runs[at - 1] : NULL;
 
     if (!run || run->kind != RUN_DATA || end_of (run) != offset ||
@@ -254,8 +254,8 @@ static uint64_t add_bytes (overlay_t *self, const uint8_t *data, uint64_t len,
         run = insert (self, at);
         run->offset = offset;
     }
-    change (run);
-    give_room (self, run, run->length + n);
+    prepare_change (run);
+    reserve (self, run, run->length + n);
     memcpy (run->data + run->length, data, n);
     run->length += n;
     return n;
@@ -271,8 +271,8 @@ void overlay_write (overlay_t *self, const void *data, size_t len, uint64_t offs
         run_t *run = i < self->n ? &self->runs[i] : NULL;
         uint64_t n;
         if (run && run->offset <= offset && run->kind == RUN_DATA) {
-            n = least (len, end_of (run) - offset);
-            change (run);
+            n = min_u64 (len, end_of (run) - offset);
+            prepare_change (run);
             memcpy (run->data + (offset - run->offset), next, n);
         } else
             n = add_bytes (self, next, len, offset, chunk_size);
@@ -282,13 +282,13 @@ void overlay_write (overlay_t *self, const void *data, size_t len, uint64_t offs
     }
     if (offset > self->end)
         self->end = offset;
-    if (self->cut && offset > self->size)
+    if (self->truncated && offset > self->size)
         self->size = offset;
 }
 
 void overlay_punch (overlay_t *self, uint64_t offset, uint64_t length)
 {
-    run_t *run = insert (self, carve (self, offset, offset + length));
+    run_t *run = insert (self, clear_range (self, offset, offset + length));
 
     *run = (run_t){.offset = offset, .length = length, .kind = RUN_HOLE};
 }
@@ -296,14 +296,14 @@ void overlay_punch (overlay_t *self, uint64_t offset, uint64_t length)
 void overlay_truncate (overlay_t *self, uint64_t size)
 {
     overlay_punch (self, size, OVERLAY_END - size);
-    self->cut = true;
+    self->truncated = true;
     self->size = self->end = size;
 }
 
 void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index)
 {
     uint64_t end = extent->offset + extent->length;
-    run_t *run = insert (self, carve (self, extent->offset, end));
+    run_t *run = insert (self, clear_range (self, extent->offset, end));
 
     *run = (run_t){.offset = extent->offset,
                    .length = extent->length,
@@ -314,55 +314,55 @@ void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index
     run->extent.data = NULL; /* the cluster has them */
     if (end > self->end)
         self->end = end;
-    if (self->cut && end > self->size)
+    if (self->truncated && end > self->size)
         self->size = end;
 }
 
-uint64_t overlay_size (const overlay_t *self, uint64_t below)
+uint64_t overlay_size (const overlay_t *self, uint64_t base_size)
 {
     if (self->append)
-        return below + self->end;
-    return self->cut ? self->size : self->end > below ? self->end : below;
+        return base_size + self->end;
+    return self->truncated ? self->size : self->end > base_size ? self->end : base_size;
 }
 
 bool overlay_rewrites (const overlay_t *self)
 {
     uint64_t end = 0;
 
-    for (size_t i = 0; self->cut && i < self->n && self->runs[i].offset == end; i++)
+    for (size_t i = 0; self->truncated && i < self->n && self->runs[i].offset == end; i++)
         end = end_of (&self->runs[i]);
-    return self->cut && end >= self->size;
+    return self->truncated && end >= self->size;
 }
 
-const run_t *overlay_run (const overlay_t *self, uint64_t below, uint64_t offset,
+const run_t *overlay_run (const overlay_t *self, uint64_t base_size, uint64_t offset,
                           uint64_t *len)
 {
-    if (self->append && offset < below) {
-        *len = least (*len, below - offset);
+    if (self->append && offset < base_size) {
+        *len = min_u64 (*len, base_size - offset);
         return NULL;
     }
-    offset -= self->append ? below : 0;
+    offset -= self->append ? base_size : 0;
     size_t i = find (self, offset);
     const run_t *run = i < self->n ? &self->runs[i] : NULL;
     if (!run || run->offset > offset) {
         if (run)
-            *len = least (*len, run->offset - offset);
+            *len = min_u64 (*len, run->offset - offset);
         return NULL;
     }
-    *len = least (*len, end_of (run) - offset);
+    *len = min_u64 (*len, end_of (run) - offset);
     return run;
 }
 
-bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t offset,
+bool overlay_read (const overlay_t *self, uint64_t base_size, void *buf, uint64_t offset,
                    size_t *len)
 {
     uint64_t length = *len;
-    const run_t *run = overlay_run (self, below, offset, &length);
+    const run_t *run = overlay_run (self, base_size, offset, &length);
 
     *len = (size_t)length;
     if (!run || run->kind == RUN_EXTENT)
         return false;
-    offset -= self->append ? below : 0;
+    offset -= self->append ? base_size : 0;
     if (run->kind == RUN_DATA)
         memcpy (buf, run->data + (offset - run->offset), *len);
     else
@@ -370,32 +370,32 @@ bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t of
     return true;
 }
 
-void overlay_merge (overlay_t *self, overlay_t *later)
+void overlay_merge (overlay_t *self, overlay_t *newer)
 {
-    if (overlay_is_empty (self) && self->append != later->append) {
-        self->append = later->append;
+    if (overlay_is_empty (self) && self->append != newer->append) {
+        self->append = newer->append;
         self->end = 0;
     }
-    uint64_t behind = self->append ? self->end : 0;
+    uint64_t shift = self->append ? self->end : 0;
 
-    for (size_t i = 0; i < later->n; i++) {
-        run_t from = later->runs[i];
-        from.offset += behind;
+    for (size_t i = 0; i < newer->n; i++) {
+        run_t from = newer->runs[i];
+        from.offset += shift;
         from.stored = false;
-        *insert (self, carve (self, from.offset, end_of (&from))) = from;
-        self->memory += from.room;
+        *insert (self, clear_range (self, from.offset, end_of (&from))) = from;
+        self->memory += from.capacity;
     }
-    if (later->cut) {
-        self->cut = true;
-        self->size = later->size;
-        self->end = later->end;
-    } else if (later->end + behind > self->end)
-        self->end = later->end + behind;
-    if (self->cut && self->end > self->size)
+    if (newer->truncated) {
+        self->truncated = true;
+        self->size = newer->size;
+        self->end = newer->end;
+    } else if (newer->end + shift > self->end)
+        self->end = newer->end + shift;
+    if (self->truncated && self->end > self->size)
         self->size = self->end;
-    free (later->runs);
-    memset (later, 0, sizeof *later);
-    later->append = self->append;
+    free (newer->runs);
+    memset (newer, 0, sizeof *newer);
+    newer->append = self->append;
 }
 
 void overlay_join (overlay_t *self, uint64_t chunk_size)
@@ -409,8 +409,8 @@ void overlay_join (overlay_t *self, uint64_t chunk_size)
             self->runs[++n] = *run;
             continue;
         }
-        change (last);
-        give_room (self, last, last->length + run->length);
+        prepare_change (last);
+        reserve (self, last, last->length + run->length);
         memcpy (last->data + last->length, run->data, run->length);
         last->length += run->length;
         free_run (self, run);
@@ -423,28 +423,28 @@ void overlay_split_off (overlay_t *self, overlay_t *next, uint64_t memory,
 {
     size_t keep = self->n, i;
 
-    if (self->cut || self->n < 2)
+    if (self->truncated || self->n < 2)
         return;
     const run_t *last = &self->runs[self->n - 1];
     if (last->kind == RUN_DATA && end_of (last) == self->end &&
         self->end % chunk_size != 0)
         keep--;
     for (i = 0; i < keep && memory > 0; i++)
-        memory -= least (memory, self->runs[i].room);
+        memory -= min_u64 (memory, self->runs[i].capacity);
     keep = i > 0 ? i : 1;
     uint64_t end = end_of (&self->runs[keep - 1]), base = self->append ? end : 0;
     for (i = keep; i < self->n; i++) {
         run_t *run = insert (next, next->n);
         *run = self->runs[i];
         run->offset -= base;
-        next->memory += run->room;
+        next->memory += run->capacity;
     }
     if (next->n == 0)
         return;
     next->append = self->append;
     next->end = self->end - base;
     self->n = keep;
-    self->end = least (self->end, end);
+    self->end = min_u64 (self->end, end);
     self->memory -= next->memory;
 }
 

@@ -23,19 +23,19 @@ typedef struct run {
     uint64_t offset, length;
     enum run_kind kind;
     uint8_t *data; /* ROOM bytes; others may have them, too: overlay_share */
-    size_t room;
+    size_t capacity;
     extent_t extent; /* RUN_EXTENT: its content; RUN_DATA: the same once it is stored */
     bool stored;
     uint64_t index;  /* stored: log index since which it is known to be there */
     uint32_t policy; /* stored: under which */
-    bool leaving;    /* somebody is storing these bytes */
+    bool storing;    /* somebody is storing these bytes */
 } run_t;
 
 typedef struct overlay {
     run_t *runs; /* by offset, without overlap */
     size_t n, cap;
     bool append; /* offsets are counted from the end of what is below */
-    bool cut;    /* the file ends at SIZE; else not before END */
+    bool truncated;    /* the file ends at SIZE; else not before END */
     uint64_t size, end;
     uint64_t memory;  /* of all runs */
     buffer_cache_t *spares; /* for large ones; NULL: none */
@@ -56,21 +56,21 @@ void overlay_truncate (overlay_t *self, uint64_t size);
 void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index);
 
 /* Where the file ends over BELOW bytes. */
-uint64_t overlay_size (const overlay_t *self, uint64_t below);
+uint64_t overlay_size (const overlay_t *self, uint64_t base_size);
 /* Returns true if nothing of the content below shows through. */
 bool overlay_rewrites (const overlay_t *self);
 /* Returns the run at OFFSET of the file over BELOW bytes, or NULL. Reduces *LEN to the
  * bytes for which the answer holds. */
-const run_t *overlay_run (const overlay_t *self, uint64_t below, uint64_t offset,
+const run_t *overlay_run (const overlay_t *self, uint64_t base_size, uint64_t offset,
                           uint64_t *len);
 /* What is at OFFSET of the file over BELOW bytes: true, and up to *LEN bytes are in
  * BUF; or it is not from here, and so are all *LEN. Cuts *LEN down to what that is true
  * of. */
-bool overlay_read (const overlay_t *self, uint64_t below, void *buf, uint64_t offset,
+bool overlay_read (const overlay_t *self, uint64_t base_size, void *buf, uint64_t offset,
                    size_t *len);
 
 /* Puts LATER, of the same kind unless SELF is empty, on top of SELF and empties it. */
-void overlay_merge (overlay_t *self, overlay_t *later);
+void overlay_merge (overlay_t *self, overlay_t *newer);
 /* Joins small runs that touch each other, up to multiples of CHUNK_SIZE. */
 void overlay_join (overlay_t *self, uint64_t chunk_size);
 /* Leaves about MEMORY, from its start, and gives the rest to NEXT, which is empty; also

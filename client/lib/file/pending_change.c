@@ -6,130 +6,130 @@
 #include "client/lib/file/file.h"
 #include "client/lib/util/attr.h"
 
-typedef struct wait {
+typedef struct wait_op {
     op_t op;
-    pending_change_t *late;
-    bool open; /* as pending_change_run has it */
-} wait_t;
+    pending_change_t *pending;
+    bool in_flight; /* as pending_change_run has it */
+} wait_op_t;
 
-static pending_change_t *late_of (change_t *change)
+static pending_change_t *pending_of (change_t *change)
 {
     return (pending_change_t *)((char *)change - offsetof (pending_change_t, change));
 }
 
-static void late_build (change_t *change, arena_t *arena, Dfs__Op *op)
+static void build_op (change_t *change, arena_t *arena, Dfs__Op *op)
 {
     (void)arena;
-    *op = *late_of (change)->what;
+    *op = *pending_of (change)->request;
 }
 
-static void end_wait (op_t *op, int code, const char *text, bool open)
+static void end_wait (op_t *op, int code, const char *text, bool in_flight)
 {
-    wait_t *wait = (wait_t *)op;
+    wait_op_t *wait = (wait_op_t *)op;
 
-    wait->late->waiter = NULL;
-    wait->late->anchor.call = NULL;
-    wait->open = open;
+    wait->pending->waiter = NULL;
+    wait->pending->anchor.call = NULL;
+    wait->in_flight = in_flight;
     op_end (op, code, text, NULL, 0);
 }
 
-static void answer (pending_change_t *late, int code, const dfs_error_t *err)
+static void finish (pending_change_t *pending, int code, const dfs_error_t *err)
 {
-    TAILQ_REMOVE (&late->anchor.dfs->files->pending_changes, late, link);
-    late->answered = true;
-    late->code = code;
-    late->err = *err;
-    if (late->waiter)
-        end_wait (late->waiter, code, err->text, false);
+    TAILQ_REMOVE (&pending->anchor.dfs->files->pending_changes, pending, link);
+    pending->finished = true;
+    pending->code = code;
+    pending->err = *err;
+    if (pending->waiter)
+        end_wait (pending->waiter, code, err->text, false);
 }
 
-static void late_done (change_t *change, int code, const Dfs__OpResult *result,
+static void on_reply (change_t *change, int code, const Dfs__OpResult *result,
                        const dfs_error_t *err)
 {
-    pending_change_t *late = late_of (change);
+    pending_change_t *pending = pending_of (change);
 
     if (result && result->attr)
-        attr_take (result->attr, &late->attr);
-    answer (late, code, err);
+        attr_take (result->attr, &pending->attr);
+    finish (pending, code, err);
 }
 
 void pending_change_fail_lost (dfs_t *dfs)
 {
-    pending_change_t *late, *next;
+    pending_change_t *pending, *next;
     dfs_error_t err = {0};
 
     fail (&err, DFS_ESTALE, "the locks on this file were lost");
-    for (late = TAILQ_FIRST (&dfs->files->pending_changes); late; late = next) {
-        next = TAILQ_NEXT (late, link);
-        if (!*late->lost)
+    for (pending = TAILQ_FIRST (&dfs->files->pending_changes); pending; pending = next) {
+        next = TAILQ_NEXT (pending, link);
+        if (!*pending->locks_lost)
             continue;
-        changes_drop (dfs->changes, &late->change);
-        answer (late, DFS_ESTALE, &err);
+        changes_drop (dfs->changes, &pending->change);
+        finish (pending, DFS_ESTALE, &err);
     }
 }
 
 static void wait_begin (op_t *op)
 {
-    pending_change_t *late = ((wait_t *)op)->late;
+    pending_change_t *pending = ((wait_op_t *)op)->pending;
 
-    if (late->answered) {
-        end_wait (op, late->code, late->err.text, false);
+    if (pending->finished) {
+        end_wait (op, pending->code, pending->err.text, false);
         return;
     }
-    late->waiter = op;
-    late->anchor.dfs = op->dfs;
-    late->anchor.call = op->call;
-    if (late->change.id != 0)
+    pending->waiter = op;
+    pending->anchor.dfs = op->dfs;
+    pending->anchor.call = op->call;
+    if (pending->change.id != 0)
         return;
-    late->change.build = late_build;
-    late->change.done = late_done;
-    late->change.attr = true;
-    TAILQ_INSERT_TAIL (&op->dfs->files->pending_changes, late, link);
-    changes_add (op->dfs->changes, &late->anchor, &late->change);
-    if (*late->lost)
+    pending->change.build = build_op;
+    pending->change.done = on_reply;
+    pending->change.attr = true;
+    TAILQ_INSERT_TAIL (&op->dfs->files->pending_changes, pending, link);
+    changes_add (op->dfs->changes, &pending->anchor, &pending->change);
+    if (*pending->locks_lost)
         pending_change_fail_lost (op->dfs);
 }
 
 /* The change gets on when its anchor does. */
 static void wait_turn (op_t *op, uint64_t now)
 {
-    const pending_change_t *late = ((wait_t *)op)->late;
+    const pending_change_t *pending = ((wait_op_t *)op)->pending;
 
     (void)now;
-    if (late->anchor.progress_at > op->progress_at)
-        op->progress_at = late->anchor.progress_at;
+    if (pending->anchor.progress_at > op->progress_at)
+        op->progress_at = pending->anchor.progress_at;
 }
 
 static void wait_abort (op_t *op, int code, const char *text)
 {
-    change_t *change = &((wait_t *)op)->late->change;
-    bool open = change->sent;
+    change_t *change = &((wait_op_t *)op)->pending->change;
+    bool in_flight = change->sent;
 
-    if (!open) { /* nobody has heard of it */
+    if (!in_flight) { /* nobody has heard of it */
         changes_drop (op->dfs->changes, change);
-        TAILQ_REMOVE (&op->dfs->files->pending_changes, ((wait_t *)op)->late, link);
+        TAILQ_REMOVE (&op->dfs->files->pending_changes, ((wait_op_t *)op)->pending, link);
     }
-    end_wait (op, code, text, open);
+    end_wait (op, code, text, in_flight);
 }
 
-int pending_change_run (call_t *call, pending_change_t *late, bool *open, dfs_error_t *err)
+int pending_change_run (call_t *call, pending_change_t *pending, bool *in_flight, dfs_error_t *err)
 {
     static const op_kind_t kind = {
         .begin = wait_begin, .turn = wait_turn, .abort = wait_abort};
-    wait_t wait = {.late = late, .open = *open};
+    wait_op_t wait = {.pending = pending, .in_flight = *in_flight};
     int rc = call_run (call, &wait.op, &kind, err);
 
-    *open = wait.open;
+    *in_flight = wait.in_flight;
     return rc;
 }
 
 static void drop_begin (op_t *op)
 {
-    pending_change_t *late = ((wait_t *)op)->late;
+    pending_change_t *pending = ((wait_op_t *)op)->pending;
 
-    if (!late->answered) {
-        changes_drop (op->dfs->changes, &late->change);
-        TAILQ_REMOVE (&op->dfs->files->pending_changes, late, link);
+    if (!pending->finished) {
+        changes_drop (op->dfs->changes, &pending->change);
+        TAILQ_REMOVE (&op->dfs->files->pending_changes, pending, link);
     }
     op_end (op, 0, NULL, NULL, 0);
 }
@@ -141,10 +141,10 @@ static void drop_abort (op_t *op, int code, const char *text)
     op_end (op, 0, NULL, NULL, 0);
 }
 
-void pending_change_drop (dfs_t *dfs, pending_change_t *late)
+void pending_change_drop (dfs_t *dfs, pending_change_t *pending)
 {
     static const op_kind_t kind = {.begin = drop_begin, .abort = drop_abort};
-    wait_t wait = {.late = late};
+    wait_op_t wait = {.pending = pending};
     call_t call;
 
     if (call_begin (&call, dfs, NULL) < 0)

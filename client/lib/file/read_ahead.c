@@ -17,9 +17,9 @@
 #define WINDOW_MAX  (16 * MIB)
 #define WINDOW_WIDE (48 * MIB) /* where many chunks are hashed side by side */
 #define PIECE_MAX   (4 * MIB)  /* pieces end at its multiples, as chunks mostly do */
-#define SLACK       (4 * MIB)  /* reads of several threads come a little out of order */
+#define REORDER_SLACK       (4 * MIB)  /* reads of several threads come a little out of order */
 #define QUEUED_MAX  (100 * MS) /* a piece that no thread takes on is not waited for */
-#define LOOK_AGAIN  (20 * MS)
+#define POLL_INTERVAL  (20 * MS)
 
 enum load_state { LOAD_QUEUED, LOAD_RUNNING, LOAD_READY, LOAD_FAILED };
 
@@ -28,8 +28,8 @@ typedef struct read_ahead_piece {
     dfs_file_t *file; /* a reference, while it is on its way */
     enum load_state state;
     bool dropped;  /* not in the list any more: freed by who loads it, or has it last */
-    unsigned lent; /* so often */
-    uint64_t number, offset;
+    unsigned borrowers; /* so often */
+    uint64_t layout, offset;
     size_t len;
     size_t used;         /* bytes that were read */
     get_frame_t *frames; /* its bytes, as they came */
@@ -48,11 +48,11 @@ static void free_piece (dfs_t *dfs, piece_t *piece)
     free (piece);
 }
 
-static void drop (dfs_file_t *file, piece_t *piece)
+static void drop_piece (dfs_file_t *file, piece_t *piece)
 {
     TAILQ_REMOVE (&file->ahead.pieces, piece, link);
     piece->dropped = true;
-    if (piece->state >= LOAD_READY && piece->lent == 0)
+    if (piece->state >= LOAD_READY && piece->borrowers == 0)
         free_piece (file->dfs, piece);
 }
 
@@ -61,13 +61,13 @@ void read_ahead_clear (dfs_file_t *file)
     piece_t *piece;
 
     while ((piece = TAILQ_FIRST (&file->ahead.pieces)))
-        drop (file, piece);
-    file->ahead.in_order = 0;
+        drop_piece (file, piece);
+    file->ahead.sequential_reads = 0;
 }
 
 /* --- fetching --- */
 
-static int load (dfs_t *dfs, void *arg, dfs_error_t *err)
+static int load_piece (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     piece_t *piece = arg;
     dfs_file_t *file = piece->file;
@@ -78,7 +78,7 @@ static int load (dfs_t *dfs, void *arg, dfs_error_t *err)
     piece->state = LOAD_RUNNING;
     file_version (file, &version);
     bool wanted =
-        !piece->dropped && version.number == piece->number && version.handle_len > 0;
+        !piece->dropped && version.layout == piece->layout && version.handle_len > 0;
     pthread_mutex_unlock (&file->lock);
     if (wanted)
         rc = file_fetch (file, &version, (file_sink_t){.frames = &piece->frames},
@@ -87,14 +87,14 @@ static int load (dfs_t *dfs, void *arg, dfs_error_t *err)
     piece->state = wanted && rc == 0 ? LOAD_READY : LOAD_FAILED;
     if (piece->dropped)
         free_piece (dfs, piece);
-    pthread_cond_broadcast (&file->calm);
+    pthread_cond_broadcast (&file->io_done);
     pthread_mutex_unlock (&file->lock);
     file_unref (&file);
     return 0;
 }
 
 /* Begins to fetch LEN bytes at OFFSET. */
-static bool fetch (dfs_file_t *file, uint64_t offset, size_t len)
+static bool start_fetch (dfs_file_t *file, uint64_t offset, size_t len)
 {
     dfs_t *dfs = file->dfs;
 
@@ -105,20 +105,20 @@ static bool fetch (dfs_file_t *file, uint64_t offset, size_t len)
     piece_t *piece = malloc (sizeof *piece);
     assert (piece);
     *piece = (piece_t){
-        .file = file, .number = file->attr.layout, .offset = offset, .len = len};
+        .file = file, .layout = file->attr.layout, .offset = offset, .len = len};
     file_ref (file);
     TAILQ_INSERT_TAIL (&file->ahead.pieces, piece, link);
-    if (async_run (dfs, load, piece))
+    if (async_run (dfs, load_piece, piece))
         return true;
     piece->state = LOAD_FAILED;
-    drop (file, piece);
+    drop_piece (file, piece);
     file_unref (&(dfs_file_t *){file}); /* not the last: somebody reads */
     return false;
 }
 
 /* --- reading --- */
 
-static piece_t *find (const dfs_file_t *file, uint64_t offset)
+static piece_t *find_piece (const dfs_file_t *file, uint64_t offset)
 {
     piece_t *piece;
 
@@ -129,20 +129,20 @@ static piece_t *find (const dfs_file_t *file, uint64_t offset)
 }
 
 /* Waits until something may have changed; false: there is no use in going on. */
-static bool wait_for (dfs_file_t *file, piece_t *piece, uint64_t since)
+static bool wait_for_piece (dfs_file_t *file, piece_t *piece, uint64_t since)
 {
     if (piece->state == LOAD_QUEUED && clock_mono () - since > QUEUED_MAX) {
-        drop (file, piece); /* who reads fetches it: once is enough */
+        drop_piece (file, piece); /* who reads fetches it: once is enough */
         return false;
     }
     if (client_interrupted (file->dfs))
         return false;
-    thread_cond_wait (&file->calm, &file->lock, LOOK_AGAIN);
+    thread_cond_wait (&file->io_done, &file->lock, POLL_INTERVAL);
     return true;
 }
 
 /* The first of LEN bytes of PIECE from AT on that lie in one place. */
-static read_ahead_ref_t first_of (piece_t *piece, size_t at, size_t len)
+static read_ahead_ref_t contiguous_bytes (piece_t *piece, size_t at, size_t len)
 {
     static uint8_t zeros[1 * MIB]; /* of holes */
     const get_frame_t *frame = piece->frames;
@@ -159,38 +159,38 @@ static read_ahead_ref_t first_of (piece_t *piece, size_t at, size_t len)
     return (read_ahead_ref_t){piece, data, n < len ? n : len};
 }
 
-bool read_ahead_borrow (dfs_file_t *file, uint64_t number, size_t len, uint64_t offset,
-                 read_ahead_ref_t *lent)
+bool read_ahead_borrow (dfs_file_t *file, uint64_t layout, size_t len, uint64_t offset,
+                 read_ahead_ref_t *ref)
 {
     uint64_t since = clock_mono ();
     piece_t *piece;
 
-    while ((piece = find (file, offset)) && piece->number == number &&
+    while ((piece = find_piece (file, offset)) && piece->layout == layout &&
            piece->state < LOAD_READY)
-        if (!wait_for (file, piece, since))
+        if (!wait_for_piece (file, piece, since))
             return false;
-    if (!piece || piece->number != number || piece->state == LOAD_FAILED)
+    if (!piece || piece->layout != layout || piece->state == LOAD_FAILED)
         return false;
-    size_t skip = (size_t)(offset - piece->offset), there = piece->len - skip;
-    *lent = first_of (piece, skip, there < len ? there : len);
-    piece->lent++;
+    size_t skip = (size_t)(offset - piece->offset), available = piece->len - skip;
+    *ref = contiguous_bytes (piece, skip, available < len ? available : len);
+    piece->borrowers++;
     return true;
 }
 
-void read_ahead_release (dfs_file_t *file, const read_ahead_ref_t *lent)
+void read_ahead_release (dfs_file_t *file, const read_ahead_ref_t *ref)
 {
-    piece_t *piece = lent->piece;
+    piece_t *piece = ref->piece;
 
-    piece->lent--;
-    piece->used += lent->len;
+    piece->borrowers--;
+    piece->used += ref->len;
     if (!piece->dropped && piece->used >= piece->len)
-        drop (file, piece);
-    else if (piece->dropped && piece->lent == 0)
+        drop_piece (file, piece);
+    else if (piece->dropped && piece->borrowers == 0)
         free_piece (file->dfs, piece);
 }
 
 /* Bytes that are there, or on their way, end here. */
-static uint64_t end_of (const dfs_file_t *file)
+static uint64_t requested_end (const dfs_file_t *file)
 {
     const piece_t *last = TAILQ_LAST (&file->ahead.pieces, read_ahead_pieces);
     uint64_t end = last ? last->offset + last->len : 0;
@@ -199,43 +199,43 @@ static uint64_t end_of (const dfs_file_t *file)
 }
 
 /* As much as was read in order so far, within limits; a wide one for who is alone. */
-static uint64_t window_of (const dfs_file_t *file)
+static uint64_t window_size (const dfs_file_t *file)
 {
-    uint64_t window = file->ahead.next - file->ahead.began, own = 0;
+    uint64_t window = file->ahead.next - file->ahead.start, own = 0;
     const piece_t *piece;
 
     TAILQ_FOREACH (piece, &file->ahead.pieces, link)
     own += piece->len;
     bool wide =
         digest_lanes () > 2 && atomic_load (&file->dfs->files->ahead) <= own + PIECE_MAX;
-    uint64_t most = wide ? WINDOW_WIDE : WINDOW_MAX;
-    return window < WINDOW_MIN ? WINDOW_MIN : window > most ? most : window;
+    uint64_t limit = wide ? WINDOW_WIDE : WINDOW_MAX;
+    return window < WINDOW_MIN ? WINDOW_MIN : window > limit ? limit : window;
 }
 
 void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
 {
     read_ahead_t *self = &file->ahead;
     piece_t *first = TAILQ_FIRST (&self->pieces);
-    bool in_order = offset + SLACK >= self->next && offset <= self->next + SLACK;
+    bool sequential = offset + REORDER_SLACK >= self->next && offset <= self->next + REORDER_SLACK;
 
-    if (!in_order || (first && first->number != file->attr.layout))
+    if (!sequential || (first && first->layout != file->attr.layout))
         read_ahead_clear (file);
-    if (self->in_order++ == 0)
-        self->began = self->next = offset;
+    if (self->sequential_reads++ == 0)
+        self->start = self->next = offset;
     self->next = offset + len > self->next ? offset + len : self->next;
     while ((first = TAILQ_FIRST (&self->pieces)) &&
-           first->offset + first->len + SLACK < self->next)
-        drop (file, first);
-    if (self->in_order == 1 || file->inode == 0) /* dfs_file_close says why */
+           first->offset + first->len + REORDER_SLACK < self->next)
+        drop_piece (file, first);
+    if (self->sequential_reads == 1 || file->inode == 0) /* dfs_file_close says why */
         return;
-    uint64_t window = window_of (file), until = self->next + window;
+    uint64_t window = window_size (file), until = self->next + window;
     /* A wide one is filled by halves: what is asked for together is hashed together. */
-    if (window > WINDOW_MAX && end_of (file) > until - window / 2)
+    if (window > WINDOW_MAX && requested_end (file) > until - window / 2)
         return;
-    for (uint64_t end; (end = end_of (file)) < until && end < file->attr.size;) {
+    for (uint64_t end; (end = requested_end (file)) < until && end < file->attr.size;) {
         uint64_t piece = PIECE_MAX - end % PIECE_MAX, left = file->attr.size - end;
         piece = piece < window ? piece : window;
-        if (!fetch (file, end, (size_t)(piece < left ? piece : left)))
+        if (!start_fetch (file, end, (size_t)(piece < left ? piece : left)))
             break;
     }
 }

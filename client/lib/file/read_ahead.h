@@ -14,14 +14,14 @@ struct read_ahead_piece;
 TAILQ_HEAD (read_ahead_pieces, read_ahead_piece);
 
 /* Of one file, under its lock. */
-typedef struct ahead {
+typedef struct read_ahead {
     struct read_ahead_pieces pieces; /* by offset */
-    uint64_t began, next;       /* what was read in order */
-    unsigned in_order;          /* reads of that */
+    uint64_t start, next;       /* what was read in order */
+    unsigned sequential_reads;          /* reads of that */
 } read_ahead_t;
 
 /* Bytes that were read ahead, until they are given back. */
-typedef struct lent {
+typedef struct read_ahead_ref {
     struct read_ahead_piece *piece;
     const uint8_t *data;
     size_t len;
@@ -32,10 +32,10 @@ void read_ahead_init (read_ahead_t *self);
 /* With the lock of FILE, which is let go meanwhile. Lends the first of LEN bytes of
  * version NUMBER at OFFSET, as many as are in one place, and waits for what is on its
  * way; false: none are. */
-bool read_ahead_borrow (struct dfs_file *file, uint64_t number, size_t len, uint64_t offset,
-                 read_ahead_ref_t *lent);
+bool read_ahead_borrow (struct dfs_file *file, uint64_t layout, size_t len, uint64_t offset,
+                 read_ahead_ref_t *ref);
 /* With the lock. */
-void read_ahead_release (struct dfs_file *file, const read_ahead_ref_t *lent);
+void read_ahead_release (struct dfs_file *file, const read_ahead_ref_t *ref);
 /* With the lock: LEN bytes at OFFSET were read. Begins to fetch what will be next. */
 void read_ahead_advance (struct dfs_file *file, uint64_t offset, size_t len);
 /* With the lock: nothing of it is wanted any more. */

@@ -6,7 +6,7 @@
 #include "client/lib/get/get.h"
 
 #define HELD_MAX 32           /* frames of a piece that came too early */
-#define LARGE    (256 * 1024) /* bytes that are hashed beside those of other pieces */
+#define BATCH_BYTES_MIN    (256 * 1024) /* bytes that are hashed beside those of other pieces */
 
 void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)
 {
@@ -28,7 +28,7 @@ static void restart (get_piece_t *piece)
 }
 
 /* Bytes [next, end) of FRAME into the target. */
-static int take_bytes (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
+static int deliver_frame (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
 {
     get_file_t *file = piece->file;
     uint64_t end = frame->offset + frame->length;
@@ -64,7 +64,7 @@ static int take_bytes (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
     return 0;
 }
 
-static void keep (get_piece_t *piece, get_frame_t *frame)
+static void keep_frame (get_piece_t *piece, get_frame_t *frame)
 {
     get_frame_t **at = &piece->kept;
 
@@ -76,7 +76,7 @@ static void keep (get_piece_t *piece, get_frame_t *frame)
 
 /* Came before its turn; kept by offset. Too many mean that something is wrong: they are
  * dropped, and the piece will be late. */
-static void hold (get_piece_t *piece, get_frame_t *frame)
+static void hold_early_frame (get_piece_t *piece, get_frame_t *frame)
 {
     get_frame_t **at = &piece->held;
     size_t n = 0;
@@ -92,14 +92,14 @@ static void hold (get_piece_t *piece, get_frame_t *frame)
 }
 
 /* Digest of the thread when the piece comes in one frame, else the piece's own. */
-static digest_t *hash_of (get_piece_t *piece, const get_frame_t *frame, digest_t *own)
+static digest_t *select_digest (get_piece_t *piece, const get_frame_t *frame, digest_t *thread_digest)
 {
     if (!piece->whole)
         return NULL;
     if (piece->next == piece->begin && !piece->digest &&
         frame->offset + frame->length == piece->end) {
-        digest_start (own);
-        return own;
+        digest_start (thread_digest);
+        return thread_digest;
     }
     if (!piece->digest)
         piece->digest = digest_new ();
@@ -108,7 +108,7 @@ static digest_t *hash_of (get_piece_t *piece, const get_frame_t *frame, digest_t
     return piece->digest;
 }
 
-static void end_of_file (get_piece_t *piece, dfs_error_t *err)
+static void finish_file (get_piece_t *piece, dfs_error_t *err)
 {
     get_file_t *file = piece->file;
     const dfs_get_item_t *item = file->item;
@@ -125,7 +125,7 @@ static void end_of_file (get_piece_t *piece, dfs_error_t *err)
 /* One piece while its frames are checked. */
 typedef struct check {
     get_piece_t *piece;
-    digest_t *own; /* the thread's */
+    digest_t *thread_digest; /* the thread's */
     digest_t *digest;
     get_frame_t *frame;  /* taken last … */
     const uint8_t *data; /* … whose bytes from here on are to be hashed */
@@ -134,19 +134,19 @@ typedef struct check {
 } check_t;
 
 /* What was to be hashed is: the frame may go. */
-static void hashed (check_t *self)
+static void release_frame (check_t *self)
 {
     const get_file_t *file = self->piece->file;
 
     if (self->frame && (file->frames || file->target.kind == TARGET_STREAM))
-        keep (self->piece, self->frame);
+        keep_frame (self->piece, self->frame);
     else
         get_frames_free (&self->frame);
     self->frame = NULL;
 }
 
 /* A frame that came early is the next one. */
-static bool its_turn (const get_piece_t *piece)
+static bool held_frame_is_next (const get_piece_t *piece)
 {
     return piece->held && piece->held->offset <= piece->next;
 }
@@ -157,15 +157,15 @@ static bool next_bytes (check_t *self)
     get_piece_t *piece = self->piece;
     get_frame_t *frame;
 
-    hashed (self);
+    release_frame (self);
     while (piece->code == 0 && piece->next < piece->end &&
-           (frame = its_turn (piece) ? piece->held : piece->work)) {
+           (frame = held_frame_is_next (piece) ? piece->held : piece->work)) {
         if (frame == piece->held)
             piece->held = frame->next;
         else
             piece->work = frame->next;
         if (frame->offset > piece->next) {
-            hold (piece, frame);
+            hold_early_frame (piece, frame);
             continue;
         }
         frame->next = NULL;
@@ -174,8 +174,8 @@ static bool next_bytes (check_t *self)
             get_frames_free (&frame);
             continue;
         }
-        self->digest = hash_of (piece, frame, self->own);
-        if (take_bytes (piece, frame, &self->err) < 0) {
+        self->digest = select_digest (piece, frame, self->thread_digest);
+        if (deliver_frame (piece, frame, &self->err) < 0) {
             get_frames_free (&frame);
             continue;
         }
@@ -185,12 +185,12 @@ static bool next_bytes (check_t *self)
         self->len = piece->next - from;
         if (piece->whole)
             return true;
-        hashed (self);
+        release_frame (self);
     }
     return false;
 }
 
-static void hash (check_t *self, bool more)
+static void hash_rest (check_t *self, bool more)
 {
     for (; more; more = next_bytes (self))
         digest_update (self->digest, self->data, self->len);
@@ -209,54 +209,54 @@ static void finish (check_t *self)
         return;
     }
     if (piece->alone)
-        end_of_file (piece, &self->err);
+        finish_file (piece, &self->err);
 }
 
-static void check_run (job_t *job, digest_t *own)
+static void check_run (job_t *job, digest_t *thread_digest)
 {
-    check_t check = {.piece = (get_piece_t *)job, .own = own};
+    check_t check = {.piece = (get_piece_t *)job, .thread_digest = thread_digest};
 
-    hash (&check, next_bytes (&check));
+    hash_rest (&check, next_bytes (&check));
     finish (&check);
 }
 
 /* They go on as long as most of them have frames: what is left of the others can be
  * hashed beside the next pieces. */
-static void check_together (job_t *const jobs[], size_t n, digest_t *const own[])
+static void check_batch (job_t *const jobs[], size_t n, digest_t *const thread_digest[])
 {
     check_t checks[DIGEST_LANES];
-    size_t used, going;
+    size_t used, with_frames;
 
     for (size_t i = 0; i < n; i++)
-        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i], .own = own[i]};
+        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i], .thread_digest = thread_digest[i]};
     do {
         digest_input_t inputs[DIGEST_LANES];
 
-        used = going = 0;
+        used = with_frames = 0;
         for (check_t *check = checks; check < checks + n; check++)
             if (next_bytes (check)) {
                 inputs[used++] =
                     (digest_input_t){check->digest, check->data, check->len};
-                going += check->piece->work != NULL;
+                with_frames += check->piece->work != NULL;
             }
         digest_update_all (inputs, used);
-    } while (2 * going > n);
+    } while (2 * with_frames > n);
     for (check_t *check = checks; check < checks + n; check++) {
         /* Nothing comes any more for the sake of what came early. */
-        hash (check, its_turn (check->piece) && next_bytes (check));
-        hashed (check);
+        hash_rest (check, held_frame_is_next (check->piece) && next_bytes (check));
+        release_frame (check);
         finish (check);
     }
 }
 
 bool get_goes_beside (const get_piece_t *piece, uint64_t bytes)
 {
-    return piece->whole && bytes >= LARGE;
+    return piece->whole && bytes >= BATCH_BYTES_MIN;
 }
 
 void get_check_job (get_piece_t *piece)
 {
     piece->job.run = check_run;
     piece->job.together =
-        get_goes_beside (piece, piece->work_bytes) ? check_together : NULL;
+        get_goes_beside (piece, piece->work_bytes) ? check_batch : NULL;
 }

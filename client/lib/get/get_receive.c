@@ -11,23 +11,23 @@ bool get_receives (const dfs_t *dfs)
 }
 
 /* The frames in BYTES, which SEAL opens. */
-static int take_bundle (dfs_t *dfs, zmq_msg_t *bytes, const aead_body_t *seal,
+static int receive_bundle (dfs_t *dfs, zmq_msg_t *bytes, const aead_body_t *encryption,
                         dfs_error_t *err)
 {
-    static const aead_body_t opened = {.key.cipher = AEAD_NONE};
+    static const aead_body_t plaintext = {.key.cipher = AEAD_NONE};
     uint8_t *data = zmq_msg_data (bytes);
     size_t len = zmq_msg_size (bytes), at = 0;
     frame_t frame;
-    zmq_msg_t its;
+    zmq_msg_t payload;
 
-    if (aead_open_body (seal, data, len, err) < 0)
+    if (aead_open_body (encryption, data, len, err) < 0)
         return DFS_EAUTH;
-    zmq_msg_init (&its);
+    zmq_msg_init (&payload);
     int rc;
-    while ((rc = bundle_next (data, len, &at, &frame, &its, err)) == 1)
+    while ((rc = bundle_next (data, len, &at, &frame, &payload, err)) == 1)
         if (frame.session == dfs->session)
-            get_frame (dfs, &frame, &its, &opened);
-    zmq_msg_close (&its);
+            get_frame (dfs, &frame, &payload, &plaintext);
+    zmq_msg_close (&payload);
     return rc < 0 ? rc : 1;
 }
 
@@ -42,7 +42,7 @@ void get_receive (dfs_t *dfs)
         zmq_msg_init (&bytes);
         int rc = streams_recv (dfs->streams, &frame, &bytes, &body, &err);
         if (rc == 1 && frame.kind == FRAME_BUNDLE)
-            rc = take_bundle (dfs, &bytes, &body, &err);
+            rc = receive_bundle (dfs, &bytes, &body, &err);
         else if (rc == 1 && frame.session == dfs->session)
             get_frame (dfs, &frame, &bytes, &body);
         if (rc < 0)

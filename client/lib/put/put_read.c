@@ -47,17 +47,17 @@ typedef struct reading {
     bool ended; /* a stream */
     int code;
     dfs_error_t err;
-    bool again;    /* its digest is known from the first time */
+    bool reread;    /* its digest is known from the first time */
     bool reopened; /* the source, for this */
     void *loaded;  /* the source's bytes */
 } reading_t;
 
-static void begin (reading_t *self)
+static void alloc_slices (reading_t *self)
 {
     put_chunk_t *chunk = self->chunk;
-    size_t most = (chunk->length + SLICE_MAX - 1) / SLICE_MAX;
+    size_t max_slices = (chunk->length + SLICE_MAX - 1) / SLICE_MAX;
 
-    chunk->slices = calloc (most ? most : 1, sizeof *chunk->slices);
+    chunk->slices = calloc (max_slices ? max_slices : 1, sizeof *chunk->slices);
     chunk->crcs =
         realloc (chunk->crcs, (chunk->length / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
     assert (chunk->slices && chunk->crcs);
@@ -77,9 +77,9 @@ static const slice_t *next_slice (reading_t *self)
         return NULL;
     }
     if (chunk->unhashed && chunk->held) {
-        const slice_t *at_hand = chunk->slices[self->got / SLICE_MAX];
-        self->got += at_hand->len;
-        return at_hand;
+        const slice_t *buffered = chunk->slices[self->got / SLICE_MAX];
+        self->got += buffered->len;
+        return buffered;
     }
     slice_t *slice = read_slice (chunk, &self->source, len, self->got, &self->err);
     if (!slice) {
@@ -94,7 +94,7 @@ static const slice_t *next_slice (reading_t *self)
 }
 
 /* Reads all N, and hashes them side by side. */
-static void hash (reading_t *readings, size_t n)
+static void read_and_hash (reading_t *readings, size_t n)
 {
     size_t used;
 
@@ -127,8 +127,8 @@ int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *di
     reading_t reading = {.chunk = chunk, .source = *source, .digest = digest};
 
     digest_start (digest);
-    begin (&reading);
-    hash (&reading, 1);
+    alloc_slices (&reading);
+    read_and_hash (&reading, 1);
     finish (&reading);
     if (reading.code < 0)
         *err = reading.err;
@@ -145,7 +145,7 @@ static void open_source (reading_t *self, job_t *job, digest_t *digest)
     *self = (reading_t){.chunk = chunk,
                         .source = file->source,
                         .digest = digest,
-                        .again = chunk->state == CHUNK_REREAD};
+                        .reread = chunk->state == CHUNK_REREAD};
     digest_start (digest);
     if (chunk->unhashed && chunk->held)
         return;
@@ -153,13 +153,13 @@ static void open_source (reading_t *self, job_t *job, digest_t *digest)
         self->loaded = source_load (&self->source, chunk->length, chunk->offset,
                                     &chunk->put->cancel, &self->err);
         self->code = self->loaded ? 0 : self->err.code;
-    } else if (self->again && self->source.fd < 0 && !self->source.memory) {
+    } else if (self->reread && self->source.fd < 0 && !self->source.memory) {
         self->code =
             source_reopen (&self->source, file->task->source.file.path, &self->err);
         self->reopened = self->code == 0;
     }
     if (self->code == 0)
-        begin (self);
+        alloc_slices (self);
 }
 
 static void close_source (reading_t *self)
@@ -169,7 +169,7 @@ static void close_source (reading_t *self)
     if (self->reopened)
         source_close (&self->source);
     free (self->loaded);
-    if (self->code == 0 && self->again &&
+    if (self->code == 0 && self->reread &&
         memcmp (chunk->key.digest, chunk->sha, 32) != 0)
         self->code =
             fail (&self->err, DFS_ECHANGED, "%s", dfs_error_text (DFS_ECHANGED));
@@ -177,17 +177,17 @@ static void close_source (reading_t *self)
     chunk->why = NULL;
     if (self->code < 0)
         put_chunk_remember (chunk, self->err.code, self->err.text);
-    else if (!self->again)
+    else if (!self->reread)
         chunk->length = self->got;
 }
 
-static void read_together (job_t *const jobs[], size_t n, digest_t *const digests[])
+static void read_batch (job_t *const jobs[], size_t n, digest_t *const digests[])
 {
     reading_t readings[DIGEST_LANES];
 
     for (size_t i = 0; i < n; i++)
         open_source (&readings[i], jobs[i], digests[i]);
-    hash (readings, n);
+    read_and_hash (readings, n);
     for (size_t i = 0; i < n; i++) {
         finish (&readings[i]);
         close_source (&readings[i]);
@@ -196,7 +196,7 @@ static void read_together (job_t *const jobs[], size_t n, digest_t *const digest
 
 static void read_run (job_t *job, digest_t *digest)
 {
-    read_together (&job, 1, &digest);
+    read_batch (&job, 1, &digest);
 }
 
 static void read_only (job_t *job, digest_t *digest)
@@ -216,14 +216,14 @@ void put_read_job (put_chunk_t *chunk)
     const source_t *source = &chunk->file->source;
     bool waits = (source->stream && !chunk->held) || source->known;
     /* One that has no memory yet waits for that of others. */
-    bool beside = chunk->length >= PUT_BESIDE && !chunk->greedy &&
+    bool batched = chunk->length >= PUT_BESIDE && !chunk->greedy &&
                   pool_lanes (put->dfs->pool) > 1;
 
     /* A stream gives one chunk after the other: they are hashed when several are there,
      * if there will be several. */
     if (source->stream && !chunk->held)
-        chunk->unhashed = beside && (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
+        chunk->unhashed = batched && (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
     chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
     chunk->job.waits = waits;
-    chunk->job.together = beside && !waits ? read_together : NULL;
+    chunk->job.together = batched && !waits ? read_batch : NULL;
 }

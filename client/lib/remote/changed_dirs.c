@@ -7,52 +7,52 @@
 
 #include "client/lib/session/at.h"
 
-#define ASKED 512 /* in one question */
+#define INODES_PER_REQUEST 512 /* in one question */
 
 /* Told of the result for the inode with the number I. */
-typedef void (told_f) (size_t i, const Dfs__StatResult *result, void *arg);
+typedef void (result_f) (size_t i, const Dfs__StatResult *result, void *arg);
 
-typedef struct question {
+typedef struct query {
     const uint64_t *inodes;
     size_t n;
     size_t first; /* of those that are asked for at a time, how many come before */
-    size_t asked;
+    size_t batch_size;
     uint64_t changed_after; /* 0: that is not wanted */
-    told_f *told;
+    result_f *on_result;
     void *arg;
-} question_t;
+} query_t;
 
-static int take (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
-    const question_t *self = arg;
+    const query_t *self = arg;
 
     if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        env->stat_reply->n_results != self->asked)
+        env->stat_reply->n_results != self->batch_size)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < self->asked; i++)
-        self->told (self->first + i, env->stat_reply->results[i], self->arg);
+    for (size_t i = 0; i < self->batch_size; i++)
+        self->on_result (self->first + i, env->stat_reply->results[i], self->arg);
     return 0;
 }
 
-static int ask (dfs_t *dfs, question_t *self, dfs_error_t *err)
+static int run_query (dfs_t *dfs, query_t *self, dfs_error_t *err)
 {
     int rc = 0;
 
-    for (; rc == 0 && self->first < self->n; self->first += ASKED) {
+    for (; rc == 0 && self->first < self->n; self->first += INODES_PER_REQUEST) {
         Dfs__Envelope env = DFS__ENVELOPE__INIT;
         Dfs__Stat body = DFS__STAT__INIT;
-        ProtobufCBinaryData paths[ASKED];
-        uint64_t bases[ASKED];
+        ProtobufCBinaryData paths[INODES_PER_REQUEST];
+        uint64_t bases[INODES_PER_REQUEST];
         call_t call;
 
-        self->asked = self->n - self->first < ASKED ? self->n - self->first : ASKED;
-        memcpy (bases, self->inodes + self->first, self->asked * sizeof *bases);
-        for (size_t i = 0; i < self->asked; i++)
+        self->batch_size = self->n - self->first < INODES_PER_REQUEST ? self->n - self->first : INODES_PER_REQUEST;
+        memcpy (bases, self->inodes + self->first, self->batch_size * sizeof *bases);
+        for (size_t i = 0; i < self->batch_size; i++)
             paths[i] = at_path ((dfs_at_t){0, ""});
         body.paths = paths;
-        body.n_paths = self->asked;
+        body.n_paths = self->batch_size;
         body.path_bases = bases;
-        body.n_path_bases = self->asked;
+        body.n_path_bases = self->batch_size;
         body.has_changed_after = self->changed_after != 0;
         body.changed_after = self->changed_after;
         env.body_case = DFS__ENVELOPE__BODY_STAT;
@@ -60,7 +60,7 @@ static int ask (dfs_t *dfs, question_t *self, dfs_error_t *err)
         rc = at_begin (&call, dfs, err);
         if (rc < 0)
             break;
-        rc = call_ask (&call, &env, 0, take, self, err);
+        rc = call_ask (&call, &env, 0, on_reply, self, err);
         call_end (&call);
     }
     return rc;
@@ -68,7 +68,7 @@ static int ask (dfs_t *dfs, question_t *self, dfs_error_t *err)
 
 /* --- directories of files --- */
 
-static void tell_parent (size_t i, const Dfs__StatResult *result, void *arg)
+static void save_parent (size_t i, const Dfs__StatResult *result, void *arg)
 {
     uint64_t *parents = arg;
     bool file = result->attr && result->attr->type != DFS__FILE_TYPE__FILE_DIRECTORY;
@@ -79,10 +79,10 @@ static void tell_parent (size_t i, const Dfs__StatResult *result, void *arg)
 int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
                  dfs_error_t *err)
 {
-    question_t question = {
-        .inodes = inodes, .n = n, .told = tell_parent, .arg = parents};
+    query_t query = {
+        .inodes = inodes, .n = n, .on_result = save_parent, .arg = parents};
 
-    return ask (dfs, &question, err);
+    return run_query (dfs, &query, err);
 }
 
 /* --- names in directories --- */
@@ -92,12 +92,12 @@ static int by_name (const void *a, const void *b)
     return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
-static void tell_changed (size_t i, const Dfs__StatResult *result, void *arg)
+static void save_changed_names (size_t i, const Dfs__StatResult *result, void *arg)
 {
     changed_dir_t *dir = &((changed_dir_t *)arg)[i];
     size_t n = result->n_changed;
 
-    dir->all = result->all_changed;
+    dir->complete = result->all_changed;
     dir->names = calloc (n + 1, sizeof *dir->names);
     dir->inodes = calloc (n + 1, sizeof *dir->inodes);
     assert (dir->names && dir->inodes);
@@ -120,16 +120,16 @@ int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t vers
                      dfs_error_t *err)
 {
     uint64_t *inodes = calloc (n + 1, sizeof *inodes);
-    question_t question = {.inodes = inodes,
+    query_t query = {.inodes = inodes,
                            .n = n,
                            .changed_after = version,
-                           .told = tell_changed,
+                           .on_result = save_changed_names,
                            .arg = dirs};
 
     assert (inodes);
     for (size_t i = 0; i < n; i++)
         inodes[i] = dirs[i].inode;
-    int rc = version ? ask (dfs, &question, err) : 0;
+    int rc = version ? run_query (dfs, &query, err) : 0;
     free (inodes);
     return rc;
 }

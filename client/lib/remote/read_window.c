@@ -5,49 +5,49 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define TARGET      (500 * MS) /* that a read takes: far above a round trip */
-#define SIZE_FIRST  (8 * MIB)
-#define SIZE_MOST   (64 * MIB)
+#define TARGET_LATENCY      (500 * MS) /* that a read takes: far above a round trip */
+#define WINDOW_INITIAL  (8 * MIB)
+#define WINDOW_MAX   (64 * MIB)
 #define READS_MIN   2 /* the line is busy while one ends */
-#define CANCEL_WAIT (100 * MS)
+#define POLL_INTERVAL (100 * MS)
 
 void read_window_init (read_window_t *self)
 {
-    *self = (read_window_t){.size = SIZE_FIRST};
+    *self = (read_window_t){.size = WINDOW_INITIAL};
     pthread_mutex_init (&self->lock, NULL);
-    thread_cond_init (&self->room);
+    thread_cond_init (&self->released);
 }
 
 void read_window_destroy (read_window_t *self)
 {
     pthread_mutex_destroy (&self->lock);
-    pthread_cond_destroy (&self->room);
+    pthread_cond_destroy (&self->released);
 }
 
-void read_window_acquire (read_window_t *self, read_window_slot_t *read, uint64_t bytes,
+void read_window_acquire (read_window_t *self, read_window_slot_t *slot, uint64_t bytes,
                    const atomic_bool *cancel)
 {
     pthread_mutex_lock (&self->lock);
-    while (self->reads >= READS_MIN && self->asked + bytes > self->size &&
+    while (self->reads >= READS_MIN && self->in_flight + bytes > self->size &&
            !(cancel && atomic_load (cancel)))
-        thread_cond_wait (&self->room, &self->lock, CANCEL_WAIT);
+        thread_cond_wait (&self->released, &self->lock, POLL_INTERVAL);
     self->reads++;
-    self->asked += bytes;
-    *read = (read_window_slot_t){bytes, clock_mono (), self->asked};
+    self->in_flight += bytes;
+    *slot = (read_window_slot_t){bytes, clock_mono (), self->in_flight};
     pthread_mutex_unlock (&self->lock);
 }
 
-void read_window_release (read_window_t *self, const read_window_slot_t *read, bool whole)
+void read_window_release (read_window_t *self, const read_window_slot_t *slot, bool succeeded)
 {
-    uint64_t took = clock_mono () - read->began + 1;
+    uint64_t elapsed = clock_mono () - slot->started_at + 1;
 
     pthread_mutex_lock (&self->lock);
     self->reads--;
-    self->asked -= read->bytes;
-    if (whole && took > TARGET)
-        self->size = read->with * (TARGET / MS) / (took / MS);
-    else if (whole && read->with + read->bytes > self->size / 2)
-        self->size = self->size * 2 < SIZE_MOST ? self->size * 2 : SIZE_MOST;
-    pthread_cond_broadcast (&self->room);
+    self->in_flight -= slot->bytes;
+    if (succeeded && elapsed > TARGET_LATENCY)
+        self->size = slot->total_in_flight * (TARGET_LATENCY / MS) / (elapsed / MS);
+    else if (succeeded && slot->total_in_flight + slot->bytes > self->size / 2)
+        self->size = self->size * 2 < WINDOW_MAX ? self->size * 2 : WINDOW_MAX;
+    pthread_cond_broadcast (&self->released);
     pthread_mutex_unlock (&self->lock);
 }

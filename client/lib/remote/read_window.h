@@ -14,12 +14,12 @@
 /* One read under way. */
 typedef struct read_window_slot {
     uint64_t bytes;
-    uint64_t began, with; /* all that was asked then */
+    uint64_t started_at, total_in_flight; /* all that was asked then */
 } read_window_slot_t;
 
 /* Waits until BYTES may be asked for, or *CANCEL (may be NULL). */
-void read_window_acquire (read_window_t *self, read_window_slot_t *read, uint64_t bytes,
+void read_window_acquire (read_window_t *self, read_window_slot_t *slot, uint64_t bytes,
                    const atomic_bool *cancel);
-void read_window_release (read_window_t *self, const read_window_slot_t *read, bool whole);
+void read_window_release (read_window_t *self, const read_window_slot_t *slot, bool succeeded);
 
 #endif

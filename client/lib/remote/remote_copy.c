@@ -20,7 +20,7 @@ typedef struct version {
     file_version_t at;
     uint32_t mode;
     uint64_t mtime_ns;
-    bool brief; /* the first extents are enough */
+    bool first_page_only; /* the first extents are enough */
     extents_t extents;
     xattr_set_t xattrs;
     Dfs__OpSetattr set; /* what goes with the commit; borrows XATTRS */
@@ -29,13 +29,13 @@ typedef struct version {
 } version_t;
 
 /* A file on its way. */
-typedef struct carried {
+typedef struct transfer {
     dfs_t *from;
     const remote_copy_options_t *options;
     remote_copy_item_t *item;
     version_t source;
     source_known_t known;
-} carried_t;
+} transfer_t;
 
 /* --- how it is there --- */
 
@@ -45,7 +45,7 @@ static void version_clear (version_t *self)
     extents_clear (&self->extents);
 }
 
-static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *err)
+static int parse_version (version_t *self, const Dfs__OpenResult *result, dfs_error_t *err)
 {
     const Dfs__Attr *attr = result->attr;
 
@@ -59,7 +59,7 @@ static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *er
     memcpy (self->at.handle, result->handle.data, result->handle.len);
     self->at.handle_len = result->handle.len;
     self->at.size = attr->size;
-    self->at.number = attr_layout (attr);
+    self->at.layout = attr_layout (attr);
     self->mode = attr->mode;
     self->mtime_ns = attr->mtime_ns;
     self->set.has_uid = attr->has_uid;
@@ -72,31 +72,31 @@ static int take (version_t *self, const Dfs__OpenResult *result, dfs_error_t *er
                         result->has_more && result->more, err);
 }
 
-typedef struct question {
+typedef struct open_request {
     version_t *versions;
-    size_t n, answered;
-} question_t;
+    size_t n, received;
+} open_request_t;
 
-static int take_all (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 {
-    question_t *self = arg;
-    size_t had = self->answered;
+    open_request_t *self = arg;
+    size_t had = self->received;
 
     if (reply->body_case != DFS__ENVELOPE__BODY_OPENED)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < reply->opened->n_results && self->answered < self->n; i++) {
-        version_t *version = &self->versions[self->answered++];
-        version->code = take (version, reply->opened->results[i], &version->error);
+    for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
+        version_t *version = &self->versions[self->received++];
+        version->code = parse_version (version, reply->opened->results[i], &version->error);
     }
-    return self->answered > had
+    return self->received > had
                ? 0
                : fail (err, DFS_EPROTO, "the broker's reply contains no results");
 }
 
 /* The extents behind the first page. */
-static void take_rest (dfs_t *dfs, version_t *self)
+static void fetch_other_extents (dfs_t *dfs, version_t *self)
 {
-    while (self->code == 0 && self->extents.more && !self->brief) {
+    while (self->code == 0 && self->extents.more && !self->first_page_only) {
         size_t had = self->extents.n;
         self->code = file_fetch_extents (dfs, &self->at, extents_end (&self->extents),
                                    &self->extents, &self->error);
@@ -112,12 +112,12 @@ static void take_rest (dfs_t *dfs, version_t *self)
 }
 
 /* Fills all N, which have their paths. */
-static int look (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
+static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
     ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
-    question_t question = {.versions = versions, .n = n};
+    open_request_t request = {.versions = versions, .n = n};
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
@@ -131,26 +131,26 @@ static int look (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     body.has_xattrs = body.xattrs = true;
-    while (rc == 0 && question.answered < n) { /* an answer may be full */
-        body.paths = paths + question.answered;
-        body.n_paths = n - question.answered;
-        rc = call_ask (&call, &env, 0, take_all, &question, err);
+    while (rc == 0 && request.received < n) { /* an answer may be full */
+        body.paths = paths + request.received;
+        body.n_paths = n - request.received;
+        rc = call_ask (&call, &env, 0, on_opened, &request, err);
     }
     call_end (&call);
     for (size_t i = 0; rc == 0 && i < n; i++)
-        take_rest (dfs, &versions[i]);
+        fetch_other_extents (dfs, &versions[i]);
     return rc;
 }
 
 /* Small files have come with the answer. Those that may be the same are not worth a
  * word. */
-static void count_inline (const version_t *versions, const remote_copy_item_t *items,
+static void pace_inline_bytes (const version_t *versions, const remote_copy_item_t *items,
                           size_t n, const remote_copy_options_t *options)
 {
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < versions[i].extents.n && !items[i].unsure; k++)
+        for (size_t k = 0; k < versions[i].extents.n && !items[i].maybe_same; k++)
             if (versions[i].extents.list[k].kind == EXTENT_INLINE)
                 bytes += versions[i].extents.list[k].chunk_length;
     if (bytes > 0 && options->pace)
@@ -169,7 +169,7 @@ static uint64_t skip_hole (const extents_t *extents, size_t *i)
     return length;
 }
 
-static bool is_part (const extent_t *extent)
+static bool is_partial_chunk (const extent_t *extent)
 {
     return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
 }
@@ -186,7 +186,7 @@ static bool same_contents (const extents_t *source, const extents_t *dest)
         if (i == source->n || k == dest->n)
             return i == source->n && k == dest->n;
         const extent_t *a = &source->list[i], *b = &dest->list[k];
-        bool part = is_part (a) || is_part (b);
+        bool part = is_partial_chunk (a) || is_partial_chunk (b);
         if (a->length != b->length || (!part && memcmp (a->digest, b->digest, 32) != 0))
             return false;
     }
@@ -202,7 +202,7 @@ static bool same_file (const version_t *source, const version_t *dest)
 
 /* FILE replaces DEST, which keeps its extended attributes but for those that go with the
  * commit. BASE may be NULL. */
-static void replace (carried_t *file, version_t *dest, version_t *base)
+static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
 {
     xattr_set_t own = file->source.xattrs;
 
@@ -215,36 +215,36 @@ static void replace (carried_t *file, version_t *dest, version_t *base)
 
 /* Says which of those that are UNSURE are the same on both sides. Of the others that
  * are there only their extended attributes matter. */
-static int compare (dfs_t *to, dfs_t *base, carried_t *files, size_t n, dfs_error_t *err)
+static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n, dfs_error_t *err)
 {
-    version_t *there = calloc (n + 1, sizeof *there), *was = calloc (n + 1, sizeof *was);
-    carried_t **which = calloc (n + 1, sizeof *which);
-    size_t asked = 0;
+    version_t *dests = calloc (n + 1, sizeof *dests), *bases = calloc (n + 1, sizeof *bases);
+    transfer_t **selected = calloc (n + 1, sizeof *selected);
+    size_t n_selected = 0;
 
-    assert (there && was && which);
+    assert (dests && bases && selected);
     for (size_t i = 0; i < n; i++) {
         const remote_copy_item_t *item = files[i].item;
 
-        if ((!item->unsure && !item->there && !item->if_version) || files[i].source.code < 0)
+        if ((!item->maybe_same && !item->exists && !item->if_version) || files[i].source.code < 0)
             continue;
-        there[asked] = (version_t){.path = item->dest, .brief = !item->unsure};
-        was[asked] = (version_t){.path = item->source, .brief = true};
-        which[asked++] = &files[i];
+        dests[n_selected] = (version_t){.path = item->dest, .first_page_only = !item->maybe_same};
+        bases[n_selected] = (version_t){.path = item->source, .first_page_only = true};
+        selected[n_selected++] = &files[i];
     }
-    int rc = asked > 0 ? look (to, there, asked, err) : 0;
-    if (rc == 0 && asked > 0 && base)
-        rc = look (base, was, asked, err);
-    for (size_t i = 0; i < asked; i++) {
-        if (rc == 0 && there[i].code == 0) {
-            which[i]->item->same = !there[i].brief && same_file (&which[i]->source, &there[i]);
-            replace (which[i], &there[i], base ? &was[i] : NULL);
+    int rc = n_selected > 0 ? open_versions (to, dests, n_selected, err) : 0;
+    if (rc == 0 && n_selected > 0 && base)
+        rc = open_versions (base, bases, n_selected, err);
+    for (size_t i = 0; i < n_selected; i++) {
+        if (rc == 0 && dests[i].code == 0) {
+            selected[i]->item->same = !dests[i].first_page_only && same_file (&selected[i]->source, &dests[i]);
+            diff_xattrs (selected[i], &dests[i], base ? &bases[i] : NULL);
         }
-        version_clear (&there[i]);
-        version_clear (&was[i]);
+        version_clear (&dests[i]);
+        version_clear (&bases[i]);
     }
-    free (there);
-    free (was);
-    free (which);
+    free (dests);
+    free (bases);
+    free (selected);
     return rc;
 }
 
@@ -261,7 +261,7 @@ static int on_progress (const dfs_progress_t *now, void *arg)
 static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
                         const atomic_bool *cancel, dfs_error_t *err)
 {
-    carried_t *self = arg;
+    transfer_t *self = arg;
     dfs_get_options_t options = {.progress = on_progress,
                                  .progress_arg = (void *)(uintptr_t)cancel};
     read_window_slot_t read;
@@ -284,7 +284,7 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
 }
 
 /* What is to be stored, and how. */
-static put_request_t prepare (carried_t *self, dfs_put_item_t *item)
+static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 {
     version_t *source = &self->source;
     const extent_t *first = source->extents.n > 0 ? source->extents.list : NULL;
@@ -307,7 +307,7 @@ static put_request_t prepare (carried_t *self, dfs_put_item_t *item)
 }
 
 /* Those that may replace something, or those that may not. */
-static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
+static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace,
                    const remote_copy_options_t *options)
 {
     int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
@@ -316,20 +316,20 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
                              .progress_arg = (void *)(uintptr_t)options->cancel};
     dfs_put_item_t *items = calloc (n + 1, sizeof *items);
     put_request_t *requests = calloc (n + 1, sizeof *requests);
-    carried_t **which = calloc (n + 1, sizeof *which);
+    transfer_t **selected = calloc (n + 1, sizeof *selected);
     dfs_error_t err = {0};
-    size_t asked = 0;
+    size_t n_selected = 0;
 
-    assert (items && requests && which);
+    assert (items && requests && selected);
     for (size_t i = 0; i < n; i++)
         if (files[i].item->code == 0 && !files[i].item->same &&
             files[i].item->no_replace == no_replace) {
-            requests[asked] = prepare (&files[i], &items[asked]);
-            which[asked++] = &files[i];
+            requests[n_selected] = build_request (&files[i], &items[n_selected]);
+            selected[n_selected++] = &files[i];
         }
-    int rc = asked > 0 ? put_commit_files (to, requests, asked, &put, &err) : 0;
-    for (size_t i = 0; i < asked; i++) {
-        remote_copy_item_t *item = which[i]->item;
+    int rc = n_selected > 0 ? put_commit_files (to, requests, n_selected, &put, &err) : 0;
+    for (size_t i = 0; i < n_selected; i++) {
+        remote_copy_item_t *item = selected[i]->item;
         if (items[i].code < 0)
             item->code = fail (&item->error, items[i].code, "%s", items[i].error.text);
         else if (rc < 0 && items[i].version == 0) /* of all together */
@@ -337,24 +337,24 @@ static void store (dfs_t *to, carried_t *files, size_t n, bool no_replace,
     }
     free (items);
     free (requests);
-    free (which);
+    free (selected);
 }
 
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
                  const remote_copy_options_t *options, dfs_error_t *err)
 {
     version_t *versions = calloc (n + 1, sizeof *versions);
-    carried_t *files = calloc (n + 1, sizeof *files);
+    transfer_t *files = calloc (n + 1, sizeof *files);
 
     assert (n <= REMOTE_COPY_MAX_FILES && versions && files);
     for (size_t i = 0; i < n; i++)
         versions[i].path = items[i].source;
     get_expect_slow_network (from);
-    int rc = look (from, versions, n, err);
-    count_inline (versions, items, n, options);
+    int rc = open_versions (from, versions, n, err);
+    pace_inline_bytes (versions, items, n, options);
     for (size_t i = 0; i < n; i++) {
-        carried_t *file = &files[i];
-        *file = (carried_t){
+        transfer_t *file = &files[i];
+        *file = (transfer_t){
             .from = from, .options = options, .item = &items[i], .source = versions[i]};
         file->known = (source_known_t){&file->source.extents, read_source, file};
         items[i].code = 0;
@@ -365,10 +365,10 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
                 fail (&items[i].error, versions[i].code, "%s", versions[i].error.text);
     }
     if (rc == 0)
-        rc = compare (to, options->base, files, n, err);
-    if (rc == 0 && !options->look) {
-        store (to, files, n, false, options);
-        store (to, files, n, true, options);
+        rc = compare_with_dest (to, options->base, files, n, err);
+    if (rc == 0 && !options->compare_only) {
+        store_files (to, files, n, false, options);
+        store_files (to, files, n, true, options);
     }
     for (size_t i = 0; i < n; i++) {
         if (rc < 0 && items[i].code == 0)

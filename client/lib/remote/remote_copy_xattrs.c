@@ -4,36 +4,36 @@
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/session/at.h"
 
-static int keep (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+static int save_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 {
     (void)err;
     *(xattr_set_t *)arg = xattr_set_from_attr (attr);
     return 0;
 }
 
-static int look (dfs_t *dfs, const char *path, xattr_set_t *out, dfs_error_t *err)
+static int fetch_xattrs (dfs_t *dfs, const char *path, xattr_set_t *out, dfs_error_t *err)
 {
-    return at_lookup (dfs, (dfs_at_t){0, path}, false, true, keep, out, err);
+    return at_lookup (dfs, (dfs_at_t){0, path}, false, true, save_xattrs, out, err);
 }
 
 int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
-                  const char *was, dfs_error_t *err)
+                  const char *base_path, dfs_error_t *err)
 {
     const dfs_at_t at = {0, dest};
-    xattr_set_t its = {0}, there = {0}, before = {0}, changes = {0};
+    xattr_set_t of_source = {0}, of_dest = {0}, of_base = {0}, changes = {0};
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    int rc = look (from, source, &its, err);
+    int rc = fetch_xattrs (from, source, &of_source, err);
 
     if (rc == 0)
-        rc = look (to, dest, &there, err);
+        rc = fetch_xattrs (to, dest, &of_dest, err);
     if (rc == 0 && base) {
-        rc = look (base, was, &before, err);
+        rc = fetch_xattrs (base, base_path, &of_base, err);
         if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) /* it was not there yet: it had none */
             rc = 0;
     }
     if (rc == 0)
-        changes = xattr_set_diff (&its, &there, base ? &before : NULL);
+        changes = xattr_set_diff (&of_source, &of_dest, base ? &of_base : NULL);
     if (changes.n > 0) {
         AT_PUT (body, path, at);
         body.xattrs = changes.list;
@@ -43,8 +43,8 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
         rc = at_change (to, &op, at, NULL, err);
     }
     xattr_set_clear (&changes);
-    xattr_set_clear (&its);
-    xattr_set_clear (&there);
-    xattr_set_clear (&before);
+    xattr_set_clear (&of_source);
+    xattr_set_clear (&of_dest);
+    xattr_set_clear (&of_base);
     return rc;
 }

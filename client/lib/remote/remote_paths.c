@@ -5,7 +5,7 @@
 
 #include "client/lib/session/at.h"
 
-int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *primary, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpShare body = DFS__OP_SHARE__INIT;
@@ -18,17 +18,17 @@ int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs
     op.share = &body;
     body.path.data = (uint8_t *)(uintptr_t)path;
     body.path.len = strlen (path);
-    body.home = (char *)(uintptr_t)home;
+    body.home = (char *)(uintptr_t)primary;
     rc = call_change (&call, &op, NULL, NULL, err);
     call_end (&call);
     return rc;
 }
 
-int remote_path_link (dfs_t *dfs, const char *path, const char *there, dfs_error_t *err)
+int remote_path_link (dfs_t *dfs, const char *path, const char *remote_path, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpMake make = DFS__OP_MAKE__INIT;
-    const dfs_at_t at = {0, path}, target = {0, there};
+    const dfs_at_t at = {0, path}, target = {0, remote_path};
 
     AT_PUT (make, path, at);
     make.type = DFS__FILE_TYPE__FILE_SYMLINK;

@@ -12,7 +12,7 @@
 
 /* --- who there is --- */
 
-static bool is_person (const Dfs__User *user)
+static bool is_human (const Dfs__User *user)
 {
     return !user->removed && !user->group && !user->owner && !user->gateway;
 }
@@ -23,7 +23,7 @@ static void add_key (user_keys_t *to, const ProtobufCBinaryData *key)
         memcpy (to->keys[to->n_keys++], key->data, sizeof *to->keys);
 }
 
-static void take (user_list_t *self, const Dfs__User *user)
+static void add_user (user_list_t *self, const Dfs__User *user)
 {
     self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
     assert (self->all);
@@ -44,18 +44,18 @@ static int by_name (const void *a, const void *b)
     return strcmp (((const user_keys_t *)a)->name, ((const user_keys_t *)b)->name);
 }
 
-static int take_page (const Dfs__UsersReply *page, void *arg)
+static int on_page (const Dfs__UsersReply *page, void *arg)
 {
     for (size_t i = 0; i < page->n_users; i++)
-        if (is_person (page->users[i]))
-            take (arg, page->users[i]);
+        if (is_human (page->users[i]))
+            add_user (arg, page->users[i]);
     return 0;
 }
 
 int user_list_fetch (dfs_t *dfs, user_list_t *out, dfs_error_t *err)
 {
     *out = (user_list_t){0};
-    int rc = users_list_pages (dfs, true, take_page, out, err);
+    int rc = users_list_pages (dfs, true, on_page, out, err);
     if (out->n > 1)
         qsort (out->all, out->n, sizeof *out->all, by_name);
     if (rc < 0)
@@ -73,31 +73,31 @@ void user_list_clear (user_list_t *self)
 
 const user_keys_t *user_list_find (const user_list_t *self, const char *name)
 {
-    user_keys_t like;
+    user_keys_t key;
 
-    snprintf (like.name, sizeof like.name, "%s", name);
-    return self->n ? bsearch (&like, self->all, self->n, sizeof like, by_name) : NULL;
+    snprintf (key.name, sizeof key.name, "%s", name);
+    return self->n ? bsearch (&key, self->all, self->n, sizeof key, by_name) : NULL;
 }
 
 /* --- letting them in --- */
 
-int remote_user_set (dfs_t *dfs, const user_keys_t *guest, dfs_error_t *err)
+int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err)
 {
-    ProtobufCBinaryData *keys = calloc (guest->n_keys + 1, sizeof *keys);
+    ProtobufCBinaryData *keys = calloc (user->n_keys + 1, sizeof *keys);
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
     Dfs__Op op = DFS__OP__INIT;
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     assert (keys);
-    for (size_t i = 0; i < guest->n_keys; i++)
-        keys[i] = (ProtobufCBinaryData){sizeof *guest->keys, guest->keys[i]};
-    body.name = (char *)(uintptr_t)guest->name;
+    for (size_t i = 0; i < user->n_keys; i++)
+        keys[i] = (ProtobufCBinaryData){sizeof *user->keys, user->keys[i]};
+    body.name = (char *)(uintptr_t)user->name;
     body.step = DFS__USER_STEP__USER_GUEST;
     body.keys = keys;
-    body.n_keys = guest->n_keys;
+    body.n_keys = user->n_keys;
     body.has_origin = true;
-    body.origin = guest->origin;
+    body.origin = user->origin;
     op.op_case = DFS__OP__OP_USER_EDIT;
     op.user_edit = &body;
     if (rc == 0) {
@@ -110,10 +110,10 @@ int remote_user_set (dfs_t *dfs, const user_keys_t *guest, dfs_error_t *err)
 
 char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t *err)
 {
-    Dfs__Invitation card = DFS__INVITATION__INIT;
-    char *line = NULL;
+    Dfs__Invitation invitation = DFS__INVITATION__INIT;
+    char *token = NULL;
 
-    card.user = (char[]){""};
-    card.guests = (char *)(uintptr_t)cluster;
-    return invitation_make_token (dfs->cluster, &card, &line, err) < 0 ? NULL : line;
+    invitation.user = (char[]){""};
+    invitation.guests = (char *)(uintptr_t)cluster;
+    return invitation_make_token (dfs->cluster, &invitation, &token, err) < 0 ? NULL : token;
 }

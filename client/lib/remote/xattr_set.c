@@ -7,7 +7,7 @@
 
 #include "msgs/path.h"
 
-static xattr_set_t with_room (size_t n)
+static xattr_set_t with_capacity (size_t n)
 {
     xattr_set_t self = {.list = calloc (n + 1, sizeof *self.list)};
 
@@ -42,7 +42,7 @@ static void add (xattr_set_t *self, const ProtobufCBinaryData *name,
 
 xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr)
 {
-    xattr_set_t self = with_room (attr->n_xattrs);
+    xattr_set_t self = with_capacity (attr->n_xattrs);
 
     for (size_t i = 0; i < attr->n_xattrs; i++)
         add (&self, &attr->xattrs[i]->name, &attr->xattrs[i]->value);
@@ -91,7 +91,7 @@ static const ProtobufCBinaryData *value_of (const xattr_set_t *self,
     return NULL;
 }
 
-static bool agree (const xattr_set_t *a, const xattr_set_t *b,
+static bool same_value (const xattr_set_t *a, const xattr_set_t *b,
                    const ProtobufCBinaryData *name)
 {
     const ProtobufCBinaryData *one = value_of (a, name), *other = value_of (b, name);
@@ -104,29 +104,29 @@ bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b)
     bool same = a->n == b->n;
 
     for (size_t i = 0; same && i < a->n; i++)
-        same = agree (a, b, &a->list[i]->name);
+        same = same_value (a, b, &a->list[i]->name);
     return same;
 }
 
 /* NAME changes THERE. */
-static bool is_due (const xattr_set_t *source, const xattr_set_t *there,
+static bool must_change (const xattr_set_t *source, const xattr_set_t *dest,
                     const xattr_set_t *base, const ProtobufCBinaryData *name)
 {
-    return !agree (source, there, name) && (!base || agree (there, base, name));
+    return !same_value (source, dest, name) && (!base || same_value (dest, base, name));
 }
 
-xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *there,
+xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
                                const xattr_set_t *base)
 {
-    xattr_set_t self = with_room (source->n + there->n);
+    xattr_set_t self = with_capacity (source->n + dest->n);
 
     for (size_t i = 0; i < source->n; i++)
-        if (is_due (source, there, base, &source->list[i]->name))
+        if (must_change (source, dest, base, &source->list[i]->name))
             add (&self, &source->list[i]->name, &source->list[i]->value);
-    for (size_t i = 0; i < there->n; i++) {
-        const ProtobufCBinaryData *name = &there->list[i]->name;
+    for (size_t i = 0; i < dest->n; i++) {
+        const ProtobufCBinaryData *name = &dest->list[i]->name;
 
-        if (!value_of (source, name) && is_due (source, there, base, name))
+        if (!value_of (source, name) && must_change (source, dest, base, name))
             add (&self, name, NULL);
     }
     return self;

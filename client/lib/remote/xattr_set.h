@@ -21,7 +21,7 @@ void xattr_set_drop_content_attrs (xattr_set_t *self);
 bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b);
 /* What has to be set, or without a value to go, so that THERE is like SOURCE. With
  * BASE, which both had: only what has changed at SOURCE since, and has not THERE. */
-xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *there,
+xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
                                const xattr_set_t *base);
 
 #endif

@@ -20,7 +20,7 @@ typedef struct page {
     uint64_t index; /* all of it is known to be there since then */
 } page_t;
 
-static int stage (dfs_upload_t *self, page_t *page, dfs_error_t *err)
+static int stage_page (dfs_upload_t *self, page_t *page, dfs_error_t *err)
 {
     composed_t *composed = &self->composed;
     Dfs__Op op = DFS__OP__INIT;
@@ -47,7 +47,7 @@ static int stage (dfs_upload_t *self, page_t *page, dfs_error_t *err)
 }
 
 /* Adds EXTENT at the end of what is there. */
-static int add (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t index,
+static int append_extent (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t index,
                 dfs_error_t *err)
 {
     Dfs__Extent *last = page->n > 0 ? page->list[page->n - 1] : NULL;
@@ -59,7 +59,7 @@ static int add (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t
         last->length += from->length;
         return 0;
     }
-    int rc = page->n == PUT_PAGE ? stage (self, page, err) : 0;
+    int rc = page->n == PUT_PAGE ? stage_page (self, page, err) : 0;
     if (rc < 0)
         return rc;
     if (page->n == 0 || index < page->index)
@@ -83,7 +83,7 @@ static int add (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t
     return 0;
 }
 
-static int add_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_t *err)
+static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_t *err)
 {
     dfs_file_t *file = dfs_file_open_at (self->dfs, part, O_RDONLY, NULL, err);
     put_policy_t policy, *weakest = &self->composed.weakest;
@@ -101,7 +101,7 @@ static int add_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_
         extents_t extents = {0};
         rc = file_fetch_extents (self->dfs, &version, at, &extents, err);
         for (size_t i = 0; rc == 0 && i < extents.n; i++) {
-            rc = add (self, page, &extents.list[i], version.number, err);
+            rc = append_extent (self, page, &extents.list[i], version.layout, err);
             at += extents.list[i].length;
             if (extents.list[i].kind == EXTENT_CHUNK &&
                 (!weakest->id || policy.replicas < weakest->replicas))
@@ -130,7 +130,7 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
     dfs_error_t local = {0};
     int rc = at_check (self->dfs, err);
 
-    if (rc == 0 && (self->feed || self->n_gathered > 0))
+    if (rc == 0 && (self->stream || self->buffered > 0))
         rc = fail (err, DFS_EINVAL,
                    "cannot compose an upload that already contains written data");
     if (rc < 0)
@@ -141,9 +141,9 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
         rc = find_target_policy (self, &local);
     self->compose = true;
     for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = add_file (self, page, parts[i], &local);
+        rc = append_file (self, page, parts[i], &local);
     if (rc == 0)
-        rc = stage (self, page, &local);
+        rc = stage_page (self, page, &local);
     free (page);
     if (rc < 0 && self->item.code == 0) /* half of it is no file */
         self->item.code = fail (&self->item.error, rc, "%s", local.text);

@@ -10,7 +10,7 @@
 #include "client/lib/upload/upload.h"
 #include "common/thread/thread.h"
 
-#define GATHER STREAM_PIPE_BLOCK /* stored by the commit up to here */
+#define BUFFER_SIZE STREAM_PIPE_BLOCK /* stored by the commit up to here */
 
 dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
                                 const dfs_put_options_t *options, dfs_error_t *err)
@@ -32,25 +32,25 @@ dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
     return self;
 }
 
-static void *store (void *arg)
+static void *store_thread (void *arg)
 {
     dfs_upload_t *self = arg;
     const put_request_t request = {
-        .source = {.kind = PUT_SOURCE_STREAM, .stream = self->feed},
+        .source = {.kind = PUT_SOURCE_STREAM, .stream = self->stream},
         .item = &self->item,
         .attributes = &self->set};
 
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
-    stream_pipe_close_reader (self->feed);
+    stream_pipe_close_reader (self->stream);
     return NULL;
 }
 
 static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 {
-    self->feed = stream_pipe_new (self->gathered, self->n_gathered);
-    self->gathered = NULL;
-    if (thread_start (&self->thread, 0, store, self) != 0) {
-        stream_pipe_destroy (&self->feed);
+    self->stream = stream_pipe_new (self->buffer, self->buffered);
+    self->buffer = NULL;
+    if (thread_start (&self->thread, 0, store_thread, self) != 0) {
+        stream_pipe_destroy (&self->stream);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
         return fail (err, DFS_ESYS, "%s", self->item.error.text);
     }
@@ -58,13 +58,13 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
 }
 
 /* Waits for the thread, after which the item has the result. */
-static void stop_thread (dfs_upload_t *self, bool whole)
+static void stop_thread (dfs_upload_t *self, bool complete)
 {
-    if (!self->feed)
+    if (!self->stream)
         return;
-    stream_pipe_close_writer (self->feed, whole);
+    stream_pipe_close_writer (self->stream, complete);
     pthread_join (self->thread, NULL);
-    stream_pipe_destroy (&self->feed);
+    stream_pipe_destroy (&self->stream);
 }
 
 int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
@@ -73,18 +73,18 @@ int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
     if (self->compose)
         return fail (err, DFS_EINVAL,
                      "cannot write to an upload that is composed from other files");
-    if (!self->feed && self->item.code < 0)
+    if (!self->stream && self->item.code < 0)
         return fail (err, self->item.code, "%s", self->item.error.text);
-    if (!self->feed && len <= GATHER - self->n_gathered) {
-        if (!self->gathered)
-            self->gathered = malloc (GATHER);
-        assert (self->gathered);
-        memcpy (self->gathered + self->n_gathered, data, len);
-        self->n_gathered += len;
+    if (!self->stream && len <= BUFFER_SIZE - self->buffered) {
+        if (!self->buffer)
+            self->buffer = malloc (BUFFER_SIZE);
+        assert (self->buffer);
+        memcpy (self->buffer + self->buffered, data, len);
+        self->buffered += len;
         return 0;
     }
-    int rc = self->feed ? 0 : start_thread (self, err);
-    if (rc < 0 || stream_pipe_write (self->feed, data, len))
+    int rc = self->stream ? 0 : start_thread (self, err);
+    if (rc < 0 || stream_pipe_write (self->stream, data, len))
         return rc;
     stop_thread (self, false);
     return fail (err, self->item.code, "%s", self->item.error.text);
@@ -128,7 +128,7 @@ static void upload_free (dfs_upload_t **self_p)
         free (self->set.xattrs[i]);
     }
     free (self->set.xattrs);
-    free (self->gathered);
+    free (self->buffer);
     free ((char *)(uintptr_t)self->item.dest);
     free (self);
     *self_p = NULL;
@@ -138,13 +138,13 @@ int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_
 {
     dfs_upload_t *self = *self_p;
 
-    if (self->feed)
+    if (self->stream)
         stop_thread (self, true);
     else if (self->compose)
         self->item.code = compose_commit (self, &self->item.error);
     else if (self->item.code == 0) {
         const put_request_t request = {
-            .source = put_source_memory (self->gathered, self->n_gathered),
+            .source = put_source_memory (self->buffer, self->buffered),
             .item = &self->item,
             .attributes = &self->set};
         put_commit_files (self->dfs, &request, 1, &self->options, NULL);

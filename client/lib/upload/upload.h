@@ -19,9 +19,9 @@ struct dfs_upload {
     dfs_t *dfs;
     dfs_put_item_t item; /* the thread's until it has ended */
     dfs_put_options_t options;
-    uint8_t *gathered; /* GATHER bytes, as soon as there are any */
-    size_t n_gathered;
-    stream_pipe_t *feed; /* NULL: there is no thread */
+    uint8_t *buffer; /* GATHER bytes, as soon as there are any */
+    size_t buffered;
+    stream_pipe_t *stream; /* NULL: there is no thread */
     pthread_t thread;
     Dfs__OpSetattr set; /* extended attributes */
     bool compose;       /* the content is COMPOSED */
