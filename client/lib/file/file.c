@@ -55,8 +55,8 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation, take_open,
-                     self, err);
+    rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation,
+                            take_open, self, err);
     call_end (&call);
     return rc;
 }

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Inside of dfs_file_t: a version of a file that the cluster has, and over it what was
- * written here and is not committed. Any thread. */
+/* The internals of dfs_file_t. An open file has three layers. From the bottom, they are
+ * a committed version in the cluster, the changes that are being committed (SENDING),
+ * and the newer changes (DIRTY). Reads see all three layers.
+ *
+ * Any thread may use an open file. At most one commit of a file runs at a time. "The
+ * lock" below means the file's lock, which is acquired before the lock of the file
+ * table. */
 #ifndef CLIENT_LIB_FILE_FILE_H
 #define CLIENT_LIB_FILE_FILE_H
 
@@ -18,143 +23,157 @@
 
 typedef struct file_commit file_commit_t;
 
-#define FILE_WRITEBACK_BYTES                                                                     \
-    (16 * MIB) /* of one file in memory: a thread of the library commits them */
+/* This much dirty data in one file starts a background commit. */
+#define FILE_WRITEBACK_BYTES (16 * MIB)
 
 /* The open files of a handle, and the memory budgets that they share. */
 struct file_table {
-    pthread_mutex_t lock; /* guards OPEN, and link, refs and held of each file */
+    pthread_mutex_t lock; /* guards OPEN, and LINK, REFS and KEPT of each file */
     /* The files that were opened by inode. The least recently committed come first. */
     TAILQ_HEAD (, dfs_file) open;
     atomic_ullong written; /* bytes in memory that are not committed */
     atomic_ullong ahead;   /* bytes of read-ahead, in memory or in flight */
     buffer_cache_t *spares;
-    TAILQ_HEAD (, pending_change) pending_changes; /* unanswered commits; belongs to the I/O thread */
+    /* Commits that await a reply. This list belongs to the I/O thread. */
+    TAILQ_HEAD (, pending_change) pending_changes;
 };
 
 struct dfs_file {
-    /* fixed */
+    /* These members are constant after the open, except for the atomic flag. */
     dfs_t *dfs;
-    char *path;     /* as it was opened; "" with an inode */
-    uint64_t inode; /* 0: of dfs_file_open, at one version */
+    char *path;     /* the path that was opened; "" if INODE is set */
+    uint64_t inode; /* 0 for a file of dfs_file_open, which stays at one version */
     bool writable;
-    uint64_t chunk_size; /* runs of writes are cut at multiples of it */
-    atomic_bool locks_lost;    /* so are its locks: it must be opened anew */
-    /* under the lock of the file table */
-    TAILQ_ENTRY (dfs_file) link; /* in the file table, when it has an inode */
+    uint64_t chunk_size;    /* runs of written data end at multiples of this size */
+    atomic_bool locks_lost; /* the file must be reopened before it can be written */
+    /* The lock of the file table guards these members. */
+    TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
     unsigned refs;
-    bool kept; /* the session keeps it, as it has no name any more */
+    bool kept; /* the file is unlinked, and the session keeps it alive */
 
-    pthread_mutex_t lock; /* of what follows */
-    dfs_attr_t attr;      /* of the last version that is known */
-    uint8_t handle[256];  /* to read it */
-    size_t handle_len;    /* 0: there is none yet, or it is of a version before */
-    extents_t extents;    /* as the last read that missed them found them */
+    pthread_mutex_t lock; /* guards the remaining members */
+    dfs_attr_t attr;      /* of the newest known version */
+    uint8_t handle[256];  /* authorizes reads of that version */
+    size_t handle_len;    /* 0 if the handle is missing or outdated */
+    extents_t extents;    /* a cache, filled by the last read that missed it */
     read_ahead_t ahead;
     overlay_t dirty;
-    overlay_t sending; /* below it: what is being committed */
-    /* As long as nobody knows whether an append is done, the file may have it already:
-     * it had so many bytes before. UINT64_MAX: that is no question. */
+    overlay_t sending; /* the changes that are being committed */
+    /* While the result of an append is unknown, a reloaded version may already contain
+     * the append. This is the size from before that reload, or UINT64_MAX. */
     uint64_t size_before_append;
     bool committing;
-    file_commit_t *unresolved;     /* SENDING may have been committed: that is asked first */
-    pthread_cond_t io_done;   /* no more */
-    bool commit_queued;           /* a thread of the library will commit it */
-    bool store_queued;     /* … will bring its chunks to workers */
-    atomic_ullong accounted; /* memory of both, as it is in the file table */
-    dfs_attr_t set;        /* attributes that go with the next commit … */
-    int set_fields;        /* … those */
-    int sent_fields;       /* … and those that are being committed */
-    int64_t changed_ns;    /* when any of it was written or set */
+    /* A commit of SENDING whose result is unknown. It must be resolved before the next
+     * commit starts. */
+    file_commit_t *unresolved;
+    pthread_cond_t io_done;  /* a commit, upload or read-ahead ended */
+    bool commit_queued;      /* a background commit is queued */
+    bool store_queued;       /* a background upload of full chunks is queued */
+    atomic_ullong accounted; /* the overlays' share of the table's WRITTEN */
+    dfs_attr_t set;          /* attributes to send with the next commit */
+    int set_fields;          /* the valid fields of SET */
+    int sent_fields;         /* the fields that are being committed */
+    int64_t changed_ns;      /* the time of the last local change */
 };
 
 /* file.c */
 dfs_file_t *file_new (dfs_t *dfs, dfs_at_t at);
-/* What was written is forgotten. */
+/* Frees the file and discards its uncommitted changes. */
 void file_free (dfs_file_t **self_p);
-/* Fetches the newest version, and keeps it unless a newer one is known by then. With a
- * GENERATION, a file that was replaced or removed yields its last version before that.
- */
+/* Fetches the newest version, and keeps it unless a newer one has become known
+ * meanwhile. With a GENERATION, a file that was replaced or removed yields the last
+ * version of that generation. */
 int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err);
-/* file_load within the file's generation: the content is never mixed with another's. */
+/* Calls file_load with the file's generation, so that its content is never mixed with
+ * the content of a replacement. */
 int file_reload (dfs_file_t *self, dfs_error_t *err);
 
-/* The version that is known, which can be read on whatever comes. */
+/* A copy of the state that is needed to read one version. It stays usable while the
+ * file changes. */
 typedef struct file_version {
     uint8_t handle[256];
-    size_t handle_len; /* 0: file_reload must be called first */
-    uint64_t size, layout; /* number: dfs_attr_t.layout */
+    size_t handle_len;     /* 0 if file_reload must be called first */
+    uint64_t size, layout; /* LAYOUT is as in dfs_attr_t */
 } file_version_t;
-/* With the lock: how many bytes lie below SENDING. */
+/* Returns the size of the committed content under SENDING. The caller holds the
+ * lock. */
 uint64_t file_base_size (const dfs_file_t *self);
-/* With the lock. */
+/* Copies the newest known version into VERSION. The caller holds the lock. */
 void file_version (const dfs_file_t *self, file_version_t *version);
-/* Where bytes are wanted: in BUF; or where they came, without a copy, then FRAMES gets
- * them, owned, and BUF is NULL. */
+/* The destination of a read. Exactly one of BUF, FRAMES and TAKE is set. FRAMES
+ * receives the frames without a copy, and the caller owns them. */
 typedef struct file_sink {
     void *buf;
     struct get_frame **frames;
-    dfs_take_f *take; /* not NULL: this function gets them, as in dfs_file_pass */
+    dfs_take_f *take; /* receives the data as in dfs_file_pass */
     void *arg;
 } file_sink_t;
-/* file_read.c: LEN bytes of it at OFFSET, which it has. */
+/* file_read.c: Reads LEN bytes at OFFSET of VERSION, which must contain that range. */
 int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
                 size_t len, uint64_t offset, dfs_error_t *err);
-/* LEN bytes at OFFSET of VERSION of the file that is at PATH, from INODE on if that is
- * not 0. KNOWN may have extents of them, and has those that were used afterwards. */
+/* Reads LEN bytes at OFFSET of VERSION of the file at PATH. The path is relative to
+ * INODE unless that is 0. CACHED may hold extents of the range, and receives the
+ * extents that the read used. */
 int file_read_range (call_t *call, const char *path, uint64_t inode,
-                const file_version_t *version, extents_t *cached, file_sink_t to,
-                size_t len, uint64_t offset, const dfs_get_options_t *options,
-                dfs_error_t *err);
-/* file_copy.c: a page of its extents into EXTENTS: behind those that it has, or
- * beginning with the one that has the byte at OFFSET. */
+                     const file_version_t *version, extents_t *cached, file_sink_t to,
+                     size_t len, uint64_t offset, const dfs_get_options_t *options,
+                     dfs_error_t *err);
+/* file_copy.c: Adds a page of the extents of VERSION to EXTENTS. The page starts with
+ * the extent that contains OFFSET, and must continue EXTENTS unless that is empty. */
 int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
-                  extents_t *extents, dfs_error_t *err);
+                        extents_t *extents, dfs_error_t *err);
 
 /* file_open.c */
 struct file_table *file_table_new (void);
 void file_table_destroy (struct file_table **self_p);
 void file_ref (dfs_file_t *self);
 void file_unref (dfs_file_t **self_p);
-/* AT is about to lose its name. What the session is to keep if it was the last one:
- * files that this handle has open, AT among them if it is. Returns how many. */
+/* Prepares for the removal of the name AT. Fills INODES with the open files that the
+ * session must keep if they lose their last name, and returns their number. The list
+ * includes the file at AT if that file is open. */
 size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX]);
-/* Tells the brokers that the session needs neither INODE nor its locks any more. */
+/* Tells the brokers that the session no longer needs INODE or its locks. */
 void file_release (dfs_t *dfs, uint64_t inode);
-/* The session keeps INODE since then; 0: any of them, as the answer never came. */
+/* Records that the session now keeps INODE. If the reply was lost, INODE is 0, which
+ * marks all open files. */
 void file_mark_kept (dfs_t *dfs, uint64_t inode);
 
-/* file_append_check.c: 1 when the newest version has the N extents WANTED, one behind the
- * other, anywhere behind offset FROM; else 0. */
+/* file_append_check.c: Returns 1 if the newest version contains the N extents WANTED in
+ * sequence, anywhere after offset FROM. Otherwise it returns 0 or an error. */
 int file_has_appended (dfs_file_t *self, uint64_t from, Dfs__Extent *const *wanted,
                        size_t n, dfs_error_t *err);
 
-/* file_holes.c. With the lock: a lower bound for the bytes in holes, including
- * uncommitted changes, which give the file SIZE bytes. */
+/* file_holes.c: Returns a lower bound for the bytes in holes, including uncommitted
+ * changes, which give the file SIZE bytes. The caller holds the lock. */
 uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 
-/* file_write.c. With the lock: its memory has changed. */
+/* file_write.c: Updates the file's share of the handle's write budget, after an overlay
+ * has changed. The caller holds the lock. */
 void file_account_memory (dfs_file_t *self);
 
 /* file_store.c */
-/* With the lock: a whole chunk was written. It is brought to workers while others are
- * written; the commit finds it there. */
+/* Starts to upload the file's full chunks in the background, so that the commit finds
+ * them already stored. The caller holds the lock. */
 void file_store_early (dfs_file_t *self);
-/* Brings the bytes of all runs of SENDING to where they will stay. */
+/* Stores the data runs of SENDING on workers, or marks them as inline. The caller is
+ * the committing thread, and does not hold the lock. */
 int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err);
 
-/* file_commit.c: commits what was written before the call. LATER: only about FILE_WRITEBACK_BYTES
- * of it, and nothing that may yet grow. */
+/* file_commit.c: Commits the changes that were made before the call. A BACKGROUND
+ * commit covers only about FILE_WRITEBACK_BYTES, and omits a last run that may still
+ * grow. */
 int file_commit (dfs_file_t *self, bool background, dfs_error_t *err);
-/* With the lock, which is let go meanwhile: commits SENDING. When that fails, it is to
- * be committed yet, or INSTEAD, which is taken then, if that is not NULL. IF_VERSION
- * not 0: these are bytes that this version has, and replace only those. */
+/* Commits SENDING. The caller holds the lock, which is released during the commit.
+ * After a failure, the rest of SENDING becomes dirty again. If FALLBACK is not NULL,
+ * its content is moved there instead. If IF_VERSION is not 0, SENDING rewrites bytes of
+ * that version unchanged, and the commit applies only to that version. */
 int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_version,
-               dfs_error_t *err);
-/* With the lock, which is let go meanwhile: waits until nothing is being committed, and
- * finds out about what may have been. */
+                         dfs_error_t *err);
+/* Waits until no commit runs, and then finishes a commit whose result is unknown. The
+ * caller holds the lock, which is released meanwhile. */
 int file_resolve_commit (dfs_file_t *self, dfs_error_t *err);
-/* With the lock, which is let go meanwhile: gives up all that is not committed. */
+/* Discards all uncommitted changes. The caller holds the lock, which is released
+ * meanwhile. */
 void file_discard_changes (dfs_file_t *self);
 
 #endif

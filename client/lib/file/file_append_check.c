@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* An append whose answer got lost with its session: whether it was done is in the file,
- * which names each content that it has. */
+/* Determines whether an append was applied, after its reply was lost with an expired
+ * session. Extents name their content by digest, so the file's extent list shows the
+ * result. This runs in the committing thread, without the file's lock. */
 #include <string.h>
 
 #include "client/lib/file/file.h"
@@ -8,12 +9,14 @@
 static bool extent_equals (const extent_t *actual, const Dfs__Extent *wanted)
 {
     return actual->kind == (enum extent_kind)wanted->kind &&
-           actual->length == wanted->length && actual->chunk_offset == wanted->chunk_offset &&
+           actual->length == wanted->length &&
+           actual->chunk_offset == wanted->chunk_offset &&
            memcmp (actual->digest, wanted->digest.data, 32) == 0;
 }
 
-/* Are the N extents WANTED there, one behind the other? */
-static bool contains_sequence (const extents_t *extents, Dfs__Extent *const *wanted, size_t n)
+/* Returns true if EXTENTS contains the N extents WANTED in sequence. */
+static bool contains_sequence (const extents_t *extents, Dfs__Extent *const *wanted,
+                               size_t n)
 {
     for (size_t i = 0; i + n <= extents->n; i++) {
         size_t k = 0;

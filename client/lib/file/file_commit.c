@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What was written becomes part of the file: bytes go to workers, or along with the
- * commit when they are few, and one entry puts them in their places. They stay in
- * memory, where reads find them, until that is done. */
+/* Commits the buffered changes of an open file. The data goes to workers, or inline
+ * into the request if it is small. One or more log entries then splice the new extents
+ * into the file. The data stays in memory, where reads find it, until its entry has
+ * been applied.
+ *
+ * A commit runs in the calling thread, and a file has at most one commit at a time. An
+ * entry whose result is unknown is awaited again instead of being rebuilt, so that an
+ * append is not applied twice. */
 #include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -14,23 +19,23 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define RANGES_MAX 512 /* in one entry; so many extents as well */
+#define RANGES_MAX       512 /* limits the ranges, and the extents, of one entry */
 #define INLINE_BYTES_MAX (256 * KIB)
-#define POLL_INTERVAL (100 * MS) /* whether a thread that waits was interrupted */
-#define EXPIRED_MAX 8          /* sessions that may expire during one commit */
+#define POLL_INTERVAL    (100 * MS) /* between checks for an interruption */
+#define EXPIRED_MAX      8          /* sessions that may expire during one commit */
 
-/* One entry, while it is asked for. */
+/* The request for one log entry. */
 typedef struct entry {
     pending_change_t pending;
-    bool in_flight; /* it was asked for; whether it is done is not known */
+    bool in_flight; /* the request was sent, and its result is unknown */
     Dfs__Op op;
     Dfs__OpWrite body;
     Dfs__OpSetattr set;
-    size_t n_extents, n_runs; /* of SENDING, from its start */
+    size_t n_extents, n_runs; /* the entry covers the first N_RUNS runs of SENDING */
     uint64_t inlined;
-    uint64_t base_size; /* the file had so many bytes at least */
-    bool rewrites;  /* it leaves nothing of the previous content */
-    /* as far as they are used */
+    uint64_t base_size; /* a lower bound for the file's size before the entry */
+    bool rewrites;      /* the entry replaces all previous content */
+    /* Only the used elements of these arrays are initialized. */
     Dfs__WriteRange ranges[RANGES_MAX], *range_list[RANGES_MAX];
     Dfs__Extent extents[RANGES_MAX], *extent_list[RANGES_MAX];
     Dfs__InlineData data[RANGES_MAX], *data_list[RANGES_MAX];
@@ -38,10 +43,10 @@ typedef struct entry {
 
 struct file_commit {
     dfs_file_t *file;
-    overlay_t *runs; /* those being committed */
+    overlay_t *runs; /* the file's SENDING */
     put_placement_t placement;
-    uint64_t if_version; /* 0: whatever was there */
-    bool merge;          /* with if_version: the cluster is to hide the change */
+    uint64_t if_version; /* 0 accepts any version */
+    bool merge;          /* with IF_VERSION: the cluster hides the change */
     int set_fields;
     dfs_attr_t set;
     entry_t entry;
@@ -49,7 +54,8 @@ struct file_commit {
 
 /* --- the entry --- */
 
-/* Bytes must be brought once more: all, or those that go INLINE. */
+/* Marks the data runs as not stored, so that file_store handles them again. ONLY_INLINE
+ * restricts this to the inline runs. */
 static void mark_unstored (file_commit_t *self, bool only_inline)
 {
     for (size_t i = 0; i < self->runs->n; i++) {
@@ -78,7 +84,7 @@ static void entry_add_extent (entry_t *entry, const run_t *run)
     to->chunk_length = from->chunk_length;
     entry->extent_list[entry->n_extents++] = to;
     if (run->kind != RUN_DATA || from->kind != EXTENT_INLINE)
-        return; /* the cluster has its bytes */
+        return; /* the cluster already has the data */
     size_t at = entry->body.n_inline_++;
     Dfs__InlineData *data = entry->data_list[at] = &entry->data[at];
     dfs__inline_data__init (data);
@@ -88,7 +94,7 @@ static void entry_add_extent (entry_t *entry, const run_t *run)
     entry->inlined += from->chunk_length;
 }
 
-/* Adds RUN; false when the entry is full. */
+/* Adds RUN, clipped to the file size SIZE. Returns false if the entry is full. */
 static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size)
 {
     size_t at = entry->body.n_ranges;
@@ -99,7 +105,7 @@ static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size)
         entry->inlined > INLINE_BYTES_MAX)
         return false;
     if (run->offset >= size)
-        return true; /* a hole behind the end */
+        return true; /* a hole beyond the end of the file */
     if (length > size - run->offset)
         length = size - run->offset;
     bool joins = last && last->n_extents > 0 && run->kind != RUN_HOLE &&
@@ -118,8 +124,9 @@ static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size)
     return true;
 }
 
-/* Where the file ends as long as only the first N runs are there. When all that follows
- * is written anew, it ends before that: nobody sees a new start with an old end. */
+/* Returns the size of the file after only the first N runs are committed. If the
+ * remaining runs rewrite the whole rest of the file, the file ends where they start.
+ * Readers then never see a new beginning with an old end. */
 static uint64_t interim_size (const overlay_t *runs, size_t n)
 {
     uint64_t start = n < runs->n ? runs->runs[n].offset : runs->size, end = start;
@@ -176,13 +183,13 @@ static void build_entry (file_commit_t *self)
         entry->body.set = &entry->set;
 }
 
-/* The entry is done: its runs are of the file that the cluster has. */
+/* Updates the file after the entry has been applied, and drops the committed runs. */
 static void apply_result (file_commit_t *self)
 {
     dfs_file_t *file = self->file;
     dfs_attr_t attr = self->entry.pending.attr;
 
-    /* When the first answer got lost, the second has no attributes. */
+    /* If the first reply was lost, the repeated reply has no attributes. */
     bool known = attr.inode != 0 || dfs_at_stat (file->dfs, (dfs_at_t){file->inode, ""},
                                                  false, &attr, NULL) == 0;
     pthread_mutex_lock (&file->lock);
@@ -190,7 +197,7 @@ static void apply_result (file_commit_t *self)
         attr = file->attr;
         attr.size = overlay_size (self->runs, attr.size);
     }
-    self->set_fields &= DFS_ATTR_MTIME; /* what else is written has it, too */
+    self->set_fields &= DFS_ATTR_MTIME; /* later entries set the same mtime */
     overlay_drop_committed (self->runs, self->entry.n_runs);
     file->size_before_append = UINT64_MAX;
     file_account_memory (file);
@@ -203,7 +210,7 @@ static void apply_result (file_commit_t *self)
     pthread_mutex_unlock (&file->lock);
 }
 
-/* Commits the first runs, as many as one entry has room for. */
+/* Commits as many of the first runs as fit into one entry. */
 static int commit_entry (file_commit_t *self, dfs_error_t *err)
 {
     entry_t *entry = &self->entry;
@@ -221,12 +228,14 @@ static int commit_entry (file_commit_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* What is in the way of an entry and goes by itself: then it is tried again. */
+/* Prepares another attempt after the error CODE. Returns false if the error is
+ * final. */
 static bool recover (file_commit_t *self, int code)
 {
     dfs_attr_t attr;
 
-    if (code == DFS_EVERSION && self->merge) { /* below level 3: an ordinary write */
+    /* below format level 3, use a plain write */
+    if (code == DFS_EVERSION && self->merge) {
         self->merge = false;
         return true;
     }
@@ -244,8 +253,9 @@ static bool recover (file_commit_t *self, int code)
     return true;
 }
 
-/* The session of the last entry has expired: nobody remembers whether it was done. To
- * write the same once more does no harm, to append it does. 1: it was done. */
+/* Handles an entry whose session has expired, so that the brokers no longer remember
+ * its result. Repeating a write is harmless, but repeating an append is not. Returns 1
+ * if an append was applied, 0 if the entry must be repeated, or an error. */
 static int check_after_expiry (file_commit_t *self, dfs_error_t *err)
 {
     const entry_t *entry = &self->entry;
@@ -268,7 +278,7 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
         rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
         if (rc == 0)
             rc = commit_entry (self, err);
-        bool done = rc == 0; /* an entry may have attributes alone */
+        bool done = rc == 0; /* an entry may contain only attributes */
         if (rc == DFS_EEXPIRED && !self->entry.in_flight && expired++ < EXPIRED_MAX) {
             rc = check_after_expiry (self, err);
             done = rc > 0;
@@ -287,10 +297,10 @@ static void abandon_entry (file_commit_t *self)
     self->entry.in_flight = false;
 }
 
-/* --- from here on with the lock --- */
+/* --- the state of the file; callers hold the lock --- */
 
-/* Waits until nothing is being committed; unless FOREVER not for longer than the
- * program wants. */
+/* Waits until no commit runs. An interruption ends the wait, unless UNINTERRUPTIBLE is
+ * set. */
 static int wait_for_commit (dfs_file_t *self, bool uninterruptible, dfs_error_t *err)
 {
     while (self->committing) {
@@ -301,8 +311,10 @@ static int wait_for_commit (dfs_file_t *self, bool uninterruptible, dfs_error_t 
     return 0;
 }
 
-/* What is left of SENDING goes back below what was written meanwhile. */
-static void restore_dirty (dfs_file_t *self, const file_commit_t *commit, overlay_t *fallback)
+/* After a failed commit, merges the rest of SENDING, or FALLBACK, back under the newer
+ * changes in DIRTY. */
+static void restore_dirty (dfs_file_t *self, const file_commit_t *commit,
+                           overlay_t *fallback)
 {
     if (fallback) {
         overlay_clear (&self->sending);
@@ -316,16 +328,17 @@ static void restore_dirty (dfs_file_t *self, const file_commit_t *commit, overla
         self->set_fields |= commit->set_fields;
 }
 
-/* Goes on with WRITING, which is taken, and stays with SELF as long as nobody knows
- * whether its last entry is done. */
+/* Starts or resumes COMMIT, and takes ownership of it. If the result of its last entry
+ * stays unknown, the file keeps COMMIT in UNRESOLVED. */
 static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallback,
-                    dfs_error_t *err)
+                       dfs_error_t *err)
 {
     self->unresolved = NULL;
     self->committing = true;
     pthread_mutex_unlock (&self->lock);
     int rc = commit_all (commit, err);
-    if (commit->entry.in_flight && fallback) /* what is copied can be asked for anew */
+    /* a copy or a merge can safely be repeated */
+    if (commit->entry.in_flight && fallback)
         abandon_entry (commit);
     pthread_mutex_lock (&self->lock);
     if (commit->entry.in_flight)
@@ -345,7 +358,7 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
 }
 
 int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_version,
-               dfs_error_t *err)
+                         dfs_error_t *err)
 {
     file_commit_t *commit = malloc (sizeof *commit);
 
@@ -355,7 +368,7 @@ int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_vers
     commit->runs = &self->sending;
     commit->placement.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
     commit->if_version = if_version;
-    if (if_version != 0) { /* nobody has written anything */
+    if (if_version != 0) { /* a merge must keep the mtime */
         commit->merge = true;
         commit->set.mtime_ns = self->attr.mtime_ns;
         commit->set_fields = DFS_ATTR_MTIME;
@@ -371,7 +384,8 @@ int file_resolve_commit (dfs_file_t *self, dfs_error_t *err)
 {
     int rc = wait_for_commit (self, false, err);
 
-    return rc == 0 && self->unresolved ? run_commit (self, self->unresolved, NULL, err) : rc;
+    return rc == 0 && self->unresolved ? run_commit (self, self->unresolved, NULL, err)
+                                       : rc;
 }
 
 void file_discard_changes (dfs_file_t *self)
@@ -395,20 +409,21 @@ void file_discard_changes (dfs_file_t *self)
     file_account_memory (self);
 }
 
-/* Shells close what they have just opened, and programs what is committed. */
+/* The fast path of a close. Shells close files that they have just opened, and programs
+ * close files that are already committed. */
 static bool is_clean (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);
     bool clean = !self->committing && !self->unresolved && !self->locks_lost &&
-                   !self->set_fields && overlay_is_empty (&self->dirty) &&
-                   overlay_is_empty (&self->sending);
+                 !self->set_fields && overlay_is_empty (&self->dirty) &&
+                 overlay_is_empty (&self->sending);
     pthread_mutex_unlock (&self->lock);
     return clean;
 }
 
 int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
 {
-    call_t outer; /* so that an interruption ends all of it */
+    call_t outer; /* lets one interruption cancel all nested calls */
 
     if (is_clean (self))
         return 0;
@@ -417,7 +432,7 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
         return rc;
     pthread_mutex_lock (&self->lock);
     rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
-                    : file_resolve_commit (self, err);
+                          : file_resolve_commit (self, err);
     if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
         memset (&self->dirty, 0, sizeof self->dirty);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies of ranges: the new file refers to the contents that the old one has. */
+/* Copies a range between open files without moving data: the destination refers to the
+ * chunks of the source. If the cluster refuses these references, the data is read and
+ * written instead. One call copies from a single version of another file. Any thread
+ * may call these functions. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +11,8 @@
 #include "client/lib/session/at.h"
 #include "common/units.h"
 
-#define COPY_BUFFER     (1 * MIB) /* where bytes must be moved after all */
-#define RELOADS_MAX 8         /* versions that may come before anything is copied of one */
+#define COPY_BUFFER (1 * MIB) /* the step size if data must be moved */
+#define RELOADS_MAX 8         /* retries after the source version has expired */
 
 static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
@@ -21,7 +24,7 @@ static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 }
 
 int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,
-                  extents_t *extents, dfs_error_t *err)
+                        extents_t *extents, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Extents body = DFS__EXTENTS__INIT;
@@ -40,7 +43,7 @@ int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offs
     return rc;
 }
 
-/* The newest version, or the one that dfs_file_open found. */
+/* Gets the newest version of FROM, or the fixed version of a file of dfs_file_open. */
 static int source_version (dfs_file_t *from, file_version_t *version, dfs_error_t *err)
 {
     int rc = from->inode != 0 ? file_reload (from, err) : 0;
@@ -51,10 +54,12 @@ static int source_version (dfs_file_t *from, file_version_t *version, dfs_error_
     return rc;
 }
 
-/* Puts what EXTENTS, of version NUMBER, have of LENGTH bytes at OFFSET into RUNS, at
- * TO_OFFSET. Returns how many bytes that was. */
-static uint64_t add_shared_extents (extents_t *extents, uint64_t layout, uint64_t offset,
-                       uint64_t length, overlay_t *runs, uint64_t to_offset)
+/* Adds to RUNS, at TO_OFFSET, the parts of EXTENTS that lie within LENGTH bytes at
+ * OFFSET. The extents belong to the version LAYOUT, and are modified. Returns the
+ * number of bytes added. */
+static uint64_t add_shared_extents (extents_t *extents, uint64_t layout,
+                                    uint64_t offset, uint64_t length, overlay_t *runs,
+                                    uint64_t to_offset)
 {
     uint64_t end = offset + length, done = 0;
 
@@ -73,7 +78,8 @@ static uint64_t add_shared_extents (extents_t *extents, uint64_t layout, uint64_
     return done;
 }
 
-/* Runs of holes have nothing of their own. */
+/* Copies an overlay that contains only holes. A shallow copy suffices, because holes
+ * own no memory. */
 static overlay_t copy_holes (const overlay_t *from)
 {
     overlay_t copy = *from;
@@ -86,7 +92,8 @@ static overlay_t copy_holes (const overlay_t *from)
     return copy;
 }
 
-/* Locks TO when it has no bytes to commit: only holes, and where it ends. */
+/* Commits TO until its only uncommitted changes are holes and its size. On success, it
+ * returns with the lock of TO held. */
 static int lock_without_data (dfs_file_t *to, dfs_error_t *err)
 {
     for (;;) {
@@ -101,8 +108,8 @@ static int lock_without_data (dfs_file_t *to, dfs_error_t *err)
     }
 }
 
-/* Commits what one page of extents of VERSION has of LENGTH bytes. Returns how many
- * that were. */
+/* Copies up to LENGTH bytes, as far as one page of extents of VERSION reaches, and
+ * commits them. Returns the number of bytes copied. */
 static int64_t copy_page (const file_version_t *version, uint64_t offset,
                           dfs_file_t *to, uint64_t to_offset, uint64_t length,
                           dfs_error_t *err)
@@ -120,8 +127,8 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
         to->sending = to->dirty;
         to->sending.append = false;
         memset (&to->dirty, 0, sizeof to->dirty);
-        done =
-            add_shared_extents (&extents, version->layout, offset, length, &to->sending, to_offset);
+        done = add_shared_extents (&extents, version->layout, offset, length,
+                                   &to->sending, to_offset);
         rc = file_commit_sending (to, &holes, 0, err);
         pthread_mutex_unlock (&to->lock);
         overlay_clear (&holes);
@@ -130,7 +137,8 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
     return rc < 0 ? rc : (int64_t)done;
 }
 
-/* The contents cannot be referred to: bytes of VERSION are read and written. */
+/* Copies a part of the range by reading and writing it, for content that cannot be
+ * shared. Returns the number of bytes copied. */
 static int64_t copy_bytes (dfs_file_t *from, const file_version_t *version,
                            uint64_t offset, dfs_file_t *to, uint64_t to_offset,
                            uint64_t length, dfs_error_t *err)
@@ -181,10 +189,10 @@ int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
         if (n == DFS_EMISSING)
             n = copy_bytes (from, &version, at, to, to_at, left, err);
         if (n == DFS_ESTALE && from->inode != 0 && reloads++ < RELOADS_MAX) {
-            uint64_t layout = version.layout; /* too old to be read on */
+            uint64_t layout = version.layout; /* this version has expired */
             rc = source_version (from, &version, err);
-            /* What is copied stays of one version; within a file each copy makes one.
-             */
+            /* All copied data must come from one version. A copy within a file is
+             * exempt, because each of its commits creates a new version. */
             if (done > 0 && version.layout != layout && from->inode != to->inode)
                 break;
             continue;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds, counts and adds the holes of an open file, including its uncommitted changes.
- */
+ * Any thread may call these functions. */
 #include "client/lib/file/file.h"
 #include "client/lib/session/at.h"
 
@@ -14,8 +14,9 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size)
     return overlay_is_empty (&self->sending) && data < size ? size - data : 0;
 }
 
-/* With the lock: classifies the *LEN bytes at OFFSET. CONTENT_UNKNOWN: their extent is
- * not cached. */
+/* Classifies the content at OFFSET, and sets *LEN to the number of bytes to which the
+ * result applies. Returns CONTENT_UNKNOWN if the extent is not cached. The caller holds
+ * the lock. */
 static enum content classify (const dfs_file_t *self, uint64_t offset, uint64_t *len)
 {
     uint64_t base = file_base_size (self);
@@ -40,7 +41,8 @@ static enum content classify (const dfs_file_t *self, uint64_t offset, uint64_t 
     return extent->kind == EXTENT_HOLE ? CONTENT_HOLE : CONTENT_DATA;
 }
 
-/* With the lock, which is released meanwhile: caches the extents from OFFSET on. */
+/* Caches a page of extents from OFFSET on. The caller holds the lock, which is released
+ * meanwhile. */
 static int load_extents (dfs_file_t *self, uint64_t offset, dfs_error_t *err)
 {
     file_version_t version;
@@ -48,8 +50,9 @@ static int load_extents (dfs_file_t *self, uint64_t offset, dfs_error_t *err)
 
     file_version (self, &version);
     pthread_mutex_unlock (&self->lock);
-    int rc = version.handle_len ? file_fetch_extents (self->dfs, &version, offset, &page, err)
-                                : DFS_ESTALE;
+    int rc = version.handle_len
+                 ? file_fetch_extents (self->dfs, &version, offset, &page, err)
+                 : DFS_ESTALE;
     if (rc == 0 && !extents_find (&page, offset))
         rc = fail (err, DFS_EPROTO,
                    "the broker's extent list ends before the end of the file");

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Small pieces of a file that lie one behind the other become one chunk: who reads them
- * then asks once. Nothing else changes, and who writes meanwhile is not in the way. */
+/* Defragments a file. Adjacent small extents are rewritten as one chunk, which a reader
+ * can fetch with one request. The content does not change. Each commit is conditional
+ * on the version that was read, so a concurrent writer always wins. Any thread may call
+ * dfs_file_merge. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "client/lib/file/file.h"
 #include "common/units.h"
 
-#define SMALL_EXTENT (64 * KIB) /* pieces that are shorter on average are worth it */
+#define SMALL_EXTENT (64 * KIB) /* a span with a smaller average extent is merged */
 
-/* Extents without a hole between them, no more than one chunk can have. */
+/* Adjacent extents without a hole, which together fit into one chunk. */
 typedef struct span {
     uint64_t offset, length;
     size_t n;
@@ -20,8 +22,8 @@ static bool is_fragmented (const span_t *span)
     return span->n > 1 && span->length / span->n < SMALL_EXTENT;
 }
 
-/* Adds EXTENT, of which what lies before the row is left out; false when the row ends
- * before it. */
+/* Extends SPAN to the end of EXTENT, which may start before the span. An empty span
+ * skips a hole. Returns false if the span must end before EXTENT. */
 static bool span_add (const dfs_file_t *self, span_t *span, const extent_t *extent)
 {
     uint64_t end = extent->offset + extent->length;
@@ -36,10 +38,10 @@ static bool span_add (const dfs_file_t *self, span_t *span, const extent_t *exte
     return true;
 }
 
-/* Writes the bytes of ROW, which VERSION has, over themselves. DFS_ECONFLICT: somebody
- * else has written. */
-static int merge_span (dfs_file_t *self, const file_version_t *version, const span_t *span,
-                  dfs_error_t *err)
+/* Reads SPAN from VERSION, and writes it back as one extent. Returns DFS_ECONFLICT if
+ * the file was written meanwhile. */
+static int merge_span (dfs_file_t *self, const file_version_t *version,
+                       const span_t *span, dfs_error_t *err)
 {
     uint8_t *buf = malloc (span->length);
     overlay_t empty = {0};
@@ -55,7 +57,8 @@ static int merge_span (dfs_file_t *self, const file_version_t *version, const sp
             rc = fail (err, DFS_ECONFLICT,
                        "cannot merge extents while the file is being written");
         if (rc == 0) {
-            overlay_write (&self->sending, buf, span->length, span->offset, OVERLAY_END);
+            overlay_write (&self->sending, buf, span->length, span->offset,
+                           OVERLAY_END);
             rc = file_commit_sending (self, &empty, self->attr.version, err);
         }
         pthread_mutex_unlock (&self->lock);
@@ -64,9 +67,9 @@ static int merge_span (dfs_file_t *self, const file_version_t *version, const sp
     return rc;
 }
 
-/* The next row of VERSION behind ROW, as far as it goes. */
+/* Replaces SPAN with the longest span of VERSION that follows it. */
 static int next_span (dfs_file_t *self, const file_version_t *version, span_t *span,
-                 dfs_error_t *err)
+                      dfs_error_t *err)
 {
     int rc = 0;
     bool complete = false;
@@ -74,7 +77,8 @@ static int next_span (dfs_file_t *self, const file_version_t *version, span_t *s
     *span = (span_t){.offset = span->offset + span->length};
     while (rc == 0 && !complete && span->offset + span->length < version->size) {
         extents_t page = {0};
-        rc = file_fetch_extents (self->dfs, version, span->offset + span->length, &page, err);
+        rc = file_fetch_extents (self->dfs, version, span->offset + span->length, &page,
+                                 err);
         complete = page.n == 0;
         for (size_t i = 0; i < page.n && !complete; i++)
             complete = !span_add (self, span, &page.list[i]);
@@ -88,7 +92,7 @@ int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
     file_version_t version = {.size = UINT64_MAX};
     span_t span = {0};
     int64_t merged = 0;
-    call_t outer; /* so that an interruption ends all of it */
+    call_t outer; /* lets one interruption cancel all nested calls */
     int rc = call_begin (&outer, self->dfs, err);
 
     if (rc < 0)
@@ -96,7 +100,7 @@ int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
     if (!self->writable)
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
     while (rc == 0 && span.offset + span.length < version.size) {
-        if (version.handle_len == 0) { /* the first, or of a version before */
+        if (version.handle_len == 0) { /* at the start, and after each merge */
             rc = file_reload (self, err);
             pthread_mutex_lock (&self->lock);
             file_version (self, &version);

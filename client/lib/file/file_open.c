@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that are opened by inode, from the first look to the last close. */
+/* Opens and closes files by inode, and manages their attributes. The file table lists
+ * each of these files until its last reference is dropped. If an open file loses its
+ * last name, the session keeps the inode until the last close. Any thread may call
+ * these functions. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -13,7 +16,7 @@
 #include "common/clock.h"
 #include "common/memory.h"
 
-/* --- those that are open --- */
+/* --- the file table --- */
 
 struct file_table *file_table_new (void)
 {
@@ -43,7 +46,7 @@ static void add_to_table (dfs_file_t *self)
     pthread_mutex_unlock (&self->dfs->files->lock);
 }
 
-/* With the lock: is INODE open? */
+/* Returns true if INODE is open. The caller holds the lock of the file table. */
 static bool is_open (const dfs_t *dfs, uint64_t inode)
 {
     const dfs_file_t *file;
@@ -69,7 +72,7 @@ size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_
     pthread_mutex_unlock (&dfs->files->lock);
     if (n <= CHECK_KEEP_MAX)
         return n;
-    /* Too many to name them all. */
+    /* One request cannot list all open files, so look up the file at AT. */
     if (dfs_at_stat (dfs, at, false, &attr, NULL) < 0)
         return 0;
     inodes[0] = attr.inode;
@@ -106,7 +109,7 @@ void file_mark_kept (dfs_t *dfs, uint64_t inode)
     pthread_mutex_unlock (&dfs->files->lock);
     if (open)
         client_hold (dfs);
-    else if (inode != 0) /* it was closed meanwhile */
+    else if (inode != 0) /* the file was closed meanwhile */
         file_release (dfs, inode);
 }
 
@@ -130,7 +133,7 @@ void file_unref (dfs_file_t **self_p)
     if (last)
         TAILQ_FOREACH (other, &dfs->files->open, link)
     if (other->inode == self->inode) {
-        other->kept |= self->kept; /* it may have been opened since */
+        other->kept |= self->kept; /* OTHER may have been opened after the unlink */
         only_instance = false;
     }
     pthread_mutex_unlock (&dfs->files->lock);
@@ -143,7 +146,8 @@ void file_unref (dfs_file_t **self_p)
 
 /* --- opening and closing --- */
 
-/* Makes the file, or finds one that somebody else has made meanwhile. */
+/* Creates the file. Without O_EXCL, it also accepts a file that another client has
+ * created meanwhile. */
 static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
                    dfs_error_t *err)
 {
@@ -156,8 +160,8 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
                     err);
 }
 
-static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *attr,
-                    dfs_error_t *err)
+static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags,
+                           const dfs_attr_t *attr, dfs_error_t *err)
 {
     bool may_create = (flags & O_CREAT) != 0;
     int rc = may_create && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
@@ -167,12 +171,13 @@ static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_a
     return rc;
 }
 
-/* Completes SELF, whose attributes are loaded. */
+/* Finishes opening SELF, whose attributes are loaded, and adds it to the file table. */
 static void finish_open (dfs_file_t *self, bool writable)
 {
     self->inode = self->attr.inode;
     self->path[0] = 0;
-    /* Of a file with content the attributes tell how long its longest extent is. */
+    /* For a file with content, attr.chunk_size is the length of its longest extent, so
+     * the cluster's chunk size is used instead. */
     self->chunk_size = self->attr.size == 0 ? self->attr.chunk_size
                                             : client_facts (self->dfs).chunk_size;
     if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
@@ -224,8 +229,9 @@ void dfs_file_close (dfs_file_t **self_p)
 
     if (!self)
         return;
-    /* One of dfs_file_open has nothing of the handle, which may be gone: old programs
-     * got away with that. After a fork what was written is the parent's to commit. */
+    /* A file of dfs_file_open must be freed without using the handle, because old
+     * programs may close the handle first. After a fork, only the parent commits the
+     * buffered changes. */
     if (self->inode == 0 || client_check (self->dfs, NULL) < 0) {
         file_free (self_p);
         return;
@@ -238,7 +244,7 @@ void dfs_file_close (dfs_file_t **self_p)
     file_unref (self_p);
 }
 
-/* --- its attributes --- */
+/* --- attributes --- */
 
 int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
 {
@@ -268,7 +274,8 @@ int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
     return 0;
 }
 
-/* Attributes of a file that has something to commit go along with that. */
+/* If the file has uncommitted changes, saves the attributes for its next commit and
+ * returns true. */
 static bool defer_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields)
 {
     pthread_mutex_lock (&self->lock);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A range of an open file for a function: the machinery of dfs_get, which has much on
- * its way at once and checks whole chunks. */
+/* Streams a range of an open file to a callback. It uses the download engine, which
+ * keeps many pieces in flight and verifies whole chunks. All data comes from one
+ * committed version. Any thread may call dfs_file_pass. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "client/lib/file/file.h"
 
-#define SHORT_READ (256 * 1024) /* read in one go */
+#define SHORT_READ (256 * 1024) /* a range up to this size is read into one buffer */
 
 static int current_version (dfs_file_t *self, file_version_t *version, dfs_error_t *err)
 {
@@ -23,8 +24,8 @@ static int current_version (dfs_file_t *self, file_version_t *version, dfs_error
 }
 
 static int pass_range (dfs_file_t *self, call_t *call, const file_version_t *version,
-                 uint64_t len, uint64_t offset, dfs_take_f *take, void *arg,
-                 dfs_error_t *err)
+                       uint64_t len, uint64_t offset, dfs_take_f *take, void *arg,
+                       dfs_error_t *err)
 {
     void *data = len <= SHORT_READ ? malloc (len) : NULL;
     const file_sink_t to = {
@@ -37,7 +38,7 @@ static int pass_range (dfs_file_t *self, call_t *call, const file_version_t *ver
         extents_copy (&self->extents, offset, offset + len, &cached);
     pthread_mutex_unlock (&self->lock);
     int rc = file_read_range (call, self->path, self->inode, version, &cached, to, len,
-                         offset, NULL, err);
+                              offset, NULL, err);
     if (data && rc == 0 && take (data, len, arg) != 0)
         rc = fail (err, DFS_ECANCELED, "canceled");
     free (data);

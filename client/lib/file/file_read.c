@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reading an open file: the machinery of dfs_get with memory as its target, the extents
- * kept from one read to the next, and over that what was written here. */
+/* Reads from an open file. Uncommitted changes come from the overlays. Committed data
+ * comes from the read-ahead, from cached extents, or from the download engine. The
+ * extents of a read are cached for the next one.
+ *
+ * Any thread may call these functions. A read sees the file at one instant, and does
+ * not hold the lock while it waits for the network. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,25 +14,26 @@
 #include "client/lib/get/get.h"
 
 #define CACHED_EXTENTS_MAX 4096
-#define RELOADS_MAX     8  /* versions that may come while one is read */
-#define PARTS_MAX    32 /* of one read without a copy */
-#define FRAMES_MAX   80 /* of bytes that stay where they came */
+#define RELOADS_MAX        8  /* retries of a read whose version has expired */
+#define PARTS_MAX          32 /* buffers in one zero-copy read */
+#define FRAMES_MAX         80 /* a range with more extents is copied into one frame */
 
 static uint64_t min_u64 (uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-/* Bytes of the buffer that the committed version has. */
+/* A range of the caller's buffer that must be filled from the committed version. */
 typedef struct part {
     size_t at, len;
-    extents_t extents; /* those that are known */
+    extents_t extents; /* the cached extents of the range */
 } part_t;
 
-/* The file at one moment: what was written here is in the buffer already. */
+/* The plan of a read, made at one instant. The uncommitted data is already in the
+ * caller's buffer. */
 typedef struct view {
     file_version_t version;
-    size_t len; /* that the read will give */
+    size_t len; /* the number of bytes that the read returns */
     part_t *parts;
     size_t n;
 } view_t;
@@ -51,7 +56,8 @@ static void view_clear (view_t *view)
     memset (view, 0, sizeof *view);
 }
 
-/* False when the committed version must be asked for first. */
+/* Fills VIEW, and copies the uncommitted data into BUF. Returns false if the file must
+ * be reloaded first. The caller holds the lock. */
 static bool make_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offset,
                        view_t *view)
 {
@@ -76,9 +82,9 @@ static bool make_view (dfs_file_t *self, uint8_t *buf, size_t len, uint64_t offs
 }
 
 int file_read_range (call_t *call, const char *path, uint64_t inode,
-                const file_version_t *version, extents_t *cached, file_sink_t to,
-                size_t len, uint64_t offset, const dfs_get_options_t *options,
-                dfs_error_t *err)
+                     const file_version_t *version, extents_t *cached, file_sink_t to,
+                     size_t len, uint64_t offset, const dfs_get_options_t *options,
+                     dfs_error_t *err)
 {
     dfs_get_item_t item = {.source = path, .fd = -1, .offset = offset, .length = len};
     get_t *get = get_new (call->dfs, &item, 1, options);
@@ -106,19 +112,22 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
     return rc;
 }
 
-/* As file_fetch, for CALL; KNOWN, which is taken, may have extents of that range. */
+/* Works like file_fetch, within CALL. CACHED may hold extents of the range, and is
+ * consumed. If it is empty, the extents that the read fetched replace the file's
+ * cache. */
 static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
                   extents_t *cached, file_sink_t to, size_t len, uint64_t offset,
                   dfs_error_t *err)
 {
     bool missed = cached->n == 0;
-    int rc = file_read_range (call, self->path, self->inode, version, cached, to, len, offset,
-                         NULL, err);
+    int rc = file_read_range (call, self->path, self->inode, version, cached, to, len,
+                              offset, NULL, err);
     extents_t extents = *cached;
 
     memset (cached, 0, sizeof *cached);
     pthread_mutex_lock (&self->lock);
-    if (missed && extents.n <= CACHED_EXTENTS_MAX && version->layout == self->attr.layout) {
+    if (missed && extents.n <= CACHED_EXTENTS_MAX &&
+        version->layout == self->attr.layout) {
         extents_t previous = self->extents;
         self->extents = extents;
         extents = previous;
@@ -128,8 +137,9 @@ static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
     return rc;
 }
 
-/* For bytes of many extents, or nobody knows how many: who reads them would look for
- * each, which may be a small part of the frame that it came in. */
+/* Allocates one frame for a range with many extents, or with an unknown number. With
+ * separate frames, a reader would have to search for each extent, which may be only a
+ * small part of the frame that carried it. */
 static get_frame_t *new_contiguous_frame (size_t len)
 {
     get_frame_t *frame = calloc (1, sizeof *frame);
@@ -164,16 +174,17 @@ int file_fetch (dfs_file_t *self, const file_version_t *version, file_sink_t to,
     return rc;
 }
 
-/* What was fetched ahead need not be asked for. */
+/* Copies the start of the range from the read-ahead. Returns the number of bytes
+ * copied. */
 static size_t copy_read_ahead (dfs_file_t *self, const view_t *view, uint8_t *buf,
-                          size_t len, uint64_t offset)
+                               size_t len, uint64_t offset)
 {
     size_t got = 0;
     read_ahead_ref_t ref;
 
     pthread_mutex_lock (&self->lock);
-    while (got < len &&
-           read_ahead_borrow (self, view->version.layout, len - got, offset + got, &ref)) {
+    while (got < len && read_ahead_borrow (self, view->version.layout, len - got,
+                                           offset + got, &ref)) {
         pthread_mutex_unlock (&self->lock);
         memcpy (buf + got, ref.data, ref.len);
         got += ref.len;
@@ -184,9 +195,10 @@ static size_t copy_read_ahead (dfs_file_t *self, const view_t *view, uint8_t *bu
     return got;
 }
 
-/* Nor need holes, and what came along with the extents: it was checked then. */
+/* Fills the start of the range from holes and inline extents, whose data was verified
+ * on arrival. Returns the number of bytes filled. */
 static size_t copy_from_extents (const extents_t *cached, uint8_t *buf, size_t len,
-                          uint64_t offset)
+                                 uint64_t offset)
 {
     const extent_t *extent;
     size_t got = 0;
@@ -236,8 +248,9 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
             rc = read_part (self, &call, &view, &view.parts[k], buf, offset, err);
         got = view.len;
         view_clear (&view);
-        /* That version may be too old to be read on. While it is not even known, as one
-         * commit follows the other, nothing was read. */
+        /* Reload and retry if the version has expired. A view that was not ready, as
+         * happens between consecutive commits, has read nothing and does not count as a
+         * retry. */
         if (ready && (rc != DFS_ESTALE || self->inode == 0 || reloads++ == RELOADS_MAX))
             break;
         rc = file_reload (self, err);
@@ -253,11 +266,13 @@ ssize_t dfs_file_read (dfs_file_t *self, void *buf, size_t len, uint64_t offset,
     return rc < 0 ? rc : (ssize_t)got;
 }
 
-/* --- without a copy --- */
+/* --- zero-copy reads --- */
 
-/* With the lock, which is let go meanwhile: what was read ahead of LEN bytes at OFFSET,
- * in up to PARTS_MAX parts. Returns how many; 0: not all of it is there. */
-static int borrow_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead_ref_t *parts)
+/* Borrows LEN bytes at OFFSET from the read-ahead, in up to PARTS_MAX parts. Returns
+ * the number of parts, or 0 if the range is not completely available. The caller holds
+ * the lock, which is released meanwhile. */
+static int borrow_all (dfs_file_t *self, size_t len, uint64_t offset,
+                       read_ahead_ref_t *parts)
 {
     uint64_t layout = self->attr.layout;
     size_t got = 0;
@@ -273,9 +288,10 @@ static int borrow_all (dfs_file_t *self, size_t len, uint64_t offset, read_ahead
     return 0;
 }
 
-/* Returns how much USE got; 0: it was not called. */
-static size_t lend_read_ahead (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f *use,
-                    void *arg)
+/* Passes the range from the read-ahead to USE. Returns the number of bytes, or 0 if USE
+ * was not called. The caller holds the lock, which is released meanwhile. */
+static size_t lend_read_ahead (dfs_file_t *self, size_t len, uint64_t offset,
+                               dfs_lend_f *use, void *arg)
 {
     struct iovec list[PARTS_MAX];
     read_ahead_ref_t parts[PARTS_MAX];
@@ -306,7 +322,8 @@ ssize_t dfs_file_lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f
 
     if (rc < 0)
         return rc;
-    bool refcounted = self->inode != 0; /* it may be closed once USE was called */
+    /* the file may be closed as soon as USE was called */
+    bool refcounted = self->inode != 0;
     if (refcounted)
         file_ref (self);
     pthread_mutex_lock (&self->lock);

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Bytes that were written go to workers: whole chunks as soon as they are there, so
- * that some are always on their way, and the rest with the commit that needs them. */
+/* Uploads the data that was written to an open file. A background thread uploads full
+ * chunks as soon as they exist, so that uploading overlaps with writing. The committing
+ * thread uploads the rest.
+ *
+ * An upload holds a reference to the buffer of each run. A write to such a run copies
+ * the buffer first, and the result of the upload is then ignored. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +14,7 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define POLL_INTERVAL (100 * MS) /* whether a thread that waits was interrupted */
+#define POLL_INTERVAL (100 * MS) /* between checks for an interruption */
 
 /* Runs that are being stored. The batch holds a reference to the bytes of each. */
 typedef struct store_batch {
@@ -32,7 +36,8 @@ static void mark_stored (run_t *run, const put_content_t *content, uint32_t poli
 
 static store_batch_t batch_new (const overlay_t *runs)
 {
-    return (store_batch_t){.contents = memory_zalloc (runs->n * sizeof (put_content_t))};
+    return (store_batch_t){.contents =
+                               memory_zalloc (runs->n * sizeof (put_content_t))};
 }
 
 static void batch_add (store_batch_t *batch, run_t *run)
@@ -45,7 +50,8 @@ static void batch_add (store_batch_t *batch, run_t *run)
     source->memory.sharing = &sharing;
 }
 
-/* With the lock: what is still as it was is stored now, unless that has failed. */
+/* Marks the runs of BATCH as stored, unless they have changed or their upload has
+ * failed, and frees the batch. The caller holds the lock. */
 static void batch_finish (dfs_file_t *self, store_batch_t *batch, uint32_t policy)
 {
     size_t next_sending = 0, next_dirty = 0;
@@ -53,7 +59,8 @@ static void batch_finish (dfs_file_t *self, store_batch_t *batch, uint32_t polic
     for (size_t i = 0; i < batch->n; i++) {
         const put_content_t *content = &batch->contents[i];
         const uint8_t *data = content->source.memory.data;
-        run_t *run = overlay_find (&self->sending, data, content->source.size, &next_sending);
+        run_t *run =
+            overlay_find (&self->sending, data, content->source.size, &next_sending);
         if (!run)
             run = overlay_find (&self->dirty, data, content->source.size, &next_dirty);
         if (run && run->storing) {
@@ -75,13 +82,15 @@ static bool is_full_chunk (const dfs_file_t *self, const run_t *run)
            run->length == self->chunk_size;
 }
 
-/* What fails here is tried again by the commit, which tells of it. */
+/* Runs in a background thread. The commit repeats a failed upload, and reports the
+ * error. */
 static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     dfs_file_t *self = arg;
     (void)dfs;
     pthread_mutex_lock (&self->lock);
-    const put_placement_t placement = {.policy = {self->attr.policy, self->attr.replicas}};
+    const put_placement_t placement = {
+        .policy = {self->attr.policy, self->attr.replicas}};
     store_batch_t batch = batch_new (&self->dirty);
     self->store_queued = false;
     for (size_t i = 0; i < self->dirty.n; i++)
@@ -98,7 +107,8 @@ static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 
 void file_store_early (dfs_file_t *self)
 {
-    const put_placement_t placement = {.policy = {self->attr.policy, self->attr.replicas}};
+    const put_placement_t placement = {
+        .policy = {self->attr.policy, self->attr.replicas}};
     const conn_facts_t facts = client_facts (self->dfs);
 
     if (self->store_queued || put_fits_inline (&facts, &placement, self->chunk_size))
@@ -111,7 +121,8 @@ void file_store_early (dfs_file_t *self)
 
 /* --- with the commit --- */
 
-/* With the lock: waits for those of SENDING that are on their way already. */
+/* Waits for the runs of SENDING that a background thread is uploading. The caller holds
+ * the lock. */
 static int wait_for_early_stores (dfs_file_t *self, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->sending.n; i++)
@@ -123,7 +134,8 @@ static int wait_for_early_stores (dfs_file_t *self, dfs_error_t *err)
     return 0;
 }
 
-/* Only the thread that commits changes SENDING, once nothing of it is on its way. */
+/* Once no background upload covers SENDING, only the committing thread changes it, so
+ * the batch can be built without the lock. */
 int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err)
 {
     pthread_mutex_lock (&self->lock);
@@ -134,7 +146,8 @@ int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t 
     store_batch_t batch = batch_new (&self->sending);
     for (size_t i = 0; i < self->sending.n; i++) {
         run_t *run = &self->sending.runs[i];
-        if (run->kind == RUN_DATA && !(run->stored && run->policy == placement->policy.id))
+        if (run->kind == RUN_DATA &&
+            !(run->stored && run->policy == placement->policy.id))
             batch_add (&batch, run);
     }
     rc = put_store_chunks (self->dfs, batch.contents, batch.n, placement, err);

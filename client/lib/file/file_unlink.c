@@ -6,7 +6,7 @@
 #include "client/lib/session/at.h"
 
 typedef struct kept {
-    uint64_t inode; /* 0: none */
+    uint64_t inode; /* 0 if no file was kept */
     bool known;
 } kept_t;
 
@@ -15,7 +15,8 @@ static void on_result (void *arg, const Dfs__OpResult *result)
     *(kept_t *)arg = (kept_t){result->kept, true};
 }
 
-/* As at_change, for what takes a name away: the file may be open here. */
+/* Works like at_change, for an operation that removes a name of a file that may be open
+ * in this handle. */
 static int remove_name (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 {
     kept_t kept = {.known = false};

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Writing to an open file: into memory, of which all files of a handle share a budget.
- */
+/* Buffers the writes to an open file in its DIRTY overlay. All files of a handle share
+ * one memory budget, and a writer that would exceed it commits buffered data first. A
+ * file never has both uncommitted appends and uncommitted writes at an offset. Any
+ * thread may call these functions. */
 #include <string.h>
 
 #include "client/lib/file/file.h"
@@ -8,9 +10,11 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define BUDGET   (64 * MIB)
-#define WRITE_STEP    (1 * MIB) /* written at once */
-#define RUNS_MAX 4096      /* of one file: small ones cost more than their bytes */
+#define BUDGET     (64 * MIB)
+#define WRITE_STEP (1 * MIB) /* bytes buffered in one step */
+#define RUNS_MAX                                                                       \
+    4096 /* for each file, because small runs cost more than their data                \
+          */
 
 void file_account_memory (dfs_file_t *self)
 {
@@ -24,7 +28,8 @@ void file_account_memory (dfs_file_t *self)
     self->accounted = now;
 }
 
-/* The file that was written longest ago, with a reference; then it is the last. */
+/* Returns a new reference to the first file in the table that has buffered data, or
+ * NULL. The file moves to the end of the table. */
 static dfs_file_t *least_recently_committed (dfs_t *dfs)
 {
     dfs_file_t *file;
@@ -42,8 +47,8 @@ static dfs_file_t *least_recently_committed (dfs_t *dfs)
     return file;
 }
 
-/* Waits until LEN more bytes may be written. What cannot be committed is no reason to
- * fail as long as others make room. */
+/* Commits files until LEN more bytes fit into the budget. The failed commit of another
+ * file is an error only when that file's turn comes again. */
 static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
 {
     dfs_t *dfs = self->dfs;
@@ -77,8 +82,9 @@ static int write_back (dfs_t *dfs, void *arg, dfs_error_t *err)
     return rc;
 }
 
-/* With the lock. Content that replaces all that was there is not committed before it
- * has to be: others would see half of it. */
+/* Returns true if a background commit should start. A truncated file is committed as
+ * late as possible, because other clients would see half of its new content. The caller
+ * holds the lock. */
 static bool needs_write_back (const dfs_file_t *self)
 {
     return !self->commit_queued && !self->committing && !self->dirty.truncated &&
@@ -98,9 +104,10 @@ static void start_write_back (dfs_file_t *self)
     }
 }
 
-/* --- calls --- */
+/* --- the public functions --- */
 
-static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length, dfs_error_t *err)
+static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
+                        dfs_error_t *err)
 {
     int rc = client_check (self->dfs, err);
 
@@ -114,8 +121,8 @@ static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length, dfs_
     return rc;
 }
 
-/* Locks SELF so that bytes at places, or at the end, may be added: it is one or the
- * other that is not committed. */
+/* Locks SELF for an APPEND, or for a write at an offset. It first commits any changes
+ * of the other kind. On failure, the lock is not held. */
 static int lock_for_write (dfs_file_t *self, bool append, dfs_error_t *err)
 {
     for (;;) {
@@ -136,7 +143,7 @@ static int lock_for_write (dfs_file_t *self, bool append, dfs_error_t *err)
 
 static void unlock_after_write (dfs_file_t *self)
 {
-    /* Who looks at the file before and after it is committed finds the same time. */
+    /* The client sets the mtime, so that it is the same before and after the commit. */
     self->changed_ns = self->set.mtime_ns = (int64_t)clock_wall ();
     self->set_fields |= DFS_ATTR_MTIME;
     file_account_memory (self);
@@ -148,7 +155,7 @@ static void unlock_after_write (dfs_file_t *self)
 }
 
 static int write_in_steps (dfs_file_t *self, const uint8_t *data, size_t len,
-                         uint64_t offset, bool append, dfs_error_t *err)
+                           uint64_t offset, bool append, dfs_error_t *err)
 {
     int rc = check_write (self, offset, len, err);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Locks. Who waits for one asks again, at first soon: the broker keeps no queue. */
+/* Acquires and releases locks, in the calling thread. The broker keeps no queue of
+ * waiters, so a waiting client polls with exponential backoff. */
 #include "client/lib/file/lock.h"
 
 #include <assert.h>
@@ -18,12 +19,12 @@
 
 #define BACKOFF_MIN   (2 * MS)
 #define BACKOFF_MAX   (500 * MS)
-#define PING_INTERVAL   (5 * SEC)
-#define LEASE_TIMEOUT     (20 * SEC) /* brokers count to 30 */
-#define RELEASE_MAX 1024       /* inodes in one entry */
-#define CLOSE_TIMEOUT   (2 * SEC)  /* of a program that ends */
+#define PING_INTERVAL (5 * SEC)
+#define LEASE_TIMEOUT (20 * SEC) /* shorter than the brokers' 30 seconds */
+#define RELEASE_MAX   1024       /* inodes in one request */
+#define CLOSE_TIMEOUT (2 * SEC)  /* for releasing the locks in dfs_close */
 
-/* Bytes that an owner has locked, one way or the other. */
+/* A byte range on which an owner holds a shared or exclusive lock. */
 typedef struct lock_range {
     TAILQ_ENTRY (lock_range) link;
     uint64_t inode, owner, from, to;
@@ -33,8 +34,8 @@ typedef struct lock_range {
 struct lock_table {
     pthread_mutex_t mutex; /* guards RANGES */
     TAILQ_HEAD (, lock_range) ranges;
-    atomic_uint undoing; /* unanswered lock requests that are being undone */
-    uint64_t checked_at, pinged_at; /* by lock_table_keep_alive, in the I/O thread */
+    atomic_uint undoing;            /* unanswered lock requests that are being undone */
+    uint64_t checked_at, pinged_at; /* used only by the I/O thread */
 };
 
 struct lock_table *lock_table_new (void)
@@ -71,7 +72,8 @@ static void add_range (dfs_t *dfs, range_t value)
     TAILQ_INSERT_TAIL (&dfs->locks->ranges, range, link);
 }
 
-/* LOCK was set on INODE: it takes the place of what its owner had there. */
+/* Records that LOCK was set on INODE. It replaces the owner's previous locks in its
+ * range. */
 static void record_lock (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     range_t *range, *next;
@@ -104,7 +106,8 @@ static void record_lock (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
     pthread_mutex_unlock (&dfs->locks->mutex);
 }
 
-/* Up to RELEASE_MAX inodes that have locks, which are forgotten. */
+/* Forgets the locks of up to RELEASE_MAX inodes. Stores these in INODES, and returns
+ * their number. */
 static size_t remove_inodes (dfs_t *dfs, uint64_t *inodes)
 {
     range_t *range, *next;
@@ -127,7 +130,7 @@ static size_t remove_inodes (dfs_t *dfs, uint64_t *inodes)
     return n;
 }
 
-/* --- when they are lost --- */
+/* --- keeping and losing locks --- */
 
 void lock_table_mark_lost (dfs_t *dfs)
 {
@@ -170,7 +173,8 @@ void lock_table_keep_alive (dfs_t *dfs)
     uint64_t now = clock_boot (), previous = dfs->locks->checked_at;
 
     dfs->locks->checked_at = now;
-    /* This program was stopped, or slept, or the brokers are out of reach. */
+    /* The process was stopped, the machine was suspended, or the brokers are
+     * unreachable. */
     if ((previous && now - previous >= LEASE_TIMEOUT) ||
         clock_mono () - conn_heard (dfs->conn) >= LEASE_TIMEOUT)
         lock_table_mark_lost (dfs);
@@ -193,10 +197,10 @@ void lock_table_release_all (dfs_t *dfs)
     op.release = &body;
     while ((body.n_inodes = remove_inodes (dfs, inodes)) > 0)
         if (at_change (dfs, &op, (dfs_at_t){0, ""}, NULL, NULL) < 0)
-            return; /* brokers free them after a while */
+            return; /* the brokers release the locks after their timeout */
 }
 
-/* --- the call --- */
+/* --- dfs_lock --- */
 
 static void on_lock_result (void *arg, const Dfs__OpResult *result)
 {
@@ -212,7 +216,7 @@ static void on_lock_result (void *arg, const Dfs__OpResult *result)
     lock->pid = result->lock->pid;
 }
 
-/* False: the call was interrupted meanwhile. */
+/* Sleeps for NS nanoseconds. Returns false if the call was interrupted. */
 static bool sleep_interruptibly (call_t *call, uint64_t ns)
 {
     pthread_mutex_lock (&call->dfs->lock);
@@ -223,7 +227,7 @@ static bool sleep_interruptibly (call_t *call, uint64_t ns)
     return completed;
 }
 
-/* Whether the owner of LOCK has any of its bytes. */
+/* Returns true if the owner of LOCK already holds a lock on any part of its range. */
 static bool owner_holds_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     uint64_t to = lock->length ? lock->offset + lock->length : UINT64_MAX;
@@ -254,8 +258,9 @@ static int run_undo (dfs_t *dfs, void *arg, dfs_error_t *err)
     return rc;
 }
 
-/* Nobody waited for the answer: the lock may have been given, and would stay. What the
- * owner had there before it will let go of itself. */
+/* Unlocks in the background after a request whose reply was not awaited, because the
+ * lock may have been granted and would never be released. An owner that already holds a
+ * part of the range will unlock by itself. */
 static void start_undo (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     if (lock->type == DFS_LOCK_NONE || owner_holds_any (dfs, inode, lock))
@@ -325,7 +330,7 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
         rc = 0;
     }
     if (rc == 0)
-        *lock = requested; /* not who was in the way before */
+        *lock = requested; /* an earlier attempt may have stored a conflicting lock */
     if (rc == 0 && !test)
         record_lock (dfs, inode, lock);
     else if (rc < 0 && rc != DFS_EINUSE && !test)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a handle has locked. Brokers free the locks of who is silent for 30 seconds, so
- * its own count ends before that: what was written under them is committed no more. */
+/* Tracks the advisory locks that a handle holds. The brokers release the locks of a
+ * client that has been unreachable for 30 seconds. The client considers its locks lost
+ * before that, and then no longer commits changes to the affected files. */
 #ifndef CLIENT_LIB_FILE_LOCK_H
 #define CLIENT_LIB_FILE_LOCK_H
 
@@ -9,12 +10,13 @@ struct dfs;
 struct lock_table *lock_table_new (void);
 void lock_table_destroy (struct lock_table **self_p);
 
-/* In each turn of the I/O thread: lets the broker hear that this end is there, and
- * looks whether the locks are lost. */
+/* Pings the broker periodically, and detects the loss of the locks. The I/O thread
+ * calls this in each turn. */
 void lock_table_keep_alive (struct dfs *dfs);
-/* In the I/O thread: they are lost, as the session is another. */
+/* Forgets all locks, marks their open files, and fails the pending commits of these
+ * files. The I/O thread calls this after a timeout, and when a new session begins. */
 void lock_table_mark_lost (struct dfs *dfs);
-/* Lets go of all, at the end. */
+/* Releases all locks in the cluster, when the handle is closed. */
 void lock_table_release_all (struct dfs *dfs);
 
 #endif

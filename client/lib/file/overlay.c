@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* An overlay is a sorted array of runs. Data buffers have a reference count, and are
+ * copied on write. */
 #include "client/lib/file/overlay.h"
 
 #include <assert.h>
@@ -7,7 +9,7 @@
 #include <string.h>
 
 #define INITIAL_CAPACITY  4096
-#define CACHED_BUFFER_MIN MIB /* who has written so much at a place goes on */
+#define CACHED_BUFFER_MIN MIB /* a run of this size is likely to keep growing */
 
 static uint64_t min_u64 (uint64_t a, uint64_t b)
 {
@@ -19,14 +21,16 @@ static uint64_t end_of (const run_t *run)
     return run->offset + run->length;
 }
 
-/* --- bytes, which several may have --- */
+/* --- shared buffers --- */
 
-/* Lies before them. */
+/* The header that precedes the data of a buffer. */
 typedef struct shared {
     _Alignas(16) atomic_uint refs;
-    buffer_cache_t *spares; /* they go there, as they have its size; NULL: to nobody */
+    /* takes the buffer back if it has the cache's size; else NULL */
+    buffer_cache_t *spares;
 } shared_t;
-_Static_assert(sizeof (shared_t) + BUFFER_CACHE_PAYLOAD == BUFFER_CACHE_SIZE, "room for the header");
+_Static_assert(sizeof (shared_t) + BUFFER_CACHE_PAYLOAD == BUFFER_CACHE_SIZE,
+               "room for the header");
 
 static shared_t *shared_of (const uint8_t *data)
 {
@@ -49,7 +53,7 @@ void overlay_unshare (const uint8_t *data)
         free (shared_of (data));
 }
 
-/* RUN gets ROOM bytes that nobody else has, or more from SPARES. */
+/* Gives RUN an unshared buffer of CAPACITY bytes, or a larger buffer from SPARES. */
 static void make_exclusive (run_t *run, size_t capacity, buffer_cache_t *spares)
 {
     bool exclusive = !run->data || atomic_load (&shared_of (run->data)->refs) == 1;
@@ -57,7 +61,8 @@ static void make_exclusive (run_t *run, size_t capacity, buffer_cache_t *spares)
 
     if (old && capacity == run->capacity)
         return;
-    bool large = spares && capacity >= CACHED_BUFFER_MIN && capacity <= BUFFER_CACHE_PAYLOAD;
+    bool large =
+        spares && capacity >= CACHED_BUFFER_MIN && capacity <= BUFFER_CACHE_PAYLOAD;
     shared_t *buffer = large ? buffer_cache_get (spares) : NULL;
     if (buffer) {
         capacity = BUFFER_CACHE_PAYLOAD;
@@ -75,7 +80,7 @@ static void make_exclusive (run_t *run, size_t capacity, buffer_cache_t *spares)
     run->capacity = capacity;
 }
 
-/* The bytes of RUN will not be those that it had. */
+/* Prepares RUN for a change of its data, which invalidates any upload. */
 static void prepare_change (run_t *run)
 {
     run->stored = run->storing = false;
@@ -125,7 +130,8 @@ bool overlay_is_empty (const overlay_t *self)
     return self->n == 0 && !self->truncated;
 }
 
-/* The first run that ends behind OFFSET; n when there is none. */
+/* Returns the position of the first run that ends after OFFSET, or N if there is
+ * none. */
 static size_t find (const overlay_t *self, uint64_t offset)
 {
     size_t lo = 0, hi = self->n;
@@ -140,7 +146,7 @@ static size_t find (const overlay_t *self, uint64_t offset)
     return lo;
 }
 
-/* Room for one more run at AT. */
+/* Inserts a zeroed run at the position AT. */
 static run_t *insert (overlay_t *self, size_t at)
 {
     if (self->n == self->cap) {
@@ -166,7 +172,7 @@ static void reserve (overlay_t *self, run_t *run, uint64_t length)
     self->memory += run->capacity;
 }
 
-/* What is left of RUN without its first N bytes. */
+/* Removes the first N bytes of RUN. */
 static void drop_front (run_t *run, uint64_t n)
 {
     prepare_change (run);
@@ -186,7 +192,7 @@ static void drop_back (run_t *run, uint64_t n)
     run->extent.length -= n;
 }
 
-/* Parts the run at I, which goes on behind AT. */
+/* Splits run I at the offset AT, which must lie inside the run. */
 static void split (overlay_t *self, size_t i, uint64_t at)
 {
     run_t *tail = insert (self, i + 1), *head = &self->runs[i];
@@ -207,7 +213,8 @@ static void split (overlay_t *self, size_t i, uint64_t at)
     drop_back (head, head->length - keep);
 }
 
-/* Nothing is left in [FROM, TO). Returns where a run for it belongs. */
+/* Removes the range [FROM, TO) from all runs. Returns the position at which a run for
+ * that range belongs. */
 static size_t clear_range (overlay_t *self, uint64_t from, uint64_t to)
 {
     size_t i = find (self, from), j;
@@ -228,8 +235,8 @@ static size_t clear_range (overlay_t *self, uint64_t from, uint64_t to)
     return i;
 }
 
-/* Bytes at OFFSET up to the next that are here already; at most to the end of the
- * chunk. */
+/* Returns the distance from OFFSET to the next data run, or to the end of the chunk if
+ * that is nearer. */
 static uint64_t gap_length (const overlay_t *self, uint64_t offset, uint64_t chunk_size)
 {
     uint64_t stop = (offset / chunk_size + 1) * chunk_size;
@@ -241,7 +248,8 @@ static uint64_t gap_length (const overlay_t *self, uint64_t offset, uint64_t chu
     return stop - offset;
 }
 
-/* Stores up to LEN bytes where none are in memory; returns how many. */
+/* Stores up to LEN bytes at an offset that no data run covers. Returns the number of
+ * bytes stored. */
 static uint64_t add_bytes (overlay_t *self, const uint8_t *data, uint64_t len,
                            uint64_t offset, uint64_t chunk_size)
 {
@@ -311,7 +319,7 @@ void overlay_add_extent (overlay_t *self, const extent_t *extent, uint64_t index
                    .extent = *extent,
                    .stored = true,
                    .index = index};
-    run->extent.data = NULL; /* the cluster has them */
+    run->extent.data = NULL; /* the cluster has the data */
     if (end > self->end)
         self->end = end;
     if (self->truncated && end > self->size)
@@ -329,7 +337,8 @@ bool overlay_rewrites (const overlay_t *self)
 {
     uint64_t end = 0;
 
-    for (size_t i = 0; self->truncated && i < self->n && self->runs[i].offset == end; i++)
+    for (size_t i = 0; self->truncated && i < self->n && self->runs[i].offset == end;
+         i++)
         end = end_of (&self->runs[i]);
     return self->truncated && end >= self->size;
 }
@@ -353,8 +362,8 @@ const run_t *overlay_run (const overlay_t *self, uint64_t base_size, uint64_t of
     return run;
 }
 
-bool overlay_read (const overlay_t *self, uint64_t base_size, void *buf, uint64_t offset,
-                   size_t *len)
+bool overlay_read (const overlay_t *self, uint64_t base_size, void *buf,
+                   uint64_t offset, size_t *len)
 {
     uint64_t length = *len;
     const run_t *run = overlay_run (self, base_size, offset, &length);

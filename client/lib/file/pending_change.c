@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Each wait for a pending change is an operation of its own. The callbacks in this file
+ * run in the I/O thread. */
 #include "client/lib/file/pending_change.h"
 
 #include <stddef.h>
@@ -9,7 +11,7 @@
 typedef struct wait_op {
     op_t op;
     pending_change_t *pending;
-    bool in_flight; /* as pending_change_run has it */
+    bool in_flight; /* as in pending_change_run */
 } wait_op_t;
 
 static pending_change_t *pending_of (change_t *change)
@@ -44,7 +46,7 @@ static void finish (pending_change_t *pending, int code, const dfs_error_t *err)
 }
 
 static void on_reply (change_t *change, int code, const Dfs__OpResult *result,
-                       const dfs_error_t *err)
+                      const dfs_error_t *err)
 {
     pending_change_t *pending = pending_of (change);
 
@@ -59,7 +61,8 @@ void pending_change_fail_lost (dfs_t *dfs)
     dfs_error_t err = {0};
 
     fail (&err, DFS_ESTALE, "the locks on this file were lost");
-    for (pending = TAILQ_FIRST (&dfs->files->pending_changes); pending; pending = next) {
+    for (pending = TAILQ_FIRST (&dfs->files->pending_changes); pending;
+         pending = next) {
         next = TAILQ_NEXT (pending, link);
         if (!*pending->locks_lost)
             continue;
@@ -90,7 +93,7 @@ static void wait_begin (op_t *op)
         pending_change_fail_lost (op->dfs);
 }
 
-/* The change gets on when its anchor does. */
+/* Progress of the anchor counts as progress of the wait. */
 static void wait_turn (op_t *op, uint64_t now)
 {
     const pending_change_t *pending = ((wait_op_t *)op)->pending;
@@ -105,14 +108,16 @@ static void wait_abort (op_t *op, int code, const char *text)
     change_t *change = &((wait_op_t *)op)->pending->change;
     bool in_flight = change->sent;
 
-    if (!in_flight) { /* nobody has heard of it */
+    if (!in_flight) { /* no broker has seen the change */
         changes_drop (op->dfs->changes, change);
-        TAILQ_REMOVE (&op->dfs->files->pending_changes, ((wait_op_t *)op)->pending, link);
+        TAILQ_REMOVE (&op->dfs->files->pending_changes, ((wait_op_t *)op)->pending,
+                      link);
     }
     end_wait (op, code, text, in_flight);
 }
 
-int pending_change_run (call_t *call, pending_change_t *pending, bool *in_flight, dfs_error_t *err)
+int pending_change_run (call_t *call, pending_change_t *pending, bool *in_flight,
+                        dfs_error_t *err)
 {
     static const op_kind_t kind = {
         .begin = wait_begin, .turn = wait_turn, .abort = wait_abort};
@@ -149,7 +154,7 @@ void pending_change_drop (dfs_t *dfs, pending_change_t *pending)
 
     if (call_begin (&call, dfs, NULL) < 0)
         return;
-    /* Also in a call that was interrupted. */
+    /* Unlike call_run, this also works in a call that was interrupted. */
     op_start (&wait.op, &kind, dfs, &call);
     call_wait (&call, &wait.op, NULL);
     call_end (&call);

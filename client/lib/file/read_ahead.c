@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* The read-ahead is a list of pieces, each of which is fetched by one asynchronous
+ * call. The window grows with the length of the sequential read. */
 #include "client/lib/file/read_ahead.h"
 
 #include <assert.h>
@@ -15,24 +17,27 @@
 #define BUDGET      (64 * MIB)
 #define WINDOW_MIN  (1 * MIB)
 #define WINDOW_MAX  (16 * MIB)
-#define WINDOW_WIDE (48 * MIB) /* where many chunks are hashed side by side */
-#define PIECE_MAX   (4 * MIB)  /* pieces end at its multiples, as chunks mostly do */
-#define REORDER_SLACK       (4 * MIB)  /* reads of several threads come a little out of order */
-#define QUEUED_MAX  (100 * MS) /* a piece that no thread takes on is not waited for */
-#define POLL_INTERVAL  (20 * MS)
+#define WINDOW_WIDE (48 * MIB) /* for a CPU that hashes many chunks in parallel */
+#define PIECE_MAX   (4 * MIB)  /* pieces end at multiples of this, like most chunks */
+/* tolerates out-of-order reads by several threads */
+#define REORDER_SLACK (4 * MIB)
+#define QUEUED_MAX                                                                     \
+    (100 * MS) /* the longest wait for a piece that has no thread yet                  \
+                */
+#define POLL_INTERVAL (20 * MS)
 
 enum load_state { LOAD_QUEUED, LOAD_RUNNING, LOAD_READY, LOAD_FAILED };
 
 typedef struct read_ahead_piece {
     TAILQ_ENTRY (read_ahead_piece) link;
-    dfs_file_t *file; /* a reference, while it is on its way */
+    dfs_file_t *file; /* holds a reference while the piece is in flight */
     enum load_state state;
-    bool dropped;  /* not in the list any more: freed by who loads it, or has it last */
-    unsigned borrowers; /* so often */
+    bool dropped; /* removed from the list; its loader or last borrower frees it */
+    unsigned borrowers;
     uint64_t layout, offset;
     size_t len;
-    size_t used;         /* bytes that were read */
-    get_frame_t *frames; /* its bytes, as they came */
+    size_t used;         /* bytes that readers have consumed */
+    get_frame_t *frames; /* the data, in the frames that carried it */
 } piece_t;
 
 void read_ahead_init (read_ahead_t *self)
@@ -93,7 +98,8 @@ static int load_piece (dfs_t *dfs, void *arg, dfs_error_t *err)
     return 0;
 }
 
-/* Begins to fetch LEN bytes at OFFSET. */
+/* Starts to fetch LEN bytes at OFFSET. Returns false if the budget is exhausted, or if
+ * the call cannot be queued. */
 static bool start_fetch (dfs_file_t *file, uint64_t offset, size_t len)
 {
     dfs_t *dfs = file->dfs;
@@ -112,7 +118,7 @@ static bool start_fetch (dfs_file_t *file, uint64_t offset, size_t len)
         return true;
     piece->state = LOAD_FAILED;
     drop_piece (file, piece);
-    file_unref (&(dfs_file_t *){file}); /* not the last: somebody reads */
+    file_unref (&(dfs_file_t *){file}); /* the reader still holds a reference */
     return false;
 }
 
@@ -128,11 +134,12 @@ static piece_t *find_piece (const dfs_file_t *file, uint64_t offset)
     return NULL;
 }
 
-/* Waits until something may have changed; false: there is no use in going on. */
+/* Waits briefly for PIECE. Returns false if the reader should stop waiting. */
 static bool wait_for_piece (dfs_file_t *file, piece_t *piece, uint64_t since)
 {
     if (piece->state == LOAD_QUEUED && clock_mono () - since > QUEUED_MAX) {
-        drop_piece (file, piece); /* who reads fetches it: once is enough */
+        /* the reader fetches the data, so do not fetch it twice */
+        drop_piece (file, piece);
         return false;
     }
     if (client_interrupted (file->dfs))
@@ -141,10 +148,10 @@ static bool wait_for_piece (dfs_file_t *file, piece_t *piece, uint64_t since)
     return true;
 }
 
-/* The first of LEN bytes of PIECE from AT on that lie in one place. */
+/* Returns the longest contiguous prefix of the LEN bytes at position AT of PIECE. */
 static read_ahead_ref_t contiguous_bytes (piece_t *piece, size_t at, size_t len)
 {
-    static uint8_t zeros[1 * MIB]; /* of holes */
+    static uint8_t zeros[1 * MIB]; /* the data of holes */
     const get_frame_t *frame = piece->frames;
     const uint8_t *data = zeros;
     size_t n = sizeof zeros;
@@ -160,7 +167,7 @@ static read_ahead_ref_t contiguous_bytes (piece_t *piece, size_t at, size_t len)
 }
 
 bool read_ahead_borrow (dfs_file_t *file, uint64_t layout, size_t len, uint64_t offset,
-                 read_ahead_ref_t *ref)
+                        read_ahead_ref_t *ref)
 {
     uint64_t since = clock_mono ();
     piece_t *piece;
@@ -189,7 +196,7 @@ void read_ahead_release (dfs_file_t *file, const read_ahead_ref_t *ref)
         free_piece (file->dfs, piece);
 }
 
-/* Bytes that are there, or on their way, end here. */
+/* Returns the end of the data that was read, or that is buffered or in flight. */
 static uint64_t requested_end (const dfs_file_t *file)
 {
     const piece_t *last = TAILQ_LAST (&file->ahead.pieces, read_ahead_pieces);
@@ -198,7 +205,8 @@ static uint64_t requested_end (const dfs_file_t *file)
     return end > file->ahead.next ? end : file->ahead.next;
 }
 
-/* As much as was read in order so far, within limits; a wide one for who is alone. */
+/* Returns the number of bytes read sequentially so far, within limits. The wide limit
+ * applies only if other files use almost none of the budget. */
 static uint64_t window_size (const dfs_file_t *file)
 {
     uint64_t window = file->ahead.next - file->ahead.start, own = 0;
@@ -206,8 +214,8 @@ static uint64_t window_size (const dfs_file_t *file)
 
     TAILQ_FOREACH (piece, &file->ahead.pieces, link)
     own += piece->len;
-    bool wide =
-        digest_lanes () > 2 && atomic_load (&file->dfs->files->ahead) <= own + PIECE_MAX;
+    bool wide = digest_lanes () > 2 &&
+                atomic_load (&file->dfs->files->ahead) <= own + PIECE_MAX;
     uint64_t limit = wide ? WINDOW_WIDE : WINDOW_MAX;
     return window < WINDOW_MIN ? WINDOW_MIN : window > limit ? limit : window;
 }
@@ -216,7 +224,8 @@ void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
 {
     read_ahead_t *self = &file->ahead;
     piece_t *first = TAILQ_FIRST (&self->pieces);
-    bool sequential = offset + REORDER_SLACK >= self->next && offset <= self->next + REORDER_SLACK;
+    bool sequential =
+        offset + REORDER_SLACK >= self->next && offset <= self->next + REORDER_SLACK;
 
     if (!sequential || (first && first->layout != file->attr.layout))
         read_ahead_clear (file);
@@ -226,10 +235,12 @@ void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
     while ((first = TAILQ_FIRST (&self->pieces)) &&
            first->offset + first->len + REORDER_SLACK < self->next)
         drop_piece (file, first);
-    if (self->sequential_reads == 1 || file->inode == 0) /* dfs_file_close says why */
+    /* a file of dfs_file_open may outlive its handle */
+    if (self->sequential_reads == 1 || file->inode == 0)
         return;
     uint64_t window = window_size (file), until = self->next + window;
-    /* A wide one is filled by halves: what is asked for together is hashed together. */
+    /* A wide window is refilled by halves, because chunks that are requested together
+     * are hashed in one batch. */
     if (window > WINDOW_MAX && requested_end (file) > until - window / 2)
         return;
     for (uint64_t end; (end = requested_end (file)) < until && end < file->attr.size;) {

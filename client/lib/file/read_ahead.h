@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reading ahead: who reads a file in order finds the next bytes in memory. All files of
- * a handle share a budget for it. */
+/* Detects sequential reads of an open file, and fetches the following data in
+ * background threads. All files of a handle share one memory budget. Each piece of data
+ * belongs to one version of the file, and is never used for another version.
+ *
+ * Except for read_ahead_init, the caller of each function holds the file's lock. */
 #ifndef CLIENT_LIB_FILE_READ_AHEAD_H
 #define CLIENT_LIB_FILE_READ_AHEAD_H
 
@@ -13,14 +16,14 @@ struct dfs_file;
 struct read_ahead_piece;
 TAILQ_HEAD (read_ahead_pieces, read_ahead_piece);
 
-/* Of one file, under its lock. */
+/* The read-ahead state of one file. */
 typedef struct read_ahead {
-    struct read_ahead_pieces pieces; /* by offset */
-    uint64_t start, next;       /* what was read in order */
-    unsigned sequential_reads;          /* reads of that */
+    struct read_ahead_pieces pieces; /* sorted by offset */
+    uint64_t start, next;            /* the range that was read sequentially */
+    unsigned sequential_reads;       /* the number of reads in that range */
 } read_ahead_t;
 
-/* Bytes that were read ahead, until they are given back. */
+/* Borrowed read-ahead data, which stays valid until read_ahead_release. */
 typedef struct read_ahead_ref {
     struct read_ahead_piece *piece;
     const uint8_t *data;
@@ -29,16 +32,17 @@ typedef struct read_ahead_ref {
 
 void read_ahead_init (read_ahead_t *self);
 
-/* With the lock of FILE, which is let go meanwhile. Lends the first of LEN bytes of
- * version NUMBER at OFFSET, as many as are in one place, and waits for what is on its
- * way; false: none are. */
-bool read_ahead_borrow (struct dfs_file *file, uint64_t layout, size_t len, uint64_t offset,
-                 read_ahead_ref_t *ref);
-/* With the lock. */
+/* Borrows the longest contiguous prefix of the LEN bytes at OFFSET of the version
+ * LAYOUT. It waits for data in flight, and releases the lock meanwhile. Returns false
+ * if no data is available. */
+bool read_ahead_borrow (struct dfs_file *file, uint64_t layout, size_t len,
+                        uint64_t offset, read_ahead_ref_t *ref);
+/* Returns borrowed data. A piece is freed once it has been read completely. */
 void read_ahead_release (struct dfs_file *file, const read_ahead_ref_t *ref);
-/* With the lock: LEN bytes at OFFSET were read. Begins to fetch what will be next. */
+/* Records a read of LEN bytes at OFFSET, and starts to fetch the following data if the
+ * reads are sequential. */
 void read_ahead_advance (struct dfs_file *file, uint64_t offset, size_t len);
-/* With the lock: nothing of it is wanted any more. */
+/* Drops all read-ahead data of FILE. */
 void read_ahead_clear (struct dfs_file *file);
 
 #endif

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Frames of chunks are checked, hashed and written by the pool's threads. */
+/* Verifies, hashes and writes the frames of a piece, in the threads of the job pool.
+ * Frames are processed in the order of their offsets, and early frames are held back.
+ * Large whole chunks are hashed in batches, one in each SIMD lane. A piece has at most
+ * one job at a time. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "client/lib/get/get.h"
 
-#define HELD_MAX 32           /* frames of a piece that came too early */
-#define BATCH_BYTES_MIN    (256 * 1024) /* bytes that are hashed beside those of other pieces */
+#define HELD_MAX 32 /* out-of-order frames of one piece */
+/* the least data that is worth hashing in a batch */
+#define BATCH_BYTES_MIN (256 * 1024)
 
 void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)
 {
@@ -27,7 +31,8 @@ static void restart (get_piece_t *piece)
         digest_start (piece->digest);
 }
 
-/* Bytes [next, end) of FRAME into the target. */
+/* Decodes FRAME, and delivers its bytes from the piece's NEXT offset on to the
+ * target. */
 static int deliver_frame (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
 {
     get_file_t *file = piece->file;
@@ -74,8 +79,8 @@ static void keep_frame (get_piece_t *piece, get_frame_t *frame)
     *at = frame;
 }
 
-/* Came before its turn; kept by offset. Too many mean that something is wrong: they are
- * dropped, and the piece will be late. */
+/* Holds an out-of-order frame in a list that is sorted by offset. Too many such frames
+ * indicate a fault, so all are dropped, and the piece will time out. */
 static void hold_early_frame (get_piece_t *piece, get_frame_t *frame)
 {
     get_frame_t **at = &piece->held;
@@ -91,8 +96,10 @@ static void hold_early_frame (get_piece_t *piece, get_frame_t *frame)
         get_frames_free (&piece->held);
 }
 
-/* Digest of the thread when the piece comes in one frame, else the piece's own. */
-static digest_t *select_digest (get_piece_t *piece, const get_frame_t *frame, digest_t *thread_digest)
+/* Returns the thread's digest if the chunk arrives in one frame, and the piece's own
+ * digest otherwise. Returns NULL for a partial chunk. */
+static digest_t *select_digest (get_piece_t *piece, const get_frame_t *frame,
+                                digest_t *thread_digest)
 {
     if (!piece->whole)
         return NULL;
@@ -122,18 +129,19 @@ static void finish_file (get_piece_t *piece, dfs_error_t *err)
         file->ended = true;
 }
 
-/* One piece while its frames are checked. */
+/* The state of one piece while its frames are verified. */
 typedef struct check {
     get_piece_t *piece;
-    digest_t *thread_digest; /* the thread's */
+    digest_t *thread_digest;
     digest_t *digest;
-    get_frame_t *frame;  /* taken last … */
-    const uint8_t *data; /* … whose bytes from here on are to be hashed */
+    get_frame_t *frame;  /* the current frame */
+    const uint8_t *data; /* the part of FRAME that is yet to be hashed */
     size_t len;
     dfs_error_t err;
 } check_t;
 
-/* What was to be hashed is: the frame may go. */
+/* Disposes of the current frame after it has been hashed. The piece keeps the frame if
+ * the target needs it later. */
 static void release_frame (check_t *self)
 {
     const get_file_t *file = self->piece->file;
@@ -145,13 +153,14 @@ static void release_frame (check_t *self)
     self->frame = NULL;
 }
 
-/* A frame that came early is the next one. */
+/* Returns true if the first held frame is now in order. */
 static bool held_frame_is_next (const get_piece_t *piece)
 {
     return piece->held && piece->held->offset <= piece->next;
 }
 
-/* Takes frames up to one with bytes to hash; false when there is none. */
+/* Processes frames until one has data to hash. Returns false if no such frame
+ * remains. */
 static bool next_bytes (check_t *self)
 {
     get_piece_t *piece = self->piece;
@@ -196,7 +205,7 @@ static void hash_rest (check_t *self, bool more)
         digest_update (self->digest, self->data, self->len);
 }
 
-/* All that came is checked. */
+/* Verifies the piece if it is complete, and finishes a file that has no other piece. */
 static void finish (check_t *self)
 {
     get_piece_t *piece = self->piece;
@@ -220,15 +229,16 @@ static void check_run (job_t *job, digest_t *thread_digest)
     finish (&check);
 }
 
-/* They go on as long as most of them have frames: what is left of the others can be
- * hashed beside the next pieces. */
+/* Hashes N pieces in parallel, as long as more than half of them have frames. The
+ * remaining frames can be hashed in a later batch. */
 static void check_batch (job_t *const jobs[], size_t n, digest_t *const thread_digest[])
 {
     check_t checks[DIGEST_LANES];
     size_t used, with_frames;
 
     for (size_t i = 0; i < n; i++)
-        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i], .thread_digest = thread_digest[i]};
+        checks[i] = (check_t){.piece = (get_piece_t *)jobs[i],
+                              .thread_digest = thread_digest[i]};
     do {
         digest_input_t inputs[DIGEST_LANES];
 
@@ -242,7 +252,8 @@ static void check_batch (job_t *const jobs[], size_t n, digest_t *const thread_d
         digest_update_all (inputs, used);
     } while (2 * with_frames > n);
     for (check_t *check = checks; check < checks + n; check++) {
-        /* Nothing comes any more for the sake of what came early. */
+        /* Process held frames that are now in order, because no new frame may arrive to
+         * start another job for them. */
         hash_rest (check, held_frame_is_next (check->piece) && next_bytes (check));
         release_frame (check);
         finish (check);

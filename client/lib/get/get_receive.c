@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the streams of workers have brought goes to the gets that asked for it. */
+/* Receives frames from the streams of workers, and passes them to the downloads that
+ * requested them. This runs in the I/O thread. Receiving pauses while too many frames
+ * wait for a job, and frames of other sessions are dropped. */
 #include "client/lib/get/get.h"
 #include "msgs/frames/bundle.h"
 
@@ -7,12 +9,13 @@
 
 bool get_receives (const dfs_t *dfs)
 {
-    return loop_transfers (dfs, TRANSFER_GET) > 0 && dfs->gets->frames_queued < get_window (dfs) / 4 * 3;
+    return loop_transfers (dfs, TRANSFER_GET) > 0 &&
+           dfs->gets->frames_queued < get_window (dfs) / 4 * 3;
 }
 
-/* The frames in BYTES, which SEAL opens. */
+/* Decrypts the bundle in BYTES, and dispatches its frames. Returns 1 or an error. */
 static int receive_bundle (dfs_t *dfs, zmq_msg_t *bytes, const aead_body_t *encryption,
-                        dfs_error_t *err)
+                           dfs_error_t *err)
 {
     static const aead_body_t plaintext = {.key.cipher = AEAD_NONE};
     uint8_t *data = zmq_msg_data (bytes);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a quota has no room for, or goes to another cluster, is refused before any of it is
- * read and sent. In the caller's thread; the brokers decide again at the commit. */
+/* Refuses an upload before its source is read, if it would exceed a quota or if its
+ * destination is in another cluster. This runs in the calling thread. The check only
+ * saves work, because the brokers decide again at the commit. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,25 +11,25 @@
 #include "client/lib/route/routes.h"
 #include "common/units.h"
 
-/* A quota on the way, and what is left of it after the items before. */
+/* A quota, and the bytes that the earlier tasks have left of it. */
 typedef struct budget {
     uint64_t inode, limit, left;
-    bool files_full; /* there is one for them, and it is used up */
+    bool files_full; /* the quota on the number of files is exhausted */
 } budget_t;
 
-/* Rooms by number: those that hold in a directory. */
+/* A destination directory, with the indexes of the budgets that apply to it. */
 typedef struct dir {
-    char *path; /* owned; the nearest directory that is there */
+    char *path; /* owned; becomes the nearest ancestor that exists */
     size_t budgets[8], n;
     bool missing, elsewhere;
 } dir_t;
 
 typedef struct plan {
     dfs_t *dfs;
-    bool dirs_only; /* only quotas of directories count */
+    bool dirs_only; /* ignore the quota of the user */
     dir_t *dirs;
     size_t n_dirs;
-    size_t *queried; /* places of a question */
+    size_t *queried; /* the index in DIRS of each path of the current request */
     budget_t *budgets;
     size_t n_budgets;
 } plan_t;
@@ -41,14 +42,15 @@ static size_t budget_index (plan_t *plan, const Dfs__Quota *quota)
     for (size_t i = 0; i < plan->n_budgets; i++)
         if (plan->budgets[i].inode == quota->inode)
             return i;
-    plan->budgets = realloc (plan->budgets, (plan->n_budgets + 1) * sizeof *plan->budgets);
+    plan->budgets =
+        realloc (plan->budgets, (plan->n_budgets + 1) * sizeof *plan->budgets);
     assert (plan->budgets);
-    plan->budgets[plan->n_budgets] =
-        (budget_t){.inode = quota->inode,
-                 .limit = limit,
-                 .left = limit > b->bytes ? limit - b->bytes : 0,
-                 .files_full = b->has_quota_files &&
-                          b->files + b->directories + b->others >= b->quota_files};
+    plan->budgets[plan->n_budgets] = (budget_t){
+        .inode = quota->inode,
+        .limit = limit,
+        .left = limit > b->bytes ? limit - b->bytes : 0,
+        .files_full = b->has_quota_files &&
+                      b->files + b->directories + b->others >= b->quota_files};
     return plan->n_budgets++;
 }
 
@@ -64,7 +66,7 @@ static void on_quotas (size_t i, int code, const Dfs__Attr *attr, void *arg)
             dir->budgets[dir->n++] = budget_index (plan, attr->quotas[k]);
 }
 
-/* Cuts PATH to the directory above; false at the root. */
+/* Shortens PATH to its parent directory. Returns false at the root. */
 static bool cut_to_parent (char *path)
 {
     char *slash = strrchr (path, '/');
@@ -75,7 +77,8 @@ static bool cut_to_parent (char *path)
     return true;
 }
 
-/* Asks for each place; for one that is not there, for that above. */
+/* Fetches the quotas of each directory. For a missing directory, it uses the nearest
+ * ancestor that exists. */
 static int query_quotas (plan_t *plan, dfs_error_t *err)
 {
     const char **paths = calloc (plan->n_dirs + 1, sizeof *paths);
@@ -100,15 +103,15 @@ static int query_quotas (plan_t *plan, dfs_error_t *err)
     return rc;
 }
 
-/* The directory of DEST: files of one stand together. */
+/* Returns the index of the directory of DEST. Only consecutive tasks share an entry,
+ * because the files of a directory usually come together. */
 static size_t dir_index (plan_t *plan, const char *dest)
 {
     char *path = strdup (dest);
 
     assert (path);
     cut_to_parent (path);
-    if (plan->n_dirs > 0 &&
-        strcmp (plan->dirs[plan->n_dirs - 1].path, path) == 0) {
+    if (plan->n_dirs > 0 && strcmp (plan->dirs[plan->n_dirs - 1].path, path) == 0) {
         free (path);
         return plan->n_dirs - 1;
     }
@@ -117,13 +120,14 @@ static size_t dir_index (plan_t *plan, const char *dest)
 }
 
 static dfs_error_t *quota_error (plan_t *plan, const char *dest, const budget_t *budget,
-                             uint64_t size)
+                                 uint64_t size)
 {
     char limit[32], left[32], needed[32];
     char *directory = quota_directory (plan->dfs, dest, budget->inode);
-    const char *name = directory     ? directory
+    const char *name = directory       ? directory
                        : budget->inode ? "a parent directory"
-                                     : "your user account"; /* as inode 0 */
+                                       /* inode 0 stands for the user */
+                                       : "your user account";
     dfs_error_t *err = calloc (1, sizeof *err);
 
     assert (err);
@@ -140,10 +144,10 @@ static dfs_error_t *quota_error (plan_t *plan, const char *dest, const budget_t 
     return err;
 }
 
-/* The first quota of PLACE that has no room for SIZE more bytes in a file, which is a
- * NEW one. */
-static const budget_t *find_exceeded (const plan_t *plan, const dir_t *dir, uint64_t size,
-                                bool new)
+/* Returns the first quota of DIR that does not allow SIZE more bytes, or one more file
+ * if NEW is set. Returns NULL if there is none. */
+static const budget_t *find_exceeded (const plan_t *plan, const dir_t *dir,
+                                      uint64_t size, bool new)
 {
     for (size_t i = 0; i < dir->n; i++) {
         const budget_t *budget = &plan->budgets[dir->budgets[i]];
@@ -153,7 +157,7 @@ static const budget_t *find_exceeded (const plan_t *plan, const dir_t *dir, uint
     return NULL;
 }
 
-/* TASK goes to PLACE, if there is room. */
+/* Charges TASK to the quotas of DIR, or sets the reason for refusing it. */
 static void check_task (plan_t *plan, const dir_t *dir, put_task_t *task, bool append)
 {
     uint64_t size;
@@ -168,7 +172,7 @@ static void check_task (plan_t *plan, const dir_t *dir, put_task_t *task, bool a
         fail (task->refused, DFS_EELSEWHERE, "%s", dfs_error_text (DFS_EELSEWHERE));
         return;
     }
-    /* In the place of another it may need less. */
+    /* A task whose destination exists adds no file, and may need less space. */
     if (exceeded && dfs_stat (plan->dfs, task->dest, false, &st, NULL) == 0) {
         size -= append ? 0 : st.size < size ? st.size : size;
         exceeded = find_exceeded (plan, dir, size, false);
@@ -184,7 +188,7 @@ static void check_task (plan_t *plan, const dir_t *dir, put_task_t *task, bool a
 }
 
 static void check_tasks (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool append,
-                  bool dirs_only)
+                         bool dirs_only)
 {
     plan_t plan = {.dfs = dfs, .dirs_only = dirs_only};
     size_t *dir;
@@ -197,7 +201,7 @@ static void check_tasks (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool ap
     assert (plan.dirs && dir);
     for (size_t i = 0; i < n; i++)
         dir[i] = dir_index (&plan, tasks[i]->dest);
-    int rc = query_quotas (&plan, NULL); /* what is wrong the put itself will find */
+    int rc = query_quotas (&plan, NULL); /* the upload itself will report any error */
     for (size_t i = 0; rc == 0 && i < n; i++)
         check_task (&plan, &plan.dirs[dir[i]], tasks[i], append);
     for (size_t i = 0; i < plan.n_dirs; i++)

@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunks of a put are read and hashed, by the pool's threads. */
+/* Reads and hashes the chunks of an upload, in the threads of the job pool. Large
+ * chunks are hashed in batches, one in each SIMD lane. A chunk that is read a second
+ * time must have the same digest, or it fails with DFS_ECHANGED. Only put_read_job runs
+ * in the I/O thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/put/put.h"
 
-_Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK, "a slice has what a block of a stream has");
+_Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK,
+               "a slice has what a block of a stream has");
 
-/* The next LEN bytes of CHUNK, GOT from its start; fewer when a stream ends. */
+/* Reads LEN bytes of CHUNK, starting GOT bytes into it. The slice is shorter if a
+ * stream ends. */
 static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t len,
                             uint64_t got, dfs_error_t *err)
 {
@@ -27,10 +32,10 @@ static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t
     }
     if (reserved)
         chunk->reserved -= cost;
-    ssize_t n =
-        source->feed
-            ? stream_pipe_read (source->feed, &slice->data, len, &chunk->put->cancel, err)
-            : source_read (source, slice->data, len, offset, &chunk->put->cancel, err);
+    ssize_t n = source->feed ? stream_pipe_read (source->feed, &slice->data, len,
+                                                 &chunk->put->cancel, err)
+                             : source_read (source, slice->data, len, offset,
+                                            &chunk->put->cancel, err);
     if (n < 0)
         slice_unref (&slice);
     else
@@ -38,18 +43,18 @@ static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t
     return slice;
 }
 
-/* One chunk while it is read. */
+/* The state of one chunk while it is read. */
 typedef struct reading {
     put_chunk_t *chunk;
     source_t source;
     digest_t *digest;
     uint64_t got;
-    bool ended; /* a stream */
+    bool ended; /* the stream has ended */
     int code;
     dfs_error_t err;
-    bool reread;    /* its digest is known from the first time */
-    bool reopened; /* the source, for this */
-    void *loaded;  /* the source's bytes */
+    bool reread;   /* the digest is known from the first read */
+    bool reopened; /* this job has reopened the source, and must close it */
+    void *loaded;  /* the data that was fetched from another cluster; owned */
 } reading_t;
 
 static void alloc_slices (reading_t *self)
@@ -63,7 +68,8 @@ static void alloc_slices (reading_t *self)
     assert (chunk->slices && chunk->crcs);
 }
 
-/* Reads on; what is returned has to be hashed. NULL: that was all, or it failed. */
+/* Returns the next slice to hash, and reads it if necessary. Returns NULL at the end of
+ * the chunk, or after an error. */
 static const slice_t *next_slice (reading_t *self)
 {
     put_chunk_t *chunk = self->chunk;
@@ -93,7 +99,7 @@ static const slice_t *next_slice (reading_t *self)
     return slice;
 }
 
-/* Reads all N, and hashes them side by side. */
+/* Reads N chunks, and hashes them in parallel. */
 static void read_and_hash (reading_t *readings, size_t n)
 {
     size_t used;
@@ -173,7 +179,7 @@ static void close_source (reading_t *self)
         memcmp (chunk->key.digest, chunk->sha, 32) != 0)
         self->code =
             fail (&self->err, DFS_ECHANGED, "%s", dfs_error_text (DFS_ECHANGED));
-    free (chunk->why); /* of a refusal before */
+    free (chunk->why); /* the reason for an earlier refusal */
     chunk->why = NULL;
     if (self->code < 0)
         put_chunk_remember (chunk, self->err.code, self->err.text);
@@ -215,14 +221,16 @@ void put_read_job (put_chunk_t *chunk)
     const put_t *put = chunk->put;
     const source_t *source = &chunk->file->source;
     bool waits = (source->stream && !chunk->held) || source->known;
-    /* One that has no memory yet waits for that of others. */
+    /* A greedy chunk cannot join a batch, because it may wait for the memory of the
+     * other chunks. */
     bool batched = chunk->length >= PUT_BESIDE && !chunk->greedy &&
-                  pool_lanes (put->dfs->pool) > 1;
+                   pool_lanes (put->dfs->pool) > 1;
 
-    /* A stream gives one chunk after the other: they are hashed when several are there,
-     * if there will be several. */
+    /* A stream yields one chunk at a time. If more chunks are expected, this job only
+     * reads, and a later job hashes several chunks together. */
     if (source->stream && !chunk->held)
-        chunk->unhashed = batched && (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
+        chunk->unhashed = batched && (put->n_chunks > 1 ||
+                                      loop_transfers (put->dfs, TRANSFER_PUT) > 1);
     chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
     chunk->job.waits = waits;
     chunk->job.together = batched && !waits ? read_batch : NULL;

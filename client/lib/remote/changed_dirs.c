@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Looks up the parent directories of files, and the names that have changed in
+ * directories. Mirrors use this to avoid listing whole directories. Any thread may call
+ * these functions, and their callbacks run in the I/O thread. */
 #include "client/lib/internal.h"
 
 #include <assert.h>
@@ -7,17 +10,17 @@
 
 #include "client/lib/session/at.h"
 
-#define INODES_PER_REQUEST 512 /* in one question */
+#define INODES_PER_REQUEST 512
 
-/* Told of the result for the inode with the number I. */
+/* Receives the result for the inode at position I. */
 typedef void (result_f) (size_t i, const Dfs__StatResult *result, void *arg);
 
 typedef struct query {
     const uint64_t *inodes;
     size_t n;
-    size_t first; /* of those that are asked for at a time, how many come before */
+    size_t first; /* the position of the first inode of the current request */
     size_t batch_size;
-    uint64_t changed_after; /* 0: that is not wanted */
+    uint64_t changed_after; /* 0 if changed names are not wanted */
     result_f *on_result;
     void *arg;
 } query_t;
@@ -45,7 +48,9 @@ static int run_query (dfs_t *dfs, query_t *self, dfs_error_t *err)
         uint64_t bases[INODES_PER_REQUEST];
         call_t call;
 
-        self->batch_size = self->n - self->first < INODES_PER_REQUEST ? self->n - self->first : INODES_PER_REQUEST;
+        self->batch_size = self->n - self->first < INODES_PER_REQUEST
+                               ? self->n - self->first
+                               : INODES_PER_REQUEST;
         memcpy (bases, self->inodes + self->first, self->batch_size * sizeof *bases);
         for (size_t i = 0; i < self->batch_size; i++)
             paths[i] = at_path ((dfs_at_t){0, ""});
@@ -66,7 +71,7 @@ static int run_query (dfs_t *dfs, query_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* --- directories of files --- */
+/* --- parent directories --- */
 
 static void save_parent (size_t i, const Dfs__StatResult *result, void *arg)
 {
@@ -76,8 +81,8 @@ static void save_parent (size_t i, const Dfs__StatResult *result, void *arg)
     parents[i] = file ? result->attr->parent : 0;
 }
 
-int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
-                 dfs_error_t *err)
+int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n,
+                               uint64_t *parents, dfs_error_t *err)
 {
     query_t query = {
         .inodes = inodes, .n = n, .on_result = save_parent, .arg = parents};
@@ -85,7 +90,7 @@ int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uin
     return run_query (dfs, &query, err);
 }
 
-/* --- names in directories --- */
+/* --- changed names --- */
 
 static int by_name (const void *a, const void *b)
 {
@@ -104,7 +109,8 @@ static void save_changed_names (size_t i, const Dfs__StatResult *result, void *a
     for (; dir->n_inodes < n; dir->n_inodes++) {
         const Dfs__ChangedName *name = result->changed[dir->n_inodes];
         dir->inodes[dir->n_inodes] = name->inode;
-        dir->names[dir->n_inodes] = strndup ((const char *)name->name.data, name->name.len);
+        dir->names[dir->n_inodes] =
+            strndup ((const char *)name->name.data, name->name.len);
         assert (dir->names[dir->n_inodes]);
     }
     if (n > 1)
@@ -117,14 +123,14 @@ static void save_changed_names (size_t i, const Dfs__StatResult *result, void *a
 }
 
 int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t version,
-                     dfs_error_t *err)
+                        dfs_error_t *err)
 {
     uint64_t *inodes = calloc (n + 1, sizeof *inodes);
     query_t query = {.inodes = inodes,
-                           .n = n,
-                           .changed_after = version,
-                           .on_result = save_changed_names,
-                           .arg = dirs};
+                     .n = n,
+                     .changed_after = version,
+                     .on_result = save_changed_names,
+                     .arg = dirs};
 
     assert (inodes);
     for (size_t i = 0; i < n; i++)

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A slow read scales the window to the measured throughput. A fast read doubles the
+ * window if it was well used. */
 #include "client/lib/remote/read_window.h"
 
 #include "common/clock.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define TARGET_LATENCY      (500 * MS) /* that a read takes: far above a round trip */
-#define WINDOW_INITIAL  (8 * MIB)
-#define WINDOW_MAX   (64 * MIB)
-#define READS_MIN   2 /* the line is busy while one ends */
-#define POLL_INTERVAL (100 * MS)
+#define TARGET_LATENCY (500 * MS) /* of a read; far longer than a round trip */
+#define WINDOW_INITIAL (8 * MIB)
+#define WINDOW_MAX     (64 * MIB)
+#define READS_MIN      2 /* keeps the link busy while one read ends */
+#define POLL_INTERVAL  (100 * MS)
 
 void read_window_init (read_window_t *self)
 {
@@ -25,7 +27,7 @@ void read_window_destroy (read_window_t *self)
 }
 
 void read_window_acquire (read_window_t *self, read_window_slot_t *slot, uint64_t bytes,
-                   const atomic_bool *cancel)
+                          const atomic_bool *cancel)
 {
     pthread_mutex_lock (&self->lock);
     while (self->reads >= READS_MIN && self->in_flight + bytes > self->size &&
@@ -37,7 +39,8 @@ void read_window_acquire (read_window_t *self, read_window_slot_t *slot, uint64_
     pthread_mutex_unlock (&self->lock);
 }
 
-void read_window_release (read_window_t *self, const read_window_slot_t *slot, bool succeeded)
+void read_window_release (read_window_t *self, const read_window_slot_t *slot,
+                          bool succeeded)
 {
     uint64_t elapsed = clock_mono () - slot->started_at + 1;
 

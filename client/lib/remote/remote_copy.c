@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* One question brings handles, extents and the bytes of small files. With the digests
- * the put asks its own cluster what it lacks, and reads only that. */
+/* Copies files from another cluster. One request fetches the handles, the extents and
+ * the inline data of a batch of files. The upload engine offers the digests to the
+ * destination cluster, and reads only the chunks that are missing there.
+ *
+ * Any thread may call remote_copy_files. Each file is copied from one version, and is
+ * committed atomically. */
 #include "client/lib/internal.h"
 
 #include <assert.h>
@@ -14,21 +18,21 @@
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/util/attr.h"
 
-/* A file as one of the clusters has it. */
+/* A version of a file in one of the clusters. */
 typedef struct version {
     const char *path; /* borrowed */
     file_version_t at;
     uint32_t mode;
     uint64_t mtime_ns;
-    bool first_page_only; /* the first extents are enough */
+    bool first_page_only; /* the other pages of extents are not needed */
     extents_t extents;
     xattr_set_t xattrs;
-    Dfs__OpSetattr set; /* what goes with the commit; borrows XATTRS */
+    Dfs__OpSetattr set; /* the attributes for the commit; borrows XATTRS */
     int code;
     dfs_error_t error;
 } version_t;
 
-/* A file on its way. */
+/* A file that is being copied. */
 typedef struct transfer {
     dfs_t *from;
     const remote_copy_options_t *options;
@@ -37,7 +41,7 @@ typedef struct transfer {
     source_known_t known;
 } transfer_t;
 
-/* --- how it is there --- */
+/* --- fetching metadata --- */
 
 static void version_clear (version_t *self)
 {
@@ -45,7 +49,8 @@ static void version_clear (version_t *self)
     extents_clear (&self->extents);
 }
 
-static int parse_version (version_t *self, const Dfs__OpenResult *result, dfs_error_t *err)
+static int parse_version (version_t *self, const Dfs__OpenResult *result,
+                          dfs_error_t *err)
 {
     const Dfs__Attr *attr = result->attr;
 
@@ -86,20 +91,21 @@ static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
     for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
         version_t *version = &self->versions[self->received++];
-        version->code = parse_version (version, reply->opened->results[i], &version->error);
+        version->code =
+            parse_version (version, reply->opened->results[i], &version->error);
     }
     return self->received > had
                ? 0
                : fail (err, DFS_EPROTO, "the broker's reply contains no results");
 }
 
-/* The extents behind the first page. */
+/* Fetches the extents after the first page, and checks that they cover the file. */
 static void fetch_other_extents (dfs_t *dfs, version_t *self)
 {
     while (self->code == 0 && self->extents.more && !self->first_page_only) {
         size_t had = self->extents.n;
         self->code = file_fetch_extents (dfs, &self->at, extents_end (&self->extents),
-                                   &self->extents, &self->error);
+                                         &self->extents, &self->error);
         if (self->code == 0 && self->extents.n == had)
             self->code =
                 fail (&self->error, DFS_EPROTO,
@@ -111,7 +117,7 @@ static void fetch_other_extents (dfs_t *dfs, version_t *self)
                            "the broker's extent list does not match the file size");
 }
 
-/* Fills all N, which have their paths. */
+/* Fills N versions, whose paths are set. Each version gets its own result code. */
 static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -131,7 +137,8 @@ static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     body.has_xattrs = body.xattrs = true;
-    while (rc == 0 && request.received < n) { /* an answer may be full */
+    /* a reply may cover only some of the paths */
+    while (rc == 0 && request.received < n) {
         body.paths = paths + request.received;
         body.n_paths = n - request.received;
         rc = call_ask (&call, &env, 0, on_opened, &request, err);
@@ -142,10 +149,11 @@ static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t
     return rc;
 }
 
-/* Small files have come with the answer. Those that may be the same are not worth a
- * word. */
-static void pace_inline_bytes (const version_t *versions, const remote_copy_item_t *items,
-                          size_t n, const remote_copy_options_t *options)
+/* Reports to the rate limiter the inline data that came with the reply. Files that may
+ * be unchanged are not counted. */
+static void pace_inline_bytes (const version_t *versions,
+                               const remote_copy_item_t *items, size_t n,
+                               const remote_copy_options_t *options)
 {
     uint64_t bytes = 0;
 
@@ -157,9 +165,10 @@ static void pace_inline_bytes (const version_t *versions, const remote_copy_item
         options->pace (bytes, options->cancel, options->arg);
 }
 
-/* --- is it the same? --- */
+/* --- comparing --- */
 
-/* Bytes of a hole from extent *I on, which may be several; *I goes behind it. */
+/* Advances *I past the consecutive holes that start there. Returns their total
+ * length. */
 static uint64_t skip_hole (const extents_t *extents, size_t *i)
 {
     uint64_t length = 0;
@@ -174,8 +183,9 @@ static bool is_partial_chunk (const extent_t *extent)
     return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
 }
 
-/* What is in the namespace on one side may be with workers on the other. A part of a
- * chunk has become one of its own: time and size, which are the same, must do. */
+/* Compares lengths and digests, but not kinds, because inline data in one cluster may
+ * be a chunk in the other. A copy of a partial chunk is a chunk of its own with another
+ * digest, so for such extents the equal size and mtime must suffice. */
 static bool same_contents (const extents_t *source, const extents_t *dest)
 {
     size_t i = 0, k = 0;
@@ -200,8 +210,9 @@ static bool same_file (const version_t *source, const version_t *dest)
            same_contents (&source->extents, &dest->extents);
 }
 
-/* FILE replaces DEST, which keeps its extended attributes but for those that go with the
- * commit. BASE may be NULL. */
+/* Replaces the extended attributes of FILE with the changes that DEST needs, because a
+ * replaced file keeps the attributes that its commit does not mention. BASE may be
+ * NULL. */
 static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
 {
     xattr_set_t own = file->source.xattrs;
@@ -209,15 +220,18 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
     xattr_set_drop_content_attrs (&dest->xattrs);
     if (base)
         xattr_set_drop_content_attrs (&base->xattrs);
-    file->source.xattrs = xattr_set_diff (&own, &dest->xattrs, base ? &base->xattrs : NULL);
+    file->source.xattrs =
+        xattr_set_diff (&own, &dest->xattrs, base ? &base->xattrs : NULL);
     xattr_set_clear (&own);
 }
 
-/* Says which of those that are UNSURE are the same on both sides. Of the others that
- * are there only their extended attributes matter. */
-static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n, dfs_error_t *err)
+/* Determines which of the MAYBE_SAME items are equal in both clusters. For the other
+ * existing destinations, it only compares the extended attributes. */
+static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n,
+                              dfs_error_t *err)
 {
-    version_t *dests = calloc (n + 1, sizeof *dests), *bases = calloc (n + 1, sizeof *bases);
+    version_t *dests = calloc (n + 1, sizeof *dests),
+              *bases = calloc (n + 1, sizeof *bases);
     transfer_t **selected = calloc (n + 1, sizeof *selected);
     size_t n_selected = 0;
 
@@ -225,9 +239,11 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
     for (size_t i = 0; i < n; i++) {
         const remote_copy_item_t *item = files[i].item;
 
-        if ((!item->maybe_same && !item->exists && !item->if_version) || files[i].source.code < 0)
+        if ((!item->maybe_same && !item->exists && !item->if_version) ||
+            files[i].source.code < 0)
             continue;
-        dests[n_selected] = (version_t){.path = item->dest, .first_page_only = !item->maybe_same};
+        dests[n_selected] =
+            (version_t){.path = item->dest, .first_page_only = !item->maybe_same};
         bases[n_selected] = (version_t){.path = item->source, .first_page_only = true};
         selected[n_selected++] = &files[i];
     }
@@ -236,7 +252,8 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
         rc = open_versions (base, bases, n_selected, err);
     for (size_t i = 0; i < n_selected; i++) {
         if (rc == 0 && dests[i].code == 0) {
-            selected[i]->item->same = !dests[i].first_page_only && same_file (&selected[i]->source, &dests[i]);
+            selected[i]->item->same = !dests[i].first_page_only &&
+                                      same_file (&selected[i]->source, &dests[i]);
             diff_xattrs (selected[i], &dests[i], base ? &bases[i] : NULL);
         }
         version_clear (&dests[i]);
@@ -248,7 +265,7 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
     return rc;
 }
 
-/* --- bytes --- */
+/* --- copying data --- */
 
 static int on_progress (const dfs_progress_t *now, void *arg)
 {
@@ -276,14 +293,14 @@ static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
     read_window_acquire (self->options->window, &read, len, cancel);
     extents_copy (&self->source.extents, offset, offset + len, &known);
     rc = file_read_range (&call, self->item->source, 0, &self->source.at, &known,
-                     (file_sink_t){.buf = buf}, len, offset, &options, err);
+                          (file_sink_t){.buf = buf}, len, offset, &options, err);
     read_window_release (self->options->window, &read, rc == 0);
     extents_clear (&known);
     call_end (&call);
     return rc;
 }
 
-/* What is to be stored, and how. */
+/* Fills ITEM, and returns the request for the upload engine. */
 static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 {
     version_t *source = &self->source;
@@ -306,9 +323,10 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
     return request;
 }
 
-/* Those that may replace something, or those that may not. */
+/* Stores the files whose items have the given value of NO_REPLACE. That option applies
+ * to a whole upload. */
 static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace,
-                   const remote_copy_options_t *options)
+                         const remote_copy_options_t *options)
 {
     int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
     dfs_put_options_t put = {.flags = no_replace ? flags & ~DFS_PUT_REPLACE : flags,
@@ -327,12 +345,13 @@ static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace
             requests[n_selected] = build_request (&files[i], &items[n_selected]);
             selected[n_selected++] = &files[i];
         }
-    int rc = n_selected > 0 ? put_commit_files (to, requests, n_selected, &put, &err) : 0;
+    int rc =
+        n_selected > 0 ? put_commit_files (to, requests, n_selected, &put, &err) : 0;
     for (size_t i = 0; i < n_selected; i++) {
         remote_copy_item_t *item = selected[i]->item;
         if (items[i].code < 0)
             item->code = fail (&item->error, items[i].code, "%s", items[i].error.text);
-        else if (rc < 0 && items[i].version == 0) /* of all together */
+        else if (rc < 0 && items[i].version == 0) /* the whole upload has failed */
             item->code = fail (&item->error, rc, "%s", err.text);
     }
     free (items);
@@ -341,7 +360,7 @@ static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace
 }
 
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
-                 const remote_copy_options_t *options, dfs_error_t *err)
+                       const remote_copy_options_t *options, dfs_error_t *err)
 {
     version_t *versions = calloc (n + 1, sizeof *versions);
     transfer_t *files = calloc (n + 1, sizeof *files);

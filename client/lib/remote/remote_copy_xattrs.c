@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Extended attributes alone; those of files come with their contents. */
+/* Copies only the extended attributes of a path from another cluster. remote_copy.c
+ * copies those of a file together with its content. Any thread may call this
+ * function. */
 #include "client/lib/internal.h"
 #include "client/lib/remote/xattr_set.h"
 #include "client/lib/session/at.h"
@@ -11,13 +13,14 @@ static int save_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
     return 0;
 }
 
-static int fetch_xattrs (dfs_t *dfs, const char *path, xattr_set_t *out, dfs_error_t *err)
+static int fetch_xattrs (dfs_t *dfs, const char *path, xattr_set_t *out,
+                         dfs_error_t *err)
 {
     return at_lookup (dfs, (dfs_at_t){0, path}, false, true, save_xattrs, out, err);
 }
 
-int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest, dfs_t *base,
-                  const char *base_path, dfs_error_t *err)
+int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
+                        dfs_t *base, const char *base_path, dfs_error_t *err)
 {
     const dfs_at_t at = {0, dest};
     xattr_set_t of_source = {0}, of_dest = {0}, of_base = {0}, changes = {0};
@@ -29,7 +32,8 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
         rc = fetch_xattrs (to, dest, &of_dest, err);
     if (rc == 0 && base) {
         rc = fetch_xattrs (base, base_path, &of_base, err);
-        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR) /* it was not there yet: it had none */
+        /* a path that did not exist had no attributes */
+        if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
             rc = 0;
     }
     if (rc == 0)

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Marks a directory as the mirror of a primary, and creates remote links. Any thread
+ * may call these functions. */
 #include "client/lib/internal.h"
 
 #include <string.h>
 
 #include "client/lib/session/at.h"
 
-int remote_path_set_primary (dfs_t *dfs, const char *path, const char *primary, dfs_error_t *err)
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *primary,
+                             dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpShare body = DFS__OP_SHARE__INIT;
@@ -24,7 +27,8 @@ int remote_path_set_primary (dfs_t *dfs, const char *path, const char *primary, 
     return rc;
 }
 
-int remote_path_link (dfs_t *dfs, const char *path, const char *remote_path, dfs_error_t *err)
+int remote_path_link (dfs_t *dfs, const char *path, const char *remote_path,
+                      dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpMake make = DFS__OP_MAKE__INIT;

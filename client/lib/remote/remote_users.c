@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Lists the users of a cluster with their public keys, and registers them as remote
+ * users of another cluster. Any thread may call these functions. */
 #include "client/lib/access/users.h"
 #include "client/lib/internal.h"
 
@@ -10,7 +12,7 @@
 #include "client/lib/access/invitation.h"
 #include "client/lib/session/client.h"
 
-/* --- who there is --- */
+/* --- listing users --- */
 
 static bool is_human (const Dfs__User *user)
 {
@@ -79,7 +81,7 @@ const user_keys_t *user_list_find (const user_list_t *self, const char *name)
     return self->n ? bsearch (&key, self->all, self->n, sizeof key, by_name) : NULL;
 }
 
-/* --- letting them in --- */
+/* --- registering remote users --- */
 
 int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err)
 {
@@ -115,5 +117,6 @@ char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t
 
     invitation.user = (char[]){""};
     invitation.guests = (char *)(uintptr_t)cluster;
-    return invitation_make_token (dfs->cluster, &invitation, &token, err) < 0 ? NULL : token;
+    return invitation_make_token (dfs->cluster, &invitation, &token, err) < 0 ? NULL
+                                                                              : token;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* A set is an unsorted array, which is searched linearly. */
 #include "client/lib/remote/xattr_set.h"
 
 #include <assert.h>
@@ -25,7 +26,7 @@ static ProtobufCBinaryData data_copy (const ProtobufCBinaryData *data)
     return copy;
 }
 
-/* VALUE NULL: it has none. */
+/* Appends a copy of an attribute. VALUE is NULL for a removal. */
 static void add (xattr_set_t *self, const ProtobufCBinaryData *name,
                  const ProtobufCBinaryData *value)
 {
@@ -81,7 +82,7 @@ static bool same_data (const ProtobufCBinaryData *a, const ProtobufCBinaryData *
     return a->len == b->len && memcmp (a->data, b->data, a->len) == 0;
 }
 
-/* NULL: there is none of that name. */
+/* Returns the value of NAME, or NULL if the set has no such attribute. */
 static const ProtobufCBinaryData *value_of (const xattr_set_t *self,
                                             const ProtobufCBinaryData *name)
 {
@@ -92,7 +93,7 @@ static const ProtobufCBinaryData *value_of (const xattr_set_t *self,
 }
 
 static bool same_value (const xattr_set_t *a, const xattr_set_t *b,
-                   const ProtobufCBinaryData *name)
+                        const ProtobufCBinaryData *name)
 {
     const ProtobufCBinaryData *one = value_of (a, name), *other = value_of (b, name);
 
@@ -108,15 +109,15 @@ bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b)
     return same;
 }
 
-/* NAME changes THERE. */
+/* Returns true if the attribute NAME must change in DEST. */
 static bool must_change (const xattr_set_t *source, const xattr_set_t *dest,
-                    const xattr_set_t *base, const ProtobufCBinaryData *name)
+                         const xattr_set_t *base, const ProtobufCBinaryData *name)
 {
     return !same_value (source, dest, name) && (!base || same_value (dest, base, name));
 }
 
 xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
-                               const xattr_set_t *base)
+                            const xattr_set_t *base)
 {
     xattr_set_t self = with_capacity (source->n + dest->n);
 

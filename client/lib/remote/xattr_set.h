@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The extended attributes of one file, and what makes them like those of another. Plain
- * functions. */
+/* The extended attributes of one file, and the differences between two such sets. These
+ * are plain functions without locks or I/O. */
 #ifndef CLIENT_LIB_REMOTE_XATTR_SET_H
 #define CLIENT_LIB_REMOTE_XATTR_SET_H
 
@@ -8,7 +8,7 @@
 
 #include "msgs/control.pb-c.h"
 
-/* Owns all of it; zeroed, it is empty. */
+/* A set owns its attributes. A zeroed set is empty. */
 typedef struct xattr_set {
     Dfs__Xattr **list;
     size_t n;
@@ -16,12 +16,14 @@ typedef struct xattr_set {
 
 xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr);
 void xattr_set_clear (xattr_set_t *self);
-/* Without those that new bytes take from a file. */
+/* Removes the attributes that describe the content, which a file loses when its content
+ * changes. */
 void xattr_set_drop_content_attrs (xattr_set_t *self);
 bool xattr_set_equal (const xattr_set_t *a, const xattr_set_t *b);
-/* What has to be set, or without a value to go, so that THERE is like SOURCE. With
- * BASE, which both had: only what has changed at SOURCE since, and has not THERE. */
+/* Returns the changes that make DEST equal to SOURCE. An attribute without a value
+ * stands for a removal. BASE may be NULL, or the common ancestor of both sets. With
+ * BASE, the result omits the attributes that have changed in DEST since then. */
 xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
-                               const xattr_set_t *base);
+                            const xattr_set_t *base);
 
 #endif

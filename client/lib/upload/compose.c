@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files made of other files: the extents of these are staged, one behind the other, and
- * become the content by the commit. Staged pages keep what they refer to. */
+/* Composes a file from other files without moving data. The extents of the parts are
+ * staged in sequence, and the commit makes them the content of the new file. Staged
+ * pages protect their chunks from reclaim. This runs in the calling thread. */
 #include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,12 +13,12 @@
 #include "common/io.h"
 #include "common/rng.h"
 
-/* The page that is being filled. */
+/* The page of extents that is being filled. */
 typedef struct page {
     Dfs__Extent extents[PUT_PAGE], *list[PUT_PAGE];
     uint8_t digests[PUT_PAGE][32];
     size_t n;
-    uint64_t index; /* all of it is known to be there since then */
+    uint64_t index; /* all its chunks are known to exist since this log index */
 } page_t;
 
 static int stage_page (dfs_upload_t *self, page_t *page, dfs_error_t *err)
@@ -46,9 +47,9 @@ static int stage_page (dfs_upload_t *self, page_t *page, dfs_error_t *err)
     return rc;
 }
 
-/* Adds EXTENT at the end of what is there. */
-static int append_extent (dfs_upload_t *self, page_t *page, const extent_t *from, uint64_t index,
-                dfs_error_t *err)
+/* Appends the extent FROM, and stages the page first if it is full. */
+static int append_extent (dfs_upload_t *self, page_t *page, const extent_t *from,
+                          uint64_t index, dfs_error_t *err)
 {
     Dfs__Extent *last = page->n > 0 ? page->list[page->n - 1] : NULL;
     uint64_t offset = self->composed.size;
@@ -83,7 +84,8 @@ static int append_extent (dfs_upload_t *self, page_t *page, const extent_t *from
     return 0;
 }
 
-static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part, dfs_error_t *err)
+static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
+                        dfs_error_t *err)
 {
     dfs_file_t *file = dfs_file_open_at (self->dfs, part, O_RDONLY, NULL, err);
     put_policy_t policy, *weakest = &self->composed.weakest;
@@ -145,7 +147,8 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
     if (rc == 0)
         rc = stage_page (self, page, &local);
     free (page);
-    if (rc < 0 && self->item.code == 0) /* half of it is no file */
+    /* a partial composition must not be committed */
+    if (rc < 0 && self->item.code == 0)
         self->item.code = fail (&self->item.error, rc, "%s", local.text);
     return rc < 0 ? fail (err, rc, "%s", local.text) : 0;
 }
@@ -194,5 +197,6 @@ void compose_drop (dfs_upload_t *self)
     self->composed.id = 0;
     op.op_case = DFS__OP__OP_UPLOAD_DROP;
     op.upload_drop = &body;
-    at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, NULL); /* else it expires */
+    /* after a failure, the staged pages expire */
+    at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, NULL);
 }

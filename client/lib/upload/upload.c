@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Uploads. Short ones are gathered in memory and stored by their commit. Of longer ones
- * a thread stores what comes, so that hashing and sending go on while the program has
- * more. */
+/* Implements streaming uploads. A short upload is buffered in memory, and is stored by
+ * its commit. A longer upload starts a thread that stores the data as it arrives, so
+ * that hashing and sending overlap with the program's writes. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "client/lib/upload/upload.h"
 #include "common/thread/thread.h"
 
-#define BUFFER_SIZE STREAM_PIPE_BLOCK /* stored by the commit up to here */
+#define BUFFER_SIZE STREAM_PIPE_BLOCK /* a longer upload starts a thread */
 
 dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
                                 const dfs_put_options_t *options, dfs_error_t *err)
@@ -57,7 +57,8 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
     return 0;
 }
 
-/* Waits for the thread, after which the item has the result. */
+/* Ends the stream and joins the thread, after which the item holds the result. The
+ * thread commits the file only if the stream is COMPLETE. */
 static void stop_thread (dfs_upload_t *self, bool complete)
 {
     if (!self->stream)
