@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the past costs: FILES (1,000,000) that change VERSIONS (100) times, each time
- * PERCENT (100) of them, on one thread of the state machine. Prints each figure beside
- * its goal, and asserts nothing. Times are of the processor, as other programs may be
- * at work; what one waits for, disks as well, is told beside them. Each version needs
- * 400 bytes in $TMPDIR, three times as much for a while. Where the system takes files
- * out of its cache, that has to be a directory in memory. */
+/* Measures the cost of history. It creates FILES (1,000,000) files and runs VERSIONS
+ * (100) rounds, each of which changes PERCENT (100) percent of them, on one thread of
+ * the state machine. It prints each result next to its goal, and asserts nothing.
+ *
+ * Results are CPU times, because other programs may be running. For operations that a
+ * user waits for, the elapsed time, which includes disk waits, follows in parentheses.
+ *
+ * Each version needs 400 bytes in $TMPDIR, and temporarily three times as much. If the
+ * system evicts files from its cache, $TMPDIR must be a directory in memory. */
 #include <fcntl.h>
 #include <ftw.h>
 #include <inttypes.h>
@@ -25,8 +28,8 @@
 #include "msgs/level.h"
 #include "t/bench/time_lmdb.h"
 
-#define LOOKS  200000 /* random stats of one measure */
-#define TIMED  50000  /* commits of one measure */
+#define LOOKS  200000 /* random stats in one measurement */
+#define TIMED  50000  /* commits in one measurement */
 #define A_FILE 100000 /* bytes */
 
 static arena_t *arena;
@@ -127,9 +130,9 @@ static void write_file (uint64_t i, uint64_t version)
     apply (&op);
 }
 
-/* --- figures --- */
+/* --- reporting --- */
 
-/* Nanoseconds that this thread had a processor. */
+/* Returns the CPU time of this thread in nanoseconds. */
 static uint64_t worked (void)
 {
     struct timespec at;
@@ -167,14 +170,14 @@ static void report (const char *what, const char *goal, const char *format, ...)
     fflush (stdout);
 }
 
-/* What somebody waits for. */
+/* Reports the CPU time and the elapsed time since BEGUN. */
 static void report_span (const char *what, const char *goal, span_t begun)
 {
     report (what, goal, "%.2f (%.2f) s", seconds (begun.worked),
             (double)(clock_mono () - begun.at) / 1e9);
 }
 
-/* Microseconds for a random stat after log index AT. */
+/* Returns the microseconds that a random stat takes as of log index AT. */
 static double time_stat (uint64_t at)
 {
     uint64_t begun = worked ();
@@ -236,8 +239,8 @@ static int by_time (const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Commits, with what BESIDE does between them; *P99 in microseconds. Returns their
- * number in a second of their own time. */
+/* Times commits, and calls BESIDE, if given, after every 500 of them. Returns the
+ * commits per second without the time of BESIDE, and sets *P99 in microseconds. */
 static double time_commits (void (*beside) (void), double *p99)
 {
     static uint64_t taken[TIMED];
@@ -259,7 +262,7 @@ static double time_commits (void (*beside) (void), double *p99)
     return TIMED / ((double)sum / 1e9);
 }
 
-/* --- what is measured --- */
+/* --- measurements --- */
 
 static void read_then (uint64_t half, uint64_t before)
 {
@@ -340,7 +343,8 @@ static void prune_some (void)
     pruned_ns += worked () - begun;
 }
 
-/* BARE: what LMDB alone takes away in a second. */
+/* Measures pruning between commits. BARE is the number of records that LMDB alone
+ * deletes per second. */
 static void prune_beside (double bare)
 {
     namespace_totals_t before, after;
@@ -420,7 +424,8 @@ static int remove_one (const char *path, const struct stat *st, int type,
     return remove (path);
 }
 
-/* At once, or all that is measured would have to fit on the disk together. */
+/* Deletes PATH early, so that the files of all measurements need not fit on the disk
+ * together. */
 static void remove_all (const char *path)
 {
     nftw (path, remove_one, 16, FTW_DEPTH | FTW_PHYS);

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The tables of a namespace as LMDB sees them, for t/bench/time: what they take, and what
- * pruning asks of it and nothing else. */
+/* Gives t/bench/time direct LMDB access to a namespace, to measure the size of its
+ * tables and the cost of the bare database operations of pruning. */
 #ifndef T_BENCH_TIME_LMDB_H
 #define T_BENCH_TIME_LMDB_H
 
 #include <stdint.h>
 
-/* Takes versions of files out of the namespace in FILE, which is changed, with their
- * pages, and notes which chunks are free: one cursor for each table, in the order of
- * the queue, chunks in that of their keys. Returns how many in a second of this
- * thread's time, without the commits. */
+/* Deletes file versions and their extent pages from the namespace in FILE, and records
+ * the chunks as free. It uses one cursor for each table, and processes versions in
+ * queue order and chunks in key order. Returns the versions deleted per second of CPU
+ * time, not counting the commits. */
 double lmdb_prune (const char *file);
-/* Prints what each larger table in FILE takes of the disk, how full its pages are, and all
- * of it for each of VERSIONS. */
+/* Prints the row size and the page utilization of each large table in FILE, and the
+ * total size divided by VERSIONS. */
 void lmdb_sizes (const char *file, uint64_t versions);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fuzzer of what strangers may send to a sealed port: the header of a chunk frame with
- * its trailer, a bundle, and the message that brings a key. Built with libFuzzer it
- * searches; as an ordinary program it mutates good messages N times (default 20000) and
- * shows how often each stage was reached. */
+/* Fuzzes the input that an unauthenticated peer can send to an encrypted port: the
+ * header and trailer of a chunk frame, a bundle, and a key message. With libFuzzer, the
+ * program runs a guided search. Otherwise it mutates N valid messages (default 20000)
+ * and reports how often each stage was reached. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
         assert (err.code == DFS_EAUTH || err.code == DFS_ESTALE);
         seen_refused++;
     }
-    /* Whoever has the key may still send anything. */
+    /* A peer that has the key can still send arbitrary bytes. */
     if (size >= AEAD_TRAILER &&
         frame_unpack (data, size - AEAD_TRAILER, &frame, &err) == 0) {
         assert (frame.length <= FRAME_MAX && frame.n_crcs <= FRAME_BLOCKS &&
@@ -144,7 +144,7 @@ int main (int argc, char **argv)
     rng_seed (&rng, 17);
     for (uint64_t i = 0; i < n; i++) {
         size_t size = mutate (data, good_message (data, &rng), &rng);
-        /* No byte behind the input may be read: give it a block of its own. */
+        /* An allocation of the exact size exposes reads past the end of the input. */
         uint8_t *exact = malloc (size ? size : 1);
         assert (exact);
         memcpy (exact, data, size);

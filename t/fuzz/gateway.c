@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fuzzer of what strangers can say to a gateway before their key is known, and of
- * bodies: URLs, queries, ranges, signatures, links, words in headers, signed and
- * unsigned pieces, XML, keys, forms and their policies, tags and CORS rules.
- * Built with libFuzzer it searches; as an ordinary program it mutates good requests N
- * times (default 20000) and shows how often each decoder took one. */
+/* Fuzzes the gateway's parsers for unauthenticated input and for request bodies: URLs,
+ * queries, ranges, signatures, login links, encoded words in headers, signed and
+ * unsigned chunked bodies, XML, keys, forms and their policies, tags and CORS rules.
+ * With libFuzzer, the program runs a guided search. Otherwise it mutates N valid inputs
+ * (default 20000) and reports how often each parser accepted one. */
 #include <assert.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -57,7 +57,7 @@ static const char *const kinds[KINDS] = {
     "key text", "form",  "policy", "tags",      "CORS"};
 static uint64_t taken[KINDS];
 
-/* "METHOD PATH QUERY\nname:value\n…" */
+/* TEXT has the form "METHOD PATH QUERY\nname:value\n…". */
 static void try_signed (char *text)
 {
     static const char secret[] = "secret";
@@ -87,7 +87,7 @@ static void try_signed (char *text)
                            : signature_check (&head, &claim, secret, &chain));
 }
 
-/* In pieces as they might come from the network: what comes out is the same. */
+/* A chunked body decodes to the same length, however the network splits it. */
 static void try_chunks (const uint8_t *data, size_t size)
 {
     size_t lengths[2] = {0};
@@ -114,8 +114,8 @@ static void try_chunks (const uint8_t *data, size_t size)
     assert (lengths[0] == lengths[1]);
 }
 
-/* A body of DATA in signed pieces, of which one byte may have been changed: what is
- * taken is what was signed. */
+/* Encodes DATA as signed chunks and may change one byte. If the decoder accepts the
+ * body, the result must equal the signed content. */
 static void try_signed_chunks (const uint8_t *data, size_t size)
 {
     static const signature_chain_t begin = {.date = "20130524T000000Z", .scope = "x"};
@@ -147,7 +147,7 @@ static void try_signed_chunks (const uint8_t *data, size_t size)
     chunked_destroy (&chunked);
 }
 
-/* What is decoded can be written again, and means the same. */
+/* A decoded URL survives another round of encoding and decoding. */
 static void try_url (const char *text)
 {
     char *plain = url_decode (text, strlen (text), false);
@@ -195,7 +195,7 @@ static void try_xml (char *text, const uint8_t *data, size_t size)
     taken[XML] += xml_read ((const char *)data, size, see, ascii ? text : NULL) == 0;
 }
 
-/* Each name has a text that XML can hold and that stands for it. */
+/* Each name has a reversible encoding that is valid in XML. */
 static void try_key_text (const char *name)
 {
     for (int for_xml = 0; for_xml < 2; for_xml++) {
@@ -233,7 +233,7 @@ static form_t *open_form (body_source_t *source)
     return form_new ("multipart/form-data; boundary=b", give_body, source, &failure);
 }
 
-/* The file does not depend on the pieces in which it is read. */
+/* The size of a form's file does not depend on the size of the reads. */
 static void try_form (char *text)
 {
     size_t sizes[2] = {0};
@@ -301,7 +301,7 @@ static void try_key (const char *key)
     taken[KEY]++;
 }
 
-/* The attribute of a file: whoever may write to that can write it. */
+/* Parses a file's content attribute, which any user with write permission can set. */
 static void try_content (const char *text)
 {
     content_t content;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* For fuzzers under libFuzzer: now and then the search begins anew with a good input,
- * which it would hardly find by itself. */
+/* Provides a libFuzzer mutator that occasionally restarts from a valid input, which the
+ * search would hardly find by itself. */
 #ifndef T_FUZZ_GOOD_H
 #define T_FUZZ_GOOD_H
 #ifdef DFS_LIBFUZZER
@@ -15,7 +15,8 @@
 size_t LLVMFuzzerMutate (uint8_t *data, size_t size, size_t max);
 size_t LLVMFuzzerCustomMutator (uint8_t *data, size_t size, size_t max, unsigned seed);
 
-/* GOOD writes one, of at most GOOD_ROOM bytes, and returns its length. */
+/* Mutates DATA. GOOD must write a valid input of at most GOOD_ROOM bytes and return its
+ * length. */
 static size_t mutate_good (size_t (*good) (uint8_t *out, rng_t *rng), uint8_t *data,
                            size_t size, size_t max, unsigned seed)
 {

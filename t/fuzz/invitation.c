@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fuzzer of invitations: what people paste, and what is packed in it. Built with
- * libFuzzer it searches; as an ordinary program it mutates a good one N times (default
- * 20000) and shows how many were taken. */
+/* Fuzzes invitation tokens: both the text and the message that it encodes. With
+ * libFuzzer, the program runs a guided search. Otherwise it mutates a valid token N
+ * times (default 20000) and reports how many were accepted. */
 #include <assert.h>
 #include <openssl/evp.h>
 #include <stdbool.h>
@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);
 
 static uint64_t taken, refused;
 
-/* What is taken says the same when it is written and read again. */
+/* Decodes TEXT. An accepted token must survive another round of encoding and
+ * decoding. */
 static void read_one (const char *text)
 {
     dfs_error_t err = {0};
@@ -41,7 +42,7 @@ static void read_one (const char *text)
     taken++;
 }
 
-/* LEN bytes as the text of an invitation whose sum is right. */
+/* Encodes LEN bytes as an invitation token with a valid checksum. */
 static void dress (const uint8_t *packed, size_t len, char text[TEXT_MAX])
 {
     uint8_t whole[PACKED_MAX + 4];

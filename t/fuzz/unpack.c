@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fuzzer of records that are read in one pass, against protobuf-c. Built with libFuzzer
- * it searches; as an ordinary program it mutates good ones N times (default 100000). */
+/* Fuzzes the single-pass record decoder, and compares its results with protobuf-c. With
+ * libFuzzer, the program runs a guided search. Otherwise it mutates N valid records
+ * (default 100000). */
 #include <assert.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -42,7 +43,7 @@ static void read_one (const ProtobufCMessageDescriptor *type, const uint8_t *dat
     memcpy (copy, data, size);
     const ProtobufCMessage *ours = unpack_record (type, arena, copy, size);
     bool fast = unpack_in_order (type, arena, copy, size);
-    free (copy); /* nothing is borrowed */
+    free (copy); /* the result must not point into the input */
     const ProtobufCMessage *theirs =
         protobuf_c_message_unpack (type, arena_allocator (arena), size, data);
     assert (!ours == !theirs);
@@ -76,7 +77,7 @@ static void any_value (const ProtobufCFieldDescriptor *field, void *to, rng_t *r
         *(uint32_t *)to = (uint32_t)number;
 }
 
-/* With about half of the fields that it need not have. */
+/* Returns a random message that has about half of its optional fields. */
 static void *any_message (const ProtobufCMessageDescriptor *type, arena_t *arena,
                           rng_t *rng)
 {
@@ -101,7 +102,7 @@ static void *any_message (const ProtobufCMessageDescriptor *type, arena_t *arena
     return message;
 }
 
-/* Whatever a broker packs is read in one pass. */
+/* Packs a valid record, and checks that the single-pass decoder accepts it. */
 static size_t good_one (uint8_t *out, rng_t *rng)
 {
     const ProtobufCMessageDescriptor *type = types[rng_below (rng, 2)];

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Preloaded: a disk in trouble, for files whose path has BADDISK in it. The file
- * BADDISK_SAYS has what it does while that is there, in two words:
- *   sync hang     syncs do not come back
- *   sync EAGAIN   they take a second and a half
- *   read ERROR    as EIO: nothing is read, but through a mapping
- *   list ERROR    a directory cannot be read to its end
- *   grow ERROR    as EDQUOT: no file gets more space than it has */
+/* A preloaded library that simulates a failing disk for the files whose path contains
+ * $BADDISK. While the file $BADDISK_SAYS exists, its two words select the fault:
+ *
+ * - "sync hang": syncs do not return.
+ * - "sync EAGAIN": syncs take 1.5 seconds.
+ * - "read ERROR", such as EIO: reads fail, except through a memory mapping.
+ * - "list ERROR": reading a directory fails.
+ * - "grow ERROR", such as EDQUOT: no file can allocate more space. */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -40,8 +41,9 @@ static int look (const char *what, const char *path)
     return -1;
 }
 
-/* What happens when WHAT is done to PATH: 0 nothing, -1 it hangs, else an errno. Who
- * calls readdir () tells its end by an errno that stayed. */
+/* Returns the fault for operation WHAT on PATH: 0 for none, -1 for a hang, or an errno.
+ * It preserves errno, by which the caller of readdir () tells the end of a directory
+ * from an error. */
 static int said (const char *what, const char *path)
 {
     int was = errno, says = look (what, path);
@@ -106,7 +108,7 @@ struct dirent *readdir (DIR *dir)
     return fails (said_of ("list", dirfd (dir))) ? NULL : real (dir);
 }
 
-/* Space that a file has already is nobody else's. */
+/* A write within the space that the file has already allocated always succeeds. */
 static bool no_room (int fd, off_t end)
 {
     struct stat st;
@@ -133,7 +135,7 @@ ssize_t pwritev (int fd, const struct iovec *iov, int n, off_t offset)
 
 int fallocate (int fd, int mode, off_t offset, off_t len)
 {
-    if (!(mode & 2 /* a hole */) && no_room (fd, offset + len))
+    if (!(mode & 2 /* punch */) && no_room (fd, offset + len))
         return -1;
     return (int)syscall (SYS_fallocate, fd, mode, offset, len);
 }

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* files PREFIX SEED STEPS: files of a real cluster at random, against plain arrays.
- * files names DIRECTORY: what a file system does with names, in a new directory.
- * files frozen|awake PATH: two programs that want the same lock, one of them stopped.
- * files many PATH COUNT: a file of so many extents.
- * files speed PATH MIB: writes and reads a file in order, and prints how fast.
- * Ends with a message and a signal when anything is not as it should be. */
+/* Exercises the file API of libdfs against a real cluster. If a result is wrong, the
+ * program prints a message and aborts.
+ *
+ * - files PREFIX SEED STEPS: compares random file operations with plain arrays.
+ * - files names DIRECTORY: runs a file system's operations in a new directory.
+ * - files frozen|awake PATH: plays one of two programs that compete for a lock. The
+ *   frozen program stops while it holds the lock.
+ * - files many PATH COUNT: creates a file of COUNT extents and writes into it.
+ * - files speed PATH MIB: times sequential writes and reads of a file. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -21,7 +24,7 @@
 
 static dfs_error_t err;
 
-/* CODE is what came of WHAT. */
+/* Aborts unless GOT, the result of WHAT, equals CODE. */
 static void want (const char *what, int64_t got, int64_t code)
 {
     if (got == code)
@@ -37,7 +40,7 @@ static dfs_at_t in (const dfs_attr_t *dir, const char *name)
     return (dfs_at_t){dir->inode, name};
 }
 
-/* A file that has no name any more is read and written as long as it is open. */
+/* An unlinked file can be read and written for as long as it is open. */
 static void unnamed (dfs_t *dfs, const dfs_attr_t *dir)
 {
     dfs_attr_t attr;
@@ -87,7 +90,7 @@ static void attributes (dfs_t *dfs, dfs_at_t file)
     WANT (dfs_xattr_set (dfs, file, "user.a", NULL, 0, 0, &err), DFS_ENOATTR);
 }
 
-/* Locks of two programs. */
+/* Tests locks between two handles. */
 static void locks (dfs_t *dfs, uint64_t inode)
 {
     dfs_t *other = dfs_open (NULL, &err);
@@ -106,7 +109,7 @@ static void locks (dfs_t *dfs, uint64_t inode)
     WANT (dfs_lock (other, inode, &theirs, false, false, &err), 0);
     mine.length = 11;
     WANT (dfs_lock (dfs, inode, &mine, false, false, &err), DFS_EINUSE);
-    dfs_close (&other); /* its locks go with it */
+    dfs_close (&other); /* releases its locks */
     mine = (dfs_lock_t){.type = DFS_LOCK_WRITE, .owner = 1};
     WANT (dfs_lock (dfs, inode, &mine, true, false, &err), 0);
     mine.type = DFS_LOCK_NONE;
@@ -134,7 +137,7 @@ static int watch (dfs_t *dfs, void *arg, dfs_error_t *why)
     return dfs_watch (dfs, look, arg, why);
 }
 
-/* What one program changes another hears of. */
+/* A watching handle is notified of another handle's change. */
 static void watching (dfs_t *dfs, const dfs_attr_t *dir)
 {
     dfs_t *other = dfs_open (NULL, &err);
@@ -151,7 +154,7 @@ static void watching (dfs_t *dfs, const dfs_attr_t *dir)
     WANT (dfs_at_remove (dfs, in (dir, "seen"), false, &err), 0);
 }
 
-/* One file out of several, and what S3 asks of a listing. */
+/* Composes one file from several, and tests the listing options that S3 needs. */
 static void parts (dfs_t *dfs, const dfs_attr_t *dir)
 {
     dfs_at_t list[] = {in (dir, "part/1"), in (dir, "part/2"), in (dir, "part/1")};
@@ -217,8 +220,8 @@ static void parts (dfs_t *dfs, const dfs_attr_t *dir)
 #define PIECE   512
 #define WRITTEN 4096
 
-/* A file of COUNT extents, made of copies of its own start, and a write in its middle.
- */
+/* Builds a file of COUNT extents from copies of its start, and times a write in its
+ * middle. */
 static void many (dfs_t *dfs, const char *path, uint64_t count)
 {
     dfs_at_t at = {.path = path};
@@ -232,7 +235,7 @@ static void many (dfs_t *dfs, const char *path, uint64_t count)
     for (uint64_t at_piece = 0; at_piece < size; at_piece += PIECE) {
         for (size_t i = 0; i < PIECE; i += 8)
             memcpy (piece + i, &(uint64_t){rng_next (&rng)}, 8);
-        /* each by an entry of its own, or it would be one extent */
+        /* Separate commits keep the pieces from merging into one extent. */
         WANT (dfs_file_write (file, piece, PIECE, at_piece, &err), 0);
         WANT (dfs_file_sync (file, NULL, &err), 0);
     }
@@ -274,7 +277,8 @@ static dfs_file_t *lock_whole (dfs_t *dfs, const char *path)
     return file;
 }
 
-/* Stops while it has a lock and something to write; then it must not write it. */
+/* Stops while it holds a lock and has unwritten data. After it resumes, that write must
+ * fail. */
 static void frozen (dfs_t *dfs, const char *path)
 {
     dfs_file_t *file = lock_whole (dfs, path);
@@ -284,12 +288,12 @@ static void frozen (dfs_t *dfs, const char *path)
     WANT (dfs_file_sync (file, NULL, &err), DFS_ESTALE);
     WANT (dfs_file_write (file, "frozen", 6, 0, &err), DFS_ESTALE);
     dfs_file_close (&file);
-    file = lock_whole (dfs, path); /* as soon as it is free */
+    file = lock_whole (dfs, path); /* waits for the lock */
     WANT (dfs_file_append (file, " thawed", 7, &err), 0);
     WANT (dfs_file_finish (&file, &err), 0);
 }
 
-/* Takes the lock when it can be had, and writes. */
+/* Waits for the lock, and writes. */
 static void awake (dfs_t *dfs, const char *path)
 {
     dfs_file_t *file = lock_whole (dfs, path);
@@ -305,7 +309,7 @@ static void show (const char *what, uint64_t bytes, uint64_t since)
     printf ("%s %.0f MB/s\n", what, (double)bytes / 1e6 / seconds);
 }
 
-/* Writes MIB MiB in order, as a mount does, and reads them. */
+/* Writes MIB MiB sequentially, as a mount does, and reads them back. */
 static void speed (dfs_t *dfs, const char *path, uint64_t mib)
 {
     dfs_at_t at = {.path = path};
@@ -321,7 +325,7 @@ static void speed (dfs_t *dfs, const char *path, uint64_t mib)
         memcpy (buf + i, &(uint64_t){rng_next (&rng)}, 8);
     uint64_t start = clock_mono ();
     for (uint64_t i = 0; i < mib; i++) {
-        memcpy (buf, &i, sizeof i); /* nothing is there already */
+        memcpy (buf, &i, sizeof i); /* prevents deduplication */
         WANT (dfs_file_write (file, buf, step, i * step, &err), 0);
     }
     WANT (dfs_file_finish (&file, &err), 0);
@@ -358,7 +362,7 @@ static void names (dfs_t *dfs, const char *path)
     WANT (dfs_at_make (dfs, in (&dir, "l"), &plain, "d/x", &attr, &err), 0);
     WANT (dfs_at_readlink (dfs, in (&dir, "l"), target, sizeof target, &err), 3);
     want ("its target", memcmp (target, "d/x", 3), 0);
-    /* an inode keeps its number, wherever it goes */
+    /* An inode keeps its number when it is renamed. */
     WANT (dfs_at_stat (dfs, in (&dir, "f"), false, &attr, &err), 0);
     dfs_at_t file = {attr.inode, ""};
     WANT (dfs_at_rename (dfs, in (&dir, "f"), in (&dir, "d/x"), false, &err), 0);
@@ -373,7 +377,7 @@ static void names (dfs_t *dfs, const char *path)
     parts (dfs, &dir);
     locks (dfs, attr.inode);
     watching (dfs, &dir);
-    /* what is left */
+    /* List the remaining names. */
     const dfs_entry_t *entry;
     dfs_dir_t *list = dfs_dir_open (dfs, in (&dir, ""), NULL, &err);
     for (const char *at = "cflp"; *at; at++) {
@@ -396,7 +400,7 @@ int main (int argc, char **argv)
 {
     dfs_options_t options = {
         .log = getenv ("MODEL_VERBOSE") ? log_line : NULL,
-        .timeout_ms = 120000, /* an election on a busy machine */
+        .timeout_ms = 120000, /* allows for an election on a busy machine */
     };
     dfs_t *dfs = dfs_open (&options, &err);
 

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* json PATH FILE: prints a value of a JSON file. PATH has keys, and for an array a
- * number or the "name" of an element: workers.w1.state.
- * json PATH FILE KEY...: for each element of the array at PATH, "" for the whole file,
- * a line with its values of these keys. Tests that wait for something ask many times a
- * second, for which an interpreter with a parser takes too long to start. */
+/* Extracts values from a JSON file. Tests that wait for a condition poll many times a
+ * second, and an interpreter takes too long to start for that.
+ *
+ * "json PATH FILE" prints one value. PATH consists of keys, as in workers.w1.state. An
+ * array element is selected by its index or its "name".
+ *
+ * "json PATH FILE KEY..." prints a line for each element of the array at PATH, with the
+ * values of these keys. An empty PATH selects the whole file. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* `raise CONFIG LEVEL` raises the level of the format at the moment when something
- * arrives on its standard input: it has found the leader before. */
+/* raise CONFIG LEVEL: connects to the leader, waits for a byte on standard input, and
+ * then raises the format level. A test can thus time the upgrade precisely. */
 #include <stdio.h>
 #include <stdlib.h>
 

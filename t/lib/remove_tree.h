@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Removes a directory of a test, or a file, with all that is in it. */
+/* Removes a test's file, or its directory with all contents. */
 #ifndef T_LIB_REMOVE_TREE_H
 #define T_LIB_REMOVE_TREE_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files, as far as the chunks know of them: by whom they are referred to. */
+/* Maintains the reference counts of simulated chunks as clients commit and remove
+ * files. */
 #include <stdlib.h>
 
 #include "t/sim/core/world_private.h"

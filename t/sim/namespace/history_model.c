@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Applies each change to both the namespace and the model. The model records the
+ * interval of log indexes in which each file existed. */
 #include "t/sim/namespace/history_model.h"
 
 #include <inttypes.h>
@@ -12,15 +14,15 @@
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 enum {
-    CHUNKS = 64, /* of a file, at most */
+    CHUNKS = 64, /* the maximum for one file */
     LIVES = 1024,
     SNAPSHOTS = 1024,
 };
 
-/* A file under its name, from one log index until before another. */
+/* One period in which a file existed, from log index FROM until before TO. */
 typedef struct life {
     size_t client;
-    uint64_t from, to; /* 0: it is there */
+    uint64_t from, to; /* TO is 0 while the file exists */
     uint64_t ended;    /* log time */
 } life_t;
 
@@ -36,9 +38,9 @@ struct kept {
     file_t client[WORLD_CLIENTS];
     life_t lives[LIVES];
     size_t n_lives;
-    uint64_t snapshots[SNAPSHOTS]; /* by number: log index, 0 when removed */
+    uint64_t snapshots[SNAPSHOTS]; /* log index of each; 0 if removed */
     size_t n_snapshots;
-    uint64_t pruned; /* what was replaced up to that time may be gone */
+    uint64_t pruned; /* versions replaced up to this time may be gone */
     kept_stats_t stats;
 };
 
@@ -87,7 +89,7 @@ static void begin_life (kept_t *self, size_t client)
         (life_t){.client = client, .from = namespace_applied (self->fx.ns)};
 }
 
-/* The life of the file that is there, or the last one it had. */
+/* Returns the latest period of CLIENT's file, or NULL. */
 static life_t *last_life (kept_t *self, size_t client)
 {
     for (size_t i = self->n_lives; i-- > 0;)
@@ -106,7 +108,7 @@ static const char *path_of (kept_t *self, size_t client)
     return path;
 }
 
-/* What the last entry made of the references. */
+/* Copies the reference counts of all chunks from the namespace to WORLD. */
 static void tell (kept_t *self, world_t *world)
 {
     for (size_t c = 0; c < WORLD_CLIENTS; c++)
@@ -171,7 +173,8 @@ static void prune (kept_t *self)
     self->stats.pruned++;
 }
 
-/* Of now, or of a moment that has passed; history may have let that one go. */
+/* Creates a snapshot of the present or of a recent log index, which may have been
+ * pruned. */
 static void make_snapshot (kept_t *self)
 {
     uint64_t applied = namespace_applied (self->fx.ns);
@@ -211,7 +214,7 @@ static void remove_snapshot (kept_t *self)
     self->stats.removed++;
 }
 
-/* A file that is gone, as it was when one of the snapshots was made. */
+/* Restores a deleted file from a snapshot that contains it. */
 static void restore (kept_t *self)
 {
     const life_t *life =
@@ -234,7 +237,7 @@ static void restore (kept_t *self)
     what.max_records = 4096;
     set_field (&what, at, at);
     if (ns_code (ns_apply (&self->fx, &op)) != DFS_OK) {
-        EXPECT (world_hunts); /* for chunks */
+        EXPECT (world_hunts); /* a planted bug */
         return;
     }
     begin_life (self, life->client);
@@ -280,7 +283,7 @@ void kept_settle (kept_t *self, world_t *world)
     }
 }
 
-/* --- life --- */
+/* --- setup --- */
 
 kept_t *kept_new (uint64_t seed)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The clients' files in a real namespace with history and snapshots, which says what
- * chunks are referred to; and a model of a few lines that says which of them somebody
- * may still ask for: what is there, what was there when a snapshot was made, and what
- * history has not let go. */
+/* Keeps the simulated clients' files in a real namespace with history and snapshots,
+ * which supplies the reference counts of chunks. A small independent model says which
+ * chunks must stay readable: those of current files, of snapshots, and of history that
+ * has not been pruned. */
 #ifndef T_SIM_NAMESPACE_HISTORY_MODEL_H
 #define T_SIM_NAMESPACE_HISTORY_MODEL_H
 
@@ -14,15 +14,15 @@ kept_t *kept_new (uint64_t seed);
 void kept_destroy (kept_t **self_p);
 const world_files_t *kept_files (const kept_t *self);
 
-/* Prunes, makes or removes a snapshot, or brings a file back. */
+/* Makes a random change: prunes, creates or removes a snapshot, or restores a file. */
 void kept_change (kept_t *self, world_t *world);
-/* Everything that was begun is done. */
+/* Runs all pending jobs of the namespace to completion. */
 void kept_settle (kept_t *self, world_t *world);
 
 typedef struct kept_stats {
-    uint64_t pruned; /* entries that prune */
+    uint64_t pruned; /* log entries that prune */
     uint64_t snapshots, removed, restored;
-    uint64_t needed; /* questions about a chunk that only the past needs */
+    uint64_t needed; /* checks of a chunk that only the history needs */
 } kept_stats_t;
 const kept_stats_t *kept_stats (const kept_t *self);
 

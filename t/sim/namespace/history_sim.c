@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Chunks that only the past needs, on virtual time: files come, go and come back,
- * history is pruned, snapshots are made, also of moments that have passed, and removed,
- * while workers die, disks are lost, copies are repaired, evened out and reclaimed, and
- * leaders change. No chunk that a kept moment needs is ever dropped, and none stays
- * that no moment needs. SIM_BUG plants one of enum planted_history. */
+/* Simulates the reclaim of chunks that only the history needs, on virtual time. Files
+ * are created, deleted and restored, history is pruned, and snapshots of the present
+ * and the past are created and removed. Meanwhile workers die, disks are lost, leaders
+ * change, and replicas are repaired, rebalanced and reclaimed.
+ *
+ * No chunk that a retained point in time needs may be dropped, and no other chunk may
+ * remain. SIM_BUG plants a bug from enum planted_history. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -69,8 +71,8 @@ static void test_kept (void **state)
     EXPECT (sum.restored > 0 && sum.removed > 0 && sum.needed > 0);
 }
 
-/* One copy after the other goes, and nobody sees it before somebody asks for the file:
- * a simulation that does not see it proves nothing. */
+/* Checks that the simulation detects BUG. Such a bug deletes replicas unnoticed until
+ * the file is read, so a simulation that misses it proves nothing. */
 static void assert_found (enum planted_history bug)
 {
     int status = 0;

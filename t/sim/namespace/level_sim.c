@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Brokers whose programs know different levels, on one log. Programs are replaced by
- * newer and by older ones, brokers fall behind, crash, and take the state of others; on
- * the way the level is raised. After equal entries all have equal states: before, at
- * and after the raise. A program of level 1 does what release 1 does: it passes over
- * what it does not know, and ends at the raise. SIM_SEED=n SIM_SEEDS=1 replays a seed.
- */
+/* Simulates brokers that support different format levels and share one log. The brokers
+ * are upgraded and downgraded, fall behind, crash, and copy each other's state, and at
+ * some point the level is raised. Brokers that have applied the same entries must have
+ * equal states before, at and after the raise.
+ *
+ * A level 1 broker behaves like release 1: it skips unknown fields, and exits at the
+ * raise. SIM_SEED=n SIM_SEEDS=1 replays a seed. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,14 +19,14 @@ enum { BROKERS = 3, STEPS = 900, PLANTED_AT = 100 };
 
 typedef struct broker {
     ns_fixture_t fx;
-    uint32_t program; /* the highest level that it knows */
-    bool ended;       /* the log, or its disk, is at a higher one */
+    uint32_t program; /* the highest level that it supports */
+    bool ended;       /* it exited: the log or its disk has a higher level */
 } broker_t;
 
 typedef struct logged {
     uint8_t *data;
     size_t len;
-    uint8_t hash[16]; /* of the first broker that applied it */
+    uint8_t hash[16]; /* the state hash after this entry */
     bool applied;
 } logged_t;
 
@@ -36,9 +37,9 @@ typedef struct world {
     logged_t log[STEPS + 3]; /* by index; 1 is the seed */
     uint64_t last;
     uint64_t raised; /* index of the raise; 0: not yet */
-    unsigned mixed;  /* entries while programs of both levels ran */
+    unsigned mixed;  /* entries logged while both releases ran */
     unsigned refused, replaced, ended, taken;
-    uint64_t differs; /* index after which two states were not equal */
+    uint64_t differs; /* index after which two states differed */
 } world_t;
 
 static bool one_in (world_t *w, uint64_t n)
@@ -70,7 +71,8 @@ static void append (world_t *w, Dfs__Op *op)
     dfs__entry__pack (&entry, at->data);
 }
 
-/* What broker B reads of an entry; false: its program ends there. */
+/* Returns in *DATA the part of an entry that broker B understands. Returns false if B
+ * must exit at this entry. */
 static bool read_as (broker_t *b, const logged_t *at, const uint8_t **data, size_t *len)
 {
     *data = at->data;
@@ -82,7 +84,8 @@ static bool read_as (broker_t *b, const logged_t *at, const uint8_t **data, size
     assert_non_null (entry);
     if (entry->op->op_case == DFS__OP__OP_LEVEL)
         return false;
-    const ProtobufCMessage *known = level_downgrade (b->program, &entry->base, b->fx.arena);
+    const ProtobufCMessage *known =
+        level_downgrade (b->program, &entry->base, b->fx.arena);
     uint8_t *packed = arena_alloc (b->fx.arena, at->len + 1);
     *len = protobuf_c_message_pack (known, packed);
     *data = packed;
@@ -123,10 +126,10 @@ static void catch_up (world_t *w, broker_t *b, uint64_t most)
         apply_next (w, b);
 }
 
-/* --- what happens --- */
+/* --- events --- */
 
-/* A client's change at broker B, which leads: a new program refuses what waits for the
- * next level, an old one logs fields that it does not know as they came. */
+/* Submits a client's change with B as the leader. A new release refuses features of the
+ * next level. An old release logs unknown fields unchanged. */
 static void change (world_t *w, broker_t *b)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -142,7 +145,7 @@ static void change (world_t *w, broker_t *b)
         set_field (op.mkdir, mode, 0700);
     bool refuses = b->program == LEVEL_MAX
                        ? level_check (namespace_level (b->fx.ns), &op.base, &err) < 0
-                       : op.op_case == DFS__OP__OP_SYMLINK; /* its clients know that */
+                       : op.op_case == DFS__OP__OP_SYMLINK; /* clients know this */
     w->refused += refuses;
     if (refuses)
         return;
@@ -162,7 +165,8 @@ static void raise_level (world_t *w)
     w->raised = w->last;
 }
 
-/* Another program goes on with the disk of B; an old one may not. */
+/* Restarts B on its disk with another release. B exits if the disk's level is too high
+ * for that release. */
 static void replace (world_t *w, broker_t *b, uint32_t program)
 {
     ns_reopen (&b->fx, one_in (w, 2));
@@ -172,7 +176,7 @@ static void replace (world_t *w, broker_t *b, uint32_t program)
     w->ended += b->ended;
 }
 
-/* B has lost its disk, and gets what FROM has. */
+/* B has lost its disk, and installs a copy of FROM's namespace. */
 static void take_state (world_t *w, broker_t *b, broker_t *from)
 {
     char path[128];
@@ -204,15 +208,16 @@ static void step (world_t *w, unsigned n)
     if (one_in (w, 40))
         assert_ok (namespace_commit (b->fx.ns, NULL));
     if (one_in (w, 60))
-        replace (w, b, b->program); /* or a crash */
-    /* Nobody goes back for long once the level may be raised. */
+        replace (w, b, b->program); /* a restart or a crash */
+    /* In the second half, downgrades stop, so that the level can be raised. */
     if (one_in (w, 30))
         replace (w, b, n > STEPS / 2 || one_in (w, 2) ? LEVEL_MAX : LEVEL_FIRST);
     if (one_in (w, 100))
         take_state (w, b, &w->brokers[rng_below (&w->rng, BROKERS)]);
     if (n > STEPS / 2 && !w->raised && all_know (w, LEVEL_MAX)) {
         raise_level (w);
-        replace (w, b, LEVEL_FIRST); /* just then: it had said that it knows the next */
+        /* B is downgraded just after it has announced support for the next level. */
+        replace (w, b, LEVEL_FIRST);
     }
 }
 
@@ -235,8 +240,8 @@ static void end (world_t *w)
         free (w->log[i].data);
 }
 
-/* Returns the index after which states differ; 0: they are equal. PLANTED: from some
- * entry on a broker does not wait for the level. */
+/* Returns the index after which the states differ, or 0 if they are equal. With
+ * PLANTED, one broker starts to use the next level before the raise. */
 static uint64_t run (uint64_t seed, bool planted)
 {
     world_t *w = calloc (1, sizeof *w);

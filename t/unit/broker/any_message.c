@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Builds messages by walking their protobuf-c descriptors. */
 #include "t/unit/broker/any_message.h"
 
 #include <assert.h>
@@ -36,15 +37,16 @@ static ProtobufCBinaryData bytes_of (arena_t *arena, const char *name,
     return (ProtobufCBinaryData){32, arena_zalloc (arena, 32)};
 }
 
-/* A value for FIELD to AT; false: it was only made up. */
+/* Stores a value for FIELD in AT. Returns false if the value is only a placeholder. */
 static bool fill (arena_t *arena, const ProtobufCFieldDescriptor *field,
                   const any_fields_t *fields, void *at)
 {
     ProtobufCBinaryData bytes;
     ProtobufCMessage *message;
     const ProtobufCEnumDescriptor *values = field->descriptor;
-    uint64_t number = strcmp (field->name, "inode") == 0 ? fields->inode
-                                                         : !strstr (field->name, "offset");
+    uint64_t number = strcmp (field->name, "inode") == 0
+                          ? fields->inode
+                          : !strstr (field->name, "offset");
     uint32_t small = (uint32_t)number;
     bool known = false;
     char *text;
@@ -74,7 +76,7 @@ static bool fill (arena_t *arena, const ProtobufCFieldDescriptor *field,
         known = strcmp (field->name, "chunk_length") == 0;
         break;
     default:
-        small = strcmp (field->name, "handle") == 0 ? 0 : small; /* number of one */
+        small = strcmp (field->name, "handle") == 0 ? 0 : small; /* an index */
         memcpy (at, &small, sizeof small);
     }
     return known;

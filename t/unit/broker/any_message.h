@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Messages of any type, filled by what their fields are called: for tests that go
- * through all that there are. */
+/* Builds a protobuf message of any type, and chooses each value by the name of its
+ * field. Tests use this to cover every message and operation. */
 #ifndef T_UNIT_BROKER_ANY_MESSAGE_H
 #define T_UNIT_BROKER_ANY_MESSAGE_H
 
@@ -9,17 +9,17 @@
 #include "common/arena.h"
 
 typedef struct any_fields {
-    const char *path; /* of fields path, from, paths */
+    const char *path; /* for the fields path, from and paths */
     const char *to;
     uint64_t inode;
-    ProtobufCBinaryData handle; /* of fields handle, handles */
+    ProtobufCBinaryData handle; /* for the fields handle and handles */
 } any_fields_t;
 
-/* A message of TYPE from ARENA: those fields, and whatever else is required. Each list
- * of messages has one. */
+/* Allocates a message of TYPE from ARENA, and sets FIELDS and all required fields. Each
+ * repeated message field gets one element. */
 ProtobufCMessage *any_message (arena_t *arena, const ProtobufCMessageDescriptor *type,
                                const any_fields_t *fields);
-/* Puts a message of its type into FIELD of MESSAGE, which is one of a oneof. */
+/* Selects FIELD in a oneof of MESSAGE, and fills it with a message of its type. */
 void any_choose (arena_t *arena, ProtobufCMessage *message,
                  const ProtobufCFieldDescriptor *field, const any_fields_t *fields);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The fake libdfs is one cluster: nothing comes from another. */
+/* Provides the fake libdfs with stubs for mirrors, remote links and remote users. The
+ * fake has only one cluster, so every call that needs a second one fails. */
 #include "client/lib/access/invitation.h"
 #include "client/lib/internal.h"
 #include "client/lib/route/routes.h"
@@ -65,7 +66,8 @@ void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs)
     (void)theirs;
 }
 
-int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home, dfs_error_t *err)
+int remote_path_set_primary (dfs_t *dfs, const char *path, const char *home,
+                             dfs_error_t *err)
 {
     (void)dfs;
     (void)path;
@@ -142,8 +144,9 @@ char *remote_user_invitation (const dfs_t *dfs, const char *cluster, dfs_error_t
     return NULL;
 }
 
-int join_as_remote_user (const Dfs__Invitation *card, const char *config, const char *user,
-                  const keypair_t *pair, char **name, dfs_error_t *err)
+int join_as_remote_user (const Dfs__Invitation *card, const char *config,
+                         const char *user, const keypair_t *pair, char **name,
+                         dfs_error_t *err)
 {
     (void)card;
     (void)config;

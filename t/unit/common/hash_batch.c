@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Contents that several threads hash at once: each has its own sum, and two are done
- * together when there are more than processors. */
+/* Tests batched hashing by several threads. Each thread must get the sum of its own
+ * data, and inputs must be paired when there are more threads than processors. */
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -47,7 +47,7 @@ static void run_all (void *(*main_of) (void *), size_t n)
 
 /* --- SHA-256 --- */
 
-/* In pieces of any length, again and again. */
+/* Repeatedly hashes data in pieces of random length, and checks the sum. */
 static void *hash_much (void *arg)
 {
     worker_t *self = arg;
@@ -81,7 +81,7 @@ static void each_has_its_own_sum (void **state)
     run_all (hash_much, 7);
 }
 
-/* --- a sum that shows how it was made --- */
+/* --- a fake hash that counts its batches --- */
 
 static atomic_uint pairs;
 
@@ -96,7 +96,7 @@ static void add_all (void *const states[], const uint8_t *const data[], size_t n
                      size_t len)
 {
     if (n == 1)
-        sched_yield (); /* the others may come */
+        sched_yield (); /* lets other threads queue up */
     pairs += n == 2;
     for (size_t i = 0; i < n; i++)
         add (states[i], data[i], len);

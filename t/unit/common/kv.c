@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* LMDB and its surroundings: who reads beside a writer, and disks without room. */
+/* Tests the LMDB wrapper: readers in other processes, full disks and the order of
+ * keys. */
 #include <fcntl.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -34,7 +35,7 @@ static void clean (const char *dir)
     unlink (path);
 }
 
-/* Writes N values of LEN bytes FILL in one transaction. */
+/* Writes N values of LEN bytes, each filled with FILL, in one transaction. */
 static int write_some (kv_t *kv, unsigned n, size_t len, int fill, dfs_error_t *err)
 {
     uint8_t *value = malloc (len);
@@ -53,7 +54,8 @@ static int write_some (kv_t *kv, unsigned n, size_t len, int fill, dfs_error_t *
     return rc;
 }
 
-/* Another process: 0 when what it reads stays as it is until it has finished. */
+/* The body of a reader process. Returns 0 if the value that it reads stays unchanged
+ * until its transaction ends. */
 static int reader (const char *dir, const int go[2], const int told[2])
 {
     char byte;
@@ -75,7 +77,7 @@ static int reader (const char *dir, const int go[2], const int told[2])
     return 0;
 }
 
-/* A writer takes pages that nobody needs any more: it has to know of all who read. */
+/* A writer reuses free pages, so it must know about the readers in all processes. */
 static void a_reader_keeps_what_it_reads (void **state)
 {
     (void)state;
@@ -109,7 +111,8 @@ static void a_reader_keeps_what_it_reads (void **state)
     assert_int_equal (rmdir (dir), 0);
 }
 
-/* Whoever reads and is killed leaves its place in the lock file. */
+/* A killed reader leaves its slot in the lock file, which must not prevent the reuse of
+ * pages. */
 static void a_killed_reader_keeps_nothing (void **state)
 {
     (void)state;
@@ -134,7 +137,7 @@ static void a_killed_reader_keeps_nothing (void **state)
     for (int i = 2; i < 100; i++)
         assert_int_equal (write_some (kv, 20, 5000, i, &err), 0);
     assert_int_equal (mdb_env_info (kv_env (kv), &info), 0);
-    assert_in_range (info.me_last_pgno, 40, 400); /* else 4000 */
+    assert_in_range (info.me_last_pgno, 40, 400); /* 4000 without reuse */
     kv_close (&kv);
     for (int i = 0; i < 2; i++) {
         close (go[i]);
@@ -162,7 +165,7 @@ static void end_small (const char *dir)
     assert_int_equal (rmdir (dir), 0);
 }
 
-/* Others take all but LEFT bytes. */
+/* Fills the file system with another file until only LEFT bytes are free. */
 static void fill (const char *dir, off_t left)
 {
     static const uint8_t page[4096] = {1};
@@ -177,7 +180,7 @@ static void fill (const char *dir, off_t left)
     close (fd);
 }
 
-/* LMDB says EIO when a write is cut short in the middle of its pages. */
+/* LMDB reports a short write as EIO, which must not be mistaken for a failed disk. */
 static void a_full_disk_is_no_broken_one (void **state)
 {
     (void)state;
@@ -195,7 +198,7 @@ static void a_full_disk_is_no_broken_one (void **state)
     end_small (dir);
 }
 
-/* What was given ahead of time is there when others have taken the rest. */
+/* Preallocated space stays usable after other files have filled the disk. */
 static void room_ahead_is_kept (void **state)
 {
     (void)state;
@@ -212,7 +215,7 @@ static void room_ahead_is_kept (void **state)
     uint64_t left = kv_ahead (kv, 8 * MIB);
     assert_in_range (left, 1 * MIB, 5 * MIB);
     kv_close (&kv);
-    /* … also by the next process. */
+    /* The preallocation survives a reopen. */
     kv = kv_open (dir, tables, 1, MAP, 0, &err);
     assert_non_null (kv);
     assert_in_range (kv_ahead (kv, 8 * MIB), left - MIB / 2, left + MIB / 2);
@@ -220,7 +223,8 @@ static void room_ahead_is_kept (void **state)
     end_small (dir);
 }
 
-/* Tables are stored in LMDB's own order, whichever release has made them. */
+/* Our comparison must match LMDB's default order, because any release may have created
+ * the tables. */
 static void keys_sort_as_lmdb_sorts_them (void **state)
 {
     static const uint8_t letters[] = {0, 0x7f, 0x80, 0xff};
@@ -264,7 +268,7 @@ int main (void)
         cmocka_unit_test (room_ahead_is_kept),
         cmocka_unit_test (keys_sort_as_lmdb_sorts_them),
     };
-    /* A mount of our own goes with us, whatever happens. */
+    /* In a private mount namespace, our mounts disappear with the process. */
     own_mounts = unshare (CLONE_NEWNS) == 0 &&
                  mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The hash map: by keys and by numbers. */
+/* Tests the hash map, with both arbitrary keys and integer keys. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include "common/map.h"
 #include "common/rng.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define KEYS 3000
 
@@ -17,7 +17,8 @@ static bool match_number (const void *entry, const void *key)
     return *(const uint64_t *)entry == *(const uint64_t *)key;
 }
 
-/* Against an array, with hashes so bad that runs are long and wrap around. */
+/* Compares the map with an array. The poor hash makes probe sequences long enough to
+ * wrap around. */
 static void test_keys (void **state)
 {
     static uint64_t numbers[KEYS];
@@ -72,7 +73,8 @@ static void test_shrinking (void **state)
     map_destroy (&map, NULL);
 }
 
-/* Against a plain array, with many collisions of removal and insertion. */
+/* Compares the map with an array, while the same keys are inserted and removed many
+ * times. */
 static void test_numbers (void **state)
 {
     static int items[512];
@@ -114,7 +116,8 @@ static void drop (void *entry)
     dropped += *(size_t *)entry;
 }
 
-/* An entry takes the place of another one; what is left at the end is handed out. */
+/* A put replaces an entry, and map_destroy passes the remaining entries to its
+ * callback. */
 static void test_left_over (void **state)
 {
     static size_t items[3] = {1, 10, 100};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each way to hash several messages that this CPU has, against OpenSSL. */
+/* Compares each multi-buffer SHA-256 implementation that this CPU supports with
+ * OpenSSL. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 #include <setjmp.h>
@@ -13,7 +14,8 @@
 #include "common/rng.h"
 #include "t/lib/skip.h"
 
-/* In memory of just that size, and at an odd address. */
+/* Returns exactly LEN + 1 random bytes, so that a message can start at an odd address
+ * and end with its allocation. */
 static uint8_t *message (size_t len, rng_t *rng)
 {
     uint8_t *data = malloc (len + 1);
@@ -59,7 +61,8 @@ static void agrees (enum sha256_instructions instructions)
     }
 }
 
-/* Any number of digests go on together, by any lengths, also from within a block. */
+/* Any number of digests can be updated together, by any lengths, even from the middle
+ * of a block. */
 static void each_has_its_own_sum (void **state)
 {
     enum { MOST = DIGEST_LANES + 3, LEN = 40000 };

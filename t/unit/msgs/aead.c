@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Sealed frames: what comes out is what went in, and whatever somebody did to it on the
- * way is noticed. */
+/* Tests the authenticated encryption of frames: round trips, the detection of altered,
+ * replayed and reordered frames, and the choice of a cipher. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -68,19 +68,19 @@ static void test_there_and_back (void **state)
         for (uint8_t i = 0; i < 3; i++) {
             seal (ends.out, i, s);
             assert_memory_not_equal (s->bytes, plain, BYTES);
-            assert_int_equal (s->header[0], i); /* still readable */
+            assert_int_equal (s->header[0], i); /* not encrypted */
             assert_int_equal (open_head (ends.in, s, &bodies[i]), 0);
             kept[i] = malloc (BYTES);
             memcpy (kept[i], s->bytes, BYTES);
         }
-        /* Bodies are opened whenever somebody has time. */
+        /* Bodies can be decrypted later, and in any order. */
         for (int i = 2; i >= 0; i--) {
             assert_int_equal (aead_open_body (&bodies[i], kept[i], BYTES, NULL), 0);
             memset (plain, i, BYTES);
             assert_memory_equal (kept[i], plain, BYTES);
             free (kept[i]);
         }
-        /* Refusals have no bytes; a buffer may be sealed where it is. */
+        /* A refusal has no body, and a buffer can be encrypted in place. */
         aead_seal (ends.out, s->header, HEADER, NULL, NULL, 0);
         assert_int_equal (open_head (ends.in, s, bodies), 0);
         assert_int_equal (aead_open_body (bodies, NULL, 0, NULL), 0);
@@ -114,7 +114,7 @@ static void test_changed_on_the_way (void **state)
         assert_int_equal (
             aead_open (ends.in, s->header + 1, sizeof s->header - 1, &body, NULL),
             DFS_EAUTH);
-        /* Nothing of that is remembered: the true one is still taken. */
+        /* The failures left no state behind, so the original is still accepted. */
         assert_int_equal (open_head (ends.in, s, &body), 0);
         assert_int_equal (aead_open_body (&body, s->bytes, BYTES - 1, NULL), DFS_EAUTH);
         seal (ends.out, 1, s);
@@ -137,15 +137,15 @@ static void test_order (void **state)
     for (uint8_t i = 0; i < 5; i++)
         seal (ends.out, i, &s[i]);
     assert_int_equal (open_head (ends.in, &s[0], &body), 0);
-    assert_int_equal (open_head (ends.in, &s[0], &body), DFS_ESTALE); /* again */
+    assert_int_equal (open_head (ends.in, &s[0], &body), DFS_ESTALE); /* replay */
     assert_true (aead_missed (ends.in) == 0);
     assert_int_equal (open_head (ends.in, &s[2], &body), 0);
-    assert_true (aead_missed (ends.in) == 1); /* one was cut out */
-    assert_int_equal (open_head (ends.in, &s[1], &body), DFS_ESTALE); /* comes late */
+    assert_true (aead_missed (ends.in) == 1); /* one was skipped */
+    assert_int_equal (open_head (ends.in, &s[1], &body), DFS_ESTALE); /* late */
     assert_int_equal (open_head (ends.in, &s[3], &body), 0);
     /* The body of another frame. */
     assert_int_equal (aead_open_body (&body, s[4].bytes, BYTES, NULL), DFS_EAUTH);
-    /* Another stream, and a stranger who claims to be this one. */
+    /* A frame of another stream is rejected, even with this stream's ID. */
     assert_int_equal (open_head (other.in, &s[4], &body), DFS_EAUTH);
     uint64_t name = aead_stream (other.in);
     memcpy (s[4].header + HEADER, &name, sizeof name);
@@ -155,7 +155,7 @@ static void test_order (void **state)
     disconnect_ends (&other);
 }
 
-/* Whoever begins anew, also after a restart, has another key. */
+/* Every new stream has a new key, also after a restart. */
 static void test_never_the_same (void **state)
 {
     (void)state;
@@ -174,7 +174,7 @@ static void test_never_the_same (void **state)
         }
         disconnect_ends (&ends);
     }
-    /* And within a stream two equal frames do not look alike. */
+    /* Equal frames in one stream have different ciphertexts. */
     connect_ends (&ends, AEAD_AES_256_GCM);
     seal (ends.out, 1, &s[0]);
     seal (ends.out, 1, &s[1]);
@@ -191,7 +191,7 @@ static void test_choice (void **state)
     assert_int_equal (aead_choose (1, 1), AEAD_AES_256_GCM);
     assert_int_equal (aead_choose (1, 2), AEAD_CHACHA20_POLY1305);
     assert_int_equal (aead_choose (2, 1), AEAD_CHACHA20_POLY1305);
-    assert_int_equal (aead_choose (1, 7), AEAD_CHACHA20_POLY1305); /* a later program */
+    assert_int_equal (aead_choose (1, 7), AEAD_CHACHA20_POLY1305); /* a later release */
     assert_int_equal (aead_choose (0, 1), AEAD_NONE);              /* release 1 */
     assert_int_equal (aead_choose (2, 0), AEAD_NONE);
     assert_string_equal (aead_name (AEAD_AES_256_GCM), "aes-256-gcm");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Backups: what is written is read; one that ends anywhere goes on. */
+/* Tests the file format of metadata backups: round trips, damage, and resuming a backup
+ * that was truncated at any byte. */
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -28,7 +29,7 @@ static int new_file (void)
     return fd;
 }
 
-/* A broker's answer: PIECE of SIZE bytes at OFFSET. */
+/* Builds a broker's reply with the PIECE at OFFSET of an item that has SIZE bytes. */
 static Dfs__BackupReply answer (uint64_t index, uint64_t size, uint64_t offset,
                                 const void *piece, size_t len)
 {
@@ -44,7 +45,7 @@ static Dfs__BackupReply answer (uint64_t index, uint64_t size, uint64_t offset,
     return reply;
 }
 
-/* The state of COPY from OFFSET to END. */
+/* Appends the bytes FROM to TO of the namespace copy COPY. */
 static void give_state (backup_t *backup, uint64_t copy, size_t from, size_t to)
 {
     dfs_error_t err;
@@ -151,7 +152,8 @@ static void test_whole (void **arg)
     close (fd);
 }
 
-/* The broker that gave the state is gone: another one begins anew. */
+/* If the broker fails during the transfer of the namespace, another broker's copy
+ * starts from the beginning. */
 static void test_other_copy (void **arg)
 {
     backup_t *backup;
@@ -172,7 +174,8 @@ static void test_other_copy (void **arg)
     close (fd);
 }
 
-/* However much of the last block is there, all before it counts, and it goes on. */
+/* Wherever the last block is truncated, the earlier blocks stay valid and the backup
+ * can resume. */
 static void test_cut (void **arg)
 {
     backup_t *backup;
@@ -200,7 +203,7 @@ static void test_cut (void **arg)
     close (fd);
 }
 
-/* Any byte that changes is found. */
+/* A change to any byte of an entry's block is detected. */
 static void test_damage (void **arg)
 {
     backup_t *backup;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Levels of the format: everything that release 1 did not have says which one it waits
- * for; what waits is refused, or left out. */
+/* Tests the table of format levels against the protobuf schema. Every field or value
+ * that was added after release 1 must state its level, and no released field may
+ * disappear. */
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,9 +17,9 @@
 #include "msgs/level.h"
 #include "msgs/record.pb-c.h"
 
-/* --- what there is --- */
+/* --- walking the schema --- */
 
-/* All that is sent, logged or kept hangs below these. */
+/* Everything that is sent, logged or stored is reachable from these types. */
 static const ProtobufCMessageDescriptor *const roots[] = {
     &dfs__envelope__descriptor,   &dfs__entry__descriptor,
     &dfs__rec_state__descriptor,  &dfs__rec_seed__descriptor,
@@ -34,7 +35,7 @@ static const ProtobufCMessageDescriptor *const roots[] = {
 };
 
 #define TYPES_MAX 512
-static const void *types[TYPES_MAX]; /* seen: descriptors of messages and enums */
+static const void *types[TYPES_MAX]; /* visited messages and enums */
 static size_t n_types;
 
 static bool is_new (const void *type)
@@ -78,7 +79,7 @@ static void each_of_all (each_f *each)
         each_field (roots[i], each);
 }
 
-/* --- against the fields of each release --- */
+/* --- comparing with the fields of each release --- */
 
 #define RELEASED 2 /* the last level that is frozen */
 
@@ -116,7 +117,8 @@ static bool has_row (const void *type, const char *name)
     return false;
 }
 
-/* A type that release 1 did not have is reached through a field that has a row. */
+/* Counts a new field that has no row. A new type needs no rows, because it is reachable
+ * only through a field that has one. */
 static void look (const char *type, const char *name, int number, const void *of)
 {
     char line[256], known[128];
@@ -152,7 +154,7 @@ static void keep (const char *type, const char *name, int number, const void *of
     n_kept += had (line);
 }
 
-/* No field of a release is gone or has another number. */
+/* No released field has been removed or renumbered. */
 static void what_was_there_stays (void **state)
 {
     size_t lines = 0;
@@ -187,7 +189,7 @@ static void rows_name_what_there_is (void **state)
     }
 }
 
-/* A question that any level allows, and that an older program would not understand. */
+/* Some requests are valid at any format level, but need a broker of a newer release. */
 static void some_wait_for_programs (void **state)
 {
     Dfs__Stat body = DFS__STAT__INIT;
@@ -207,7 +209,7 @@ static void print_line (const char *type, const char *name, int number, const vo
     printf ("%s.%s %d\n", type, name, number);
 }
 
-/* With --list: what this program has, for t/data at a release. */
+/* With --list, prints all fields, which a release records in t/data. */
 int main (int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Waiting for sockets and for their monitors. Real loopback sockets on ports that the
- * kernel picks. */
+/* Tests polling of sockets and their monitors. It uses real loopback sockets on ports
+ * that the kernel chooses. */
 #include <dlfcn.h>
 #include <poll.h>
 #include <pthread.h>
@@ -19,7 +19,7 @@
 #include "msgs/transport/sock.h"
 #include "t/lib/skip.h"
 
-#define PATIENCE_MS 60000 /* for what must come */
+#define PATIENCE_MS 60000 /* the timeout for expected events */
 
 void rig_throw (uint16_t port, const void *data, size_t len); /* broker_tcp.c */
 
@@ -34,8 +34,8 @@ static int teardown (void **state)
     return zmq_ctx_term (*state);
 }
 
-/* A monitor's descriptor tells of what comes, from the first event on, and not of what
- * was read. */
+/* A monitor's descriptor signals every new event, including the first, but no event
+ * that has been read. */
 static void test_monitor_item (void **state)
 {
     void *ctx = *state;
@@ -50,7 +50,7 @@ static void test_monitor_item (void **state)
     for (int i = 0; i < 3; i++) {
         rig_throw (port, "GET / HTTP/1.0\r\n\r\n", 18);
         int n = 0;
-        while (n == 0) { /* it may wake for nothing */
+        while (n == 0) { /* wakeups may be spurious */
             assert_int_equal (zmq_poll (items, 2, PATIENCE_MS), 1);
             assert_true (items[0].revents && !items[1].revents);
             while (sock_monitor_read (m, &e))
@@ -63,10 +63,10 @@ static void test_monitor_item (void **state)
     sock_close (&s);
 }
 
-static int polls; /* system calls, of this thread */
+static int polls; /* system calls by the thread `counted` */
 static pthread_t counted;
 
-/* These are in the place of the C library's. */
+/* These wrap the C library's functions to count the calls. */
 int poll (struct pollfd *fds, nfds_t n, int timeout)
 {
     static int (*real) (struct pollfd *, nfds_t, int);
@@ -95,7 +95,7 @@ static int polls_of (int (*f) (zmq_pollitem_t *, int, long), zmq_pollitem_t *ite
     return polls;
 }
 
-/* It finds what zmq_poll finds, with fewer system calls. */
+/* sock_poll reports the same events as zmq_poll, with fewer system calls. */
 static void test_poll (void **state)
 {
     enum { N = 4 };
@@ -125,7 +125,7 @@ static void test_poll (void **state)
         char byte;
         assert_int_equal (zmq_send (there[i], "1", 1, 0), 1);
         assert_int_equal (zmq_send (there[i], "2", 1, 0), 1);
-        for (int k = 0; k < 2; k++) { /* also what was there before the call */
+        for (int k = 0; k < 2; k++) { /* the second message is already queued */
             assert_int_equal (sock_poll (items, N + 1, PATIENCE_MS), 1);
             assert_int_equal (items[i].revents, ZMQ_POLLIN);
             assert_int_equal (zmq_recv (here[i], &byte, 1, ZMQ_DONTWAIT), 1);
@@ -146,7 +146,7 @@ static void test_poll (void **state)
     close (pipe_fds[1]);
 }
 
-/* More items than it has room for by itself. */
+/* sock_poll handles more items than fit in its fixed array. */
 static void test_poll_many (void **state)
 {
     enum { N = 1500 };
@@ -156,7 +156,7 @@ static void test_poll_many (void **state)
 
     (void)state;
     assert_int_equal (getrlimit (RLIMIT_NOFILE, &files), 0);
-    if (files.rlim_max < N) /* poll takes no more */
+    if (files.rlim_max < N) /* the limit also applies to poll */
         skip_because ("the limit on open files is too low");
     files.rlim_cur = files.rlim_max;
     assert_int_equal (setrlimit (RLIMIT_NOFILE, &files), 0);

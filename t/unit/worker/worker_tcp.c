@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Apart from the rest: <sys/socket.h> and msgs/transport/sock.h name the same things. */
+/* Provides a bound loopback port that refuses connections. This is a separate file
+ * because names in <sys/socket.h> and msgs/transport/sock.h conflict. */
 #include <arpa/inet.h>
 #include <stddef.h>
 #include <stdint.h>

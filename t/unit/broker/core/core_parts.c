@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The domains and the list of actions. */
+/* Tests two containers of the core: the tree of failure domains and the action list. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@ static void test_domains (void **state)
     assert_int_equal (none.depth, 0);
     assert_int_equal (domains_common (&a, &a), 3);
     assert_int_equal (domains_common (&a, &b), 2);
-    /* The same rack name in another data centre is another rack. */
+    /* The same rack name in another data center is another rack. */
     assert_int_equal (domains_common (&a, &c), 0);
     assert_int_equal (domains_common (&a, &none), 0);
     c = domains_path ("dc1/rack7/host1");

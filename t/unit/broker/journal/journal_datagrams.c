@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Datagrams between brokers: who is heard, when no other way is needed, and what is not
- * believed. */
+/* Tests the UDP datagrams between brokers: delivery, the point at which TCP is no
+ * longer needed, and the rejection of altered and replayed datagrams. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -41,7 +41,7 @@ static int teardown (void **state)
     return 0;
 }
 
-/* FROM, who is called NAME, tells its key to TO, who is called TO_NAME. */
+/* Passes the key of FROM, named NAME, to TO, named TO_NAME. */
 static void tell (datagrams_t *from, const char *name, datagrams_t *to,
                   const char *to_name)
 {
@@ -50,7 +50,8 @@ static void tell (datagrams_t *from, const char *name, datagrams_t *to,
     datagrams_import_key (to, name, "127.0.0.1", key, sizeof key);
 }
 
-/* As the hellos do: the first key was made before the other's process was known. */
+/* Exchanges keys twice, as hellos do, because the first key is created before the
+ * peer's process is known. */
 static void meet (void)
 {
     for (int i = 0; i < 2; i++) {
@@ -73,9 +74,9 @@ static void test_both_ways (void **state)
 {
     datagram_t got;
     (void)state;
-    assert_false (datagrams_send (a, "b", PEERS_HELLO, "x", 1, SEC)); /* not known */
+    assert_false (datagrams_send (a, "b", PEERS_HELLO, "x", 1, SEC)); /* no key yet */
     meet ();
-    /* Nobody has said yet that he hears. */
+    /* The peer has not yet confirmed that it receives datagrams. */
     assert_false (datagrams_send (a, "b", PEERS_HELLO, "one", 3, 60 * SEC));
     assert_true (hears (b, &got));
     assert_string_equal (got.name, "a");
@@ -95,9 +96,9 @@ static void test_both_ways (void **state)
     assert_false (datagrams_read (b, &got));
 }
 
-/* The age is that at which it came, not at which it was read. The kernel begins to
- * stamp what comes in only some time after the first socket of the machine asks for it.
- */
+/* A datagram's age counts from its arrival, not from the read. The test retries because
+ * the kernel starts to timestamp packets only some time after the first socket on the
+ * machine requests that. */
 static void test_age (void **state)
 {
     datagram_t got = {0};
@@ -111,7 +112,8 @@ static void test_age (void **state)
     assert_in_range (got.age, 40 * MS, 60 * SEC);
 }
 
-/* Somebody on the way: A sends to him what is for B. */
+/* Returns a socket that intercepts the datagrams from A to B, and B's address in
+ * TO_B. */
 static int stand_between (struct sockaddr_in *to_b)
 {
     struct sockaddr_in own = {.sin_family = AF_INET};
@@ -149,7 +151,7 @@ static void test_not_believed (void **state)
     assert_int_equal (poll (&p, 1, 60000), 1);
     ssize_t n = recv (fd, packet, sizeof packet, 0);
     assert_true (n > 4);
-    for (ssize_t i = 0; i < n; i++) { /* changed anywhere, or cut */
+    for (ssize_t i = 0; i < n; i++) { /* alter or truncate at each byte */
         memcpy (other, packet, (size_t)n);
         other[i] ^= 1;
         pass_on (fd, &to_b, other, (size_t)n);
@@ -160,10 +162,10 @@ static void test_not_believed (void **state)
     pass_on (fd, &to_b, packet, (size_t)n);
     assert_true (hears (b, &got));
     assert_memory_equal (got.bytes, "beat", 4);
-    pass_on (fd, &to_b, packet, (size_t)n); /* again */
+    pass_on (fd, &to_b, packet, (size_t)n); /* a replay */
     usleep (20000);
     assert_false (datagrams_read (b, &got));
-    /* Nor by a process that has not read it. */
+    /* A restarted receiver, which has never seen the datagram, rejects it too. */
     datagrams_destroy (&b);
     b = datagrams_new ("127.0.0.1", ntohs (to_b.sin_port));
     assert_non_null (b);

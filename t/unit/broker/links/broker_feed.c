@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a broker tells clients of each other: inodes that others changed, and locks that
- * a silent one lost. */
+/* Tests the change feed of a running broker: events for inodes that other clients
+ * changed, and for locks that an unresponsive client lost. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -13,7 +13,7 @@
 #include "common/units.h"
 #include "t/unit/broker/broker_rig.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define set_field(msg, field, val) ((msg)->has_##field = 1, (msg)->field = (val))
 
@@ -29,7 +29,7 @@ static Dfs__Touched *watch (peer_t *peer)
     return answer->touched;
 }
 
-/* What PEER is told next, but for results of its own. */
+/* Returns the next change event for PEER, and skips all other messages. */
 static Dfs__Touched *told (peer_t *peer)
 {
     for (;;) {
@@ -50,13 +50,13 @@ static void watchers_hear_what_others_change (void **state)
     peer_hello (a, 0);
     peer_hello (b, 0);
     uint64_t index = watch (a)->index;
-    assert_int_equal (peer_mkdir (a, 1, "/mine", NULL), 0); /* known to who did it */
+    assert_int_equal (peer_mkdir (a, 1, "/mine", NULL), 0); /* own change: no event */
     assert_int_equal (peer_mkdir (b, 1, "/other", NULL), 0);
     Dfs__Touched *touched = told (a);
     assert_true (touched->index > index);
     assert_false (touched->all);
     assert_int_equal (touched->n_inodes, 1);
-    assert_int_equal (touched->inodes[0], 1); /* the root has a new name */
+    assert_int_equal (touched->inodes[0], 1); /* the root has a new entry */
     peer_destroy (&a);
     peer_destroy (&b);
     rig_destroy (&rig);
@@ -86,7 +86,7 @@ static Dfs__OpResult *lock (peer_t *peer, uint64_t request)
     return peer_ask (peer, &env)->changed->results[0]->result;
 }
 
-/* The broker stands still for that long, as in a machine that is suspended. */
+/* Stops the broker for SECONDS, as if its machine were suspended. */
 static void suspend (const rig_t *rig, unsigned seconds)
 {
     assert_int_equal (kill (rig->pid, SIGSTOP), 0);
@@ -94,8 +94,9 @@ static void suspend (const rig_t *rig, unsigned seconds)
     assert_int_equal (kill (rig->pid, SIGCONT), 0);
 }
 
-/* A client that hangs keeps its connection, but not its locks; who waits is told. While
- * the broker did not listen nobody was silent. */
+/* A hung client keeps its connection but loses its locks, and a waiting client is
+ * notified. Time in which the broker was suspended does not count toward the
+ * timeout. */
 static void a_silent_client_loses_its_locks (void **state)
 {
     rig_t *rig = rig_new (false, 1, 1);

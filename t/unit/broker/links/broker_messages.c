@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may send what: each message to a broker, from each kind of user. (Operations,
- * which Change carries, are in ns_operations.) */
+/* Tests the access check of each message to a broker, for each kind of user.
+ * ns_permissions_ops.c covers the operations inside a Change. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,19 +11,19 @@
 #include "t/unit/broker/any_message.h"
 #include "t/unit/broker/broker_rig.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 enum who {
     NOBODY,  /* no client */
-    ANYBODY, /* before a hello as well */
+    ANYBODY, /* also before a hello */
     USERS,
-    CHANGERS, /* each operation has its own right */
-    READERS,  /* of the path that it names */
-    OPENERS,  /* who opened the file */
+    CHANGERS, /* each operation requires its own permission */
+    READERS,  /* users who can read the path */
+    OPENERS,  /* the user who opened the file */
     ADMINS,
 };
 
-/* One without a row is an error of the build. */
+/* A message type that is missing from this switch is a compile error. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
 static enum who may_send (Dfs__Envelope__BodyCase body)
@@ -58,7 +58,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_ADMIN:
     case DFS__ENVELOPE__BODY_SCRUB:
         return ADMINS;
-    case DFS__ENVELOPE__BODY__NOT_SET: /* answers, and what workers and brokers send */
+    case DFS__ENVELOPE__BODY__NOT_SET: /* replies, and messages between nodes */
     case DFS__ENVELOPE__BODY_WELCOME:
     case DFS__ENVELOPE__BODY_DIRECTORY:
     case DFS__ENVELOPE__BODY_CHANGED:
@@ -108,8 +108,8 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
 }
 #pragma GCC diagnostic pop
 
-/* What PEER gets to hear; 0 also when there is no answer, as to some that are not
- * REFUSED. */
+/* Sends one message and returns the code of the reply, or 0 if none arrives. Some
+ * accepted messages have no reply, so the wait is short unless REFUSED is set. */
 static int send_one (peer_t *peer, const ProtobufCFieldDescriptor *field,
                      const any_fields_t *fields, bool refused)
 {
@@ -139,11 +139,11 @@ static void change (peer_t *admin, Dfs__Op__OpCase kind, void *body)
     Dfs__Op op = DFS__OP__INIT;
 
     op.op_case = kind;
-    op.make = body; /* all are pointers */
+    op.make = body; /* all members of the union are pointers */
     assert_int_equal (peer_change (admin, ++request, &op, NULL), 0);
 }
 
-/* A user who comes in by a key, or (INVITED) may only join by it. */
+/* Adds a user and connects as that user. With INVITED, the key only permits joining. */
 static peer_t *add_user (rig_t *rig, peer_t *admin, char *name, bool invited)
 {
     Dfs__OpUserEdit edit = DFS__OP_USER_EDIT__INIT;
@@ -170,7 +170,7 @@ static ProtobufCBinaryData text (char *path)
     return (ProtobufCBinaryData){strlen (path), (uint8_t *)path};
 }
 
-/* A file in a directory of its own; returns an administrator's handle of it. */
+/* Creates /d/f, and returns an administrator's read handle for it. */
 static ProtobufCBinaryData make_file (peer_t *admin, uint8_t handle[256])
 {
     Dfs__OpMkdir dir = DFS__OP_MKDIR__INIT;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Whom a broker believes: clocks of others, hashes of others. */
+/* Tests how a broker checks its clock and its state hash against the other brokers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -50,7 +50,7 @@ static void clocks_of_others (void **state)
                           !cases[i].no_quorum && (!cases[i].ahead || cases[i].shift));
         assert_int_equal (timekeeper_now (&t, 10000 * SEC, 9010 * SEC),
                           (10000 + cases[i].shift) * s);
-        /* it was put right */
+        /* The clocks agree again. */
         memset (offsets, 0, sizeof offsets);
         other = timekeeper_compare (&t, offsets, cases[i].voters - 1, cases[i].voters);
         assert_int_equal (other, cases[i].ahead != 0);
@@ -58,7 +58,8 @@ static void clocks_of_others (void **state)
     }
 }
 
-/* A clock that was wrong for an entry must not hold up for as long what waits. */
+/* One entry from a clock that was far ahead must not stall timeouts until real time
+ * catches up. */
 static void log_time_goes_on (void **state)
 {
     const uint64_t year = 365ULL * 24 * 3600 * SEC, now = 1000 * SEC;
@@ -68,7 +69,7 @@ static void log_time_goes_on (void **state)
     assert_int_equal (timekeeper_log_time (now, now + year, 0), now + year);
     assert_int_equal (timekeeper_log_time (now, now + year, 800 * SEC),
                       now + year + 700 * SEC);
-    uint64_t last = now + 60 * SEC; /* ahead by so much it is caught up with */
+    uint64_t last = now + 60 * SEC; /* real time catches up with a small lead */
     for (uint64_t s = 0; s < 8 * 60; s++)
         last = timekeeper_log_time (now + s * SEC, last, SEC);
     assert_in_range (last, now + 479 * SEC, now + 481 * SEC);
@@ -81,7 +82,7 @@ static hash_vote_t word (uint64_t index, uint8_t what)
     return w;
 }
 
-/* This broker had OWN after INDEX, the log said SAID. */
+/* Records that this broker had the hash OWN after INDEX, and that the log had SAID. */
 static void add (hash_votes_t *w, uint64_t index, uint8_t own, uint8_t said)
 {
     hash_vote_t a = word (index, own), b = word (index, said);
@@ -96,33 +97,33 @@ static void witnesses (void **state)
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     add (&w, 10, 1, 1);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
-    /* one other is odd, not this one */
+    /* Another broker differs, but this one is correct. */
     o[0] = word (10, 2);
     assert_true (hash_votes_differs (&w, &o[0]));
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     o[1] = word (10, 1);
     assert_false (hash_votes_differs (&w, &o[1]));
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
-    /* this one wrote the log, and the others agree on something else */
+    /* This broker matches the log, but the others agree on a different hash. */
     o[1] = word (10, 2);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_DIVERGED);
     o[1] = word (10, 3);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
-    /* not like the log: in doubt until a majority is with it, or against it */
+    /* A broker that differs from the log is suspect until a majority agrees or
+     * disagrees with it. */
     add (&w, 20, 1, 2);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     o[0] = word (20, 2);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
-    o[1] = word (15, 1); /* after an entry that told nothing here */
+    o[1] = word (15, 1); /* this broker has no hash for that index */
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
     o[1] = word (20, 1);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
     assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_OK);
-    /* what was the same long ago does not lift a later doubt */
+    /* An earlier agreement does not clear a later suspicion. */
     add (&w, 30, 1, 2);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_SUSPECT);
-    /* others are behind: old words are remembered, and the newest that all know counts
-     */
+    /* If the others lag, the newest hash that all brokers know decides. */
     o[0] = word (20, 7);
     o[1] = word (20, 7);
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_DIVERGED);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who gets in, and what the log says of who asked. */
+/* Tests a running broker's authentication of users and gateways, and that log entries
+ * record the requesting user. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,9 +16,9 @@
 #include "common/units.h"
 #include "t/unit/broker/broker_rig.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-#define OTHER 2 /* number of the user "other", the second by name */
+#define OTHER 2 /* the ID of the user "other", who is second by name */
 
 static int hello_of (peer_t *peer, const char *name)
 {
@@ -45,8 +46,8 @@ static void ask_admin (peer_t *peer, Dfs__Admin *ask)
     assert_int_equal (answer->body_case, DFS__ENVELOPE__BODY_ADMIN_REPLY);
 }
 
-/* How many entries of KIND the log has; each says that USER asked for it (0: nobody).
- */
+/* Returns the number of log entries of KIND, and asserts that USER requested each. USER
+ * 0 is the broker itself. */
 static size_t asked_by (const rig_t *rig, Dfs__Op__OpCase kind, uint32_t user)
 {
     wal_entries_t read;
@@ -118,7 +119,7 @@ static void key_path (const rig_t *rig, const char *suffix, char path[400])
     snprintf (path, 400, "%s/keys/user-other%s", rig->dir, suffix);
 }
 
-/* The broker reads its keys again, N times by now. */
+/* Makes the broker reload its keys, and waits until it has done so N times in total. */
 static void reread (rig_t *rig, unsigned n)
 {
     uint64_t end = clock_mono () + RIG_WAIT_MS * MS;
@@ -129,7 +130,7 @@ static void reread (rig_t *rig, unsigned n)
     assert_int_equal (rig_count (rig, " reloaded "), n);
 }
 
-/* What NAME gets to hear who says hello with the key of the file ROLE-NAME. */
+/* Connects with the key file of user NAME, and returns the result of the hello. */
 static int hello_anew (rig_t *rig, const char *name)
 {
     peer_t *peer = peer_new (rig, "user", name);
@@ -139,7 +140,8 @@ static int hello_anew (rig_t *rig, const char *name)
     return code;
 }
 
-/* From level 2 on the log says who there is: files that come or go change nothing. */
+/* From format level 2 on, the log defines the users. Adding or removing a key file has
+ * no effect. */
 static void files_count_no_more (void **state)
 {
     rig_t *rig = rig_new (true, 1, 1);
@@ -178,8 +180,8 @@ static int edit (peer_t *admin, uint64_t request, char *name, Dfs__UserStep step
     return peer_change (admin, request, &op, NULL);
 }
 
-/* Who is disabled is out by the time at which it is said to be done, whatever they hold
- * open; the others notice nothing. */
+/* A disabled user is locked out by the time the change is acknowledged, even with an
+ * open connection. Other users are unaffected. */
 static void disabled_users_are_out (void **state)
 {
     rig_t *rig = rig_new (true, 1, 1);
@@ -204,7 +206,7 @@ static void disabled_users_are_out (void **state)
 
 /* --- when the last key is lost --- */
 
-/* The new administrator takes the place of nobody else who is called so. */
+/* The rescue administrator does not replace a group of the same name. */
 static void rescue_replaces_no_group (void **state)
 {
     rig_t *rig = rig_new (true, 1, 1);
@@ -230,7 +232,8 @@ static void rescue_replaces_no_group (void **state)
     const char *keys = rig->cluster->keys_dir;
     assert_int_equal (keys_generate (&pair), 0);
     assert_int_equal (keys_save (keys, "user", name, &pair, &err), 0);
-    assert_int_equal (keys_save_public (keys, "rescue", name, pair.public_key, &err), 0);
+    assert_int_equal (keys_save_public (keys, "rescue", name, pair.public_key, &err),
+                      0);
     reread (rig, 1);
     uint64_t end = clock_mono () + RIG_WAIT_MS * MS;
     while (keys_load_public (keys, "rescue", name, &pair, NULL) == 0 &&
@@ -252,7 +255,8 @@ static void rescue_replaces_no_group (void **state)
 
 /* --- gateways --- */
 
-/* A user with a key in the directory of keys; GATEWAY: one that speaks for others. */
+/* Adds a user and saves the key in the key directory. A GATEWAY user can act for other
+ * users. */
 static void add_user (peer_t *admin, uint64_t request, char *name, bool gateway)
 {
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
@@ -273,7 +277,7 @@ static void add_user (peer_t *admin, uint64_t request, char *name, bool gateway)
     assert_int_equal (peer_change (admin, request, &op, NULL), 0);
 }
 
-/* Asks for a link to GATEWAY, or with LINK for what that is traded for. */
+/* Requests a login link for GATEWAY or, if LINK is given, exchanges it for a token. */
 static int log_in (peer_t *peer, char *gateway, char *link, char token[160])
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -312,7 +316,8 @@ static int hello_as (peer_t *peer, char *name, char *as)
     return 0;
 }
 
-/* A gateway speaks for who came to it, and for nobody else; nor can it keep them. */
+/* A gateway can act only for users who logged in through it, and cannot extend their
+ * access. */
 static void gateways_speak_for_who_came (void **state)
 {
     rig_t *rig = rig_new (true, 1, 1);
@@ -353,7 +358,7 @@ static void gateways_speak_for_who_came (void **state)
     rig_destroy (&rig);
 }
 
-/* /d gets policy ID. Nobody waits for the answer. */
+/* Assigns policy ID to /d without waiting for the reply. */
 static void give_policy (peer_t *peer, uint64_t request, uint32_t id)
 {
     uint8_t path[] = "/d";
@@ -377,8 +382,9 @@ static void give_policy (peer_t *peer, uint64_t request, uint32_t id)
     peer_send (peer, &env);
 }
 
-/* Nothing is under it when it is looked at first, and something when it is marked. When
- * that comes too late, as this process had no turn, it is gone, and there is another. */
+/* A policy is unused at the first check of its removal, but in use when it is marked.
+ * If this process is delayed, the removal wins the race, and the test creates another
+ * policy. */
 static void a_policy_is_used_while_it_goes (void **state)
 {
     rig_t *rig = rig_new (false, 1, 1);

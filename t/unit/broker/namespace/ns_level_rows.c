@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* In the place of broker/namespace/db/format_level_rows.c and msgs/level_rows.c: parts of release
- * 1 stand in for those of a later one, so that tables, counters, fields and operations
- * wait for level 2 that all of the suite knows. */
+/* Replaces broker/namespace/db/format_level_rows.c and msgs/level_rows.c in tests. It
+ * declares some tables, counters, fields and operations of release 1 as level 2, so
+ * that the tests can check format levels with features that all fixtures support. */
 #include "broker/namespace/db/format_level.h"
 #include "msgs/level.h"
 #include "msgs/record.pb-c.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Generates random operations on paths of up to four components, each from "a" to
+ * "e". */
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
 #include <stdio.h>

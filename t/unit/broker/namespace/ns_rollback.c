@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Drives a restore entry by entry, as a client does, and prints trees for
+ * comparison. */
 #include "t/unit/broker/namespace/ns_rollback.h"
 
 #include <inttypes.h>

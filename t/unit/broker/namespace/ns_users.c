@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Builds the log entries that manage users and permissions, and applies them to the
+ * fixture. */
 #include "t/unit/broker/namespace/ns_users.h"
 
 #include <string.h>
@@ -31,7 +33,7 @@ int apply_for (ns_fixture_t *fx, uint32_t user, uint32_t program, Dfs__Op *op)
 }
 
 int share (ns_fixture_t *fx, uint32_t user, const char *path, const char *who,
-                  int right)
+           int right)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpShare body = DFS__OP_SHARE__INIT;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Runs dfs-client in a temporary directory, and checks its messages and its calls to
+ * the fake libdfs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +15,7 @@
 #include "t/unit/client/cli_fake.h"
 #include "client/cli/verbs.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 char client_dir[256], client_trace[300];
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs-client in a directory of its own, over a libdfs that is the directory `cluster`
- * in it. */
+/* Runs dfs-client in a temporary directory against the fake libdfs, which stores its
+ * files in the subdirectory `cluster`. */
 #ifndef T_UNIT_CLIENT_CLI_CLI_CLIENT_H
 #define T_UNIT_CLIENT_CLI_CLI_CLIENT_H
 
@@ -8,15 +8,15 @@
 
 extern char client_dir[256], client_trace[300];
 
-/* For a group of tests. */
+/* The setup and teardown of a cmocka group. */
 int client_setup (void **state);
 int client_teardown (void **state);
 
-/* Runs `dfs-client WORDS`; its exit status. */
+/* Runs `dfs-client WORDS`, and returns its exit status. */
 int client (const char *words);
-/* The last one did this to the cluster, as cli_fake traces it. */
+/* Asserts that the fake's trace of the last command contains LINE. */
 void assert_traced (const char *line);
-/* That is all it said on standard error. */
+/* Asserts that the last command printed exactly LINE on standard error. */
 void assert_says (const char *line);
 
 #endif

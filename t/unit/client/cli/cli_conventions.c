@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What fingers know from other programs, and which path a message names when something
- * is in the way. */
+/* Tests that dfs-client follows the conventions of the Unix file tools, and that its
+ * error messages name the path that caused the failure. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,9 +11,9 @@
 
 #include "t/unit/client/cli/cli_client.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-/* Runs COMMAND, which fails with STATUS and says only this. */
+/* Asserts that COMMAND exits with STATUS and prints only LINE on standard error. */
 static void refused (const char *command, int status, const char *line)
 {
     if (client (command) != status)
@@ -90,7 +90,7 @@ static void options_are_those_of_the_fingers (void **state)
     assert_int_equal (client ("mv -f /p/f /p/g"), 0);
     assert_int_equal (client ("rm -Rf /p /none"), 0);
     assert_traced ("unlink /p recursive");
-    /* -h alone has always been help. */
+    /* Without operands, -h prints the help. */
     static const char *const helps[] = {"-h", "ls -h", "cp -h", "put -h"};
     for (size_t i = 0; i < sizeof helps / sizeof *helps; i++) {
         assert_int_equal (client (helps[i]), 0);
@@ -198,12 +198,12 @@ static void a_tree_copied_again_says_where_it_goes (void **state)
     assert_string_equal (err, "");
     assert_int_equal (client ("put -r t/. /t"), 0);
     assert_string_equal (err, "");
-    shell ("rm -r cluster/t/b"); /* as if it had been stopped */
+    shell ("rm -r cluster/t/b"); /* simulates an interrupted copy */
     assert_int_equal (client ("put -r t /t"), 0);
     assert_says (
         "dfs-client: put: t: copying into a subdirectory of /t, because that directory "
         "exists; to resume an earlier copy instead, use: put -r t/. /t");
-    shell ("test -e cluster/t/t/a/f && rm -r cluster/t/*"); /* before its first file */
+    shell ("test -e cluster/t/t/a/f && rm -r cluster/t/*"); /* interrupted at once */
     assert_int_equal (client ("put -r t/ /t"), 0);
     assert_non_null (
         strstr (err, "to resume an earlier copy instead, use: put -r t/. /t\n"));
@@ -214,7 +214,7 @@ static void a_tree_copied_again_says_where_it_goes (void **state)
     shell ("rm -r cluster/-t && mv ./-t t");
     assert_int_equal (client ("put -rq t /t"), 0);
     assert_string_equal (err, "");
-    /* Into a directory that is there for such trees. */
+    /* Copying into an intended parent directory causes no warning. */
     assert_int_equal (client ("put -r t /new"), 0);
     assert_string_equal (err, "");
     assert_int_equal (client ("put -r t /"), 0);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The help of every command and subcommand of dfs-client: its form, its examples, and
- * its agreement with the options that are accepted. */
+/* Tests the help of every command and subcommand of dfs-client: its format, its
+ * examples, and its agreement with the options that are accepted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -15,7 +15,7 @@
 #include "client/tool/tool_private.h"
 #include "t/unit/client/cli/cli_client.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define PAGES_MAX 128
 

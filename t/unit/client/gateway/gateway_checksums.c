@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Checksums of bodies against those that others compute. */
+/* Tests the gateway's checksums of request bodies against known values and OpenSSL. */
 #include <openssl/evp.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -45,7 +45,8 @@ static void checksums_are_those_that_all_compute (void **state)
 
 #define BODY ((size_t)300 * 1000)
 
-/* A body that comes in pieces of any length, whose sums are OpenSSL's. */
+/* Hashes a body in pieces of random length, and sets *ARG if all sums equal
+ * OpenSSL's. */
 static void *hash_body (void *arg)
 {
     static const enum checksum_kind kinds[] = {CHECKSUM_MD5, CHECKSUM_SHA256};
@@ -87,8 +88,8 @@ static void bodies_that_come_at_once_have_their_own_sums (void **state)
         assert_true (right[i]);
 }
 
-/* Whatever N contents had before, and however long they are: each has the sum that
- * OpenSSL finds. */
+/* Hashes N messages in a batch, with random lengths before, in and after the batch, and
+ * compares each MD5 with OpenSSL's. */
 static void md5_of_so_many (size_t n, rng_t *rng)
 {
     static uint8_t data[MD5_LANES][64 * MD5_BLOCK];

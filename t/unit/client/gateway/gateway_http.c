@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a gateway makes of foreign text before it does anything: URLs, queries, ranges,
- * tokens; and how its threads hand on bytes. */
+/* Tests the gateway's HTTP layer: the parsing of URLs, queries, ranges and tokens, and
+ * the transfer of bodies between the server's threads and a handler. */
 #include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -141,7 +141,7 @@ static uint8_t *random_bytes (size_t len)
     return data;
 }
 
-/* Begins a request to PORT of this machine with HEAD; returns a descriptor. */
+/* Sends the request HEAD to PORT on the loopback address, and returns the socket. */
 static int ask (uint16_t port, const char *head)
 {
     static const char rest[] = "Host: x\r\nConnection: close\r\n\r\n";
@@ -157,10 +157,11 @@ static int ask (uint16_t port, const char *head)
 
 typedef struct much {
     const uint8_t *data;
-    atomic_bool lost; /* the client went before the end */
+    atomic_bool lost; /* the client disconnected early */
 } much_t;
 
-/* In short and long pieces, which are gone as soon as they are written. */
+/* Replies in pieces of varying length, and overwrites each piece after it is
+ * written. */
 static void serve_much (void *arg, request_t *request)
 {
     much_t *self = arg;
@@ -196,7 +197,7 @@ static void replies_come_whole (void **state)
     assert_true (len > MUCH);
     assert_memory_equal (got + len - MUCH, data, MUCH);
     assert_false (much.lost);
-    /* Who writes is told when nobody reads any more. */
+    /* The handler's write fails after the client disconnects. */
     fd = ask (server_port (server), GET);
     assert_int_equal (read (fd, got, 1), 1);
     close (fd);
@@ -206,7 +207,8 @@ static void replies_come_whole (void **state)
     free (got);
 }
 
-/* Says how much of a body came that is as it was sent, in how many pieces. */
+/* Reads the body, and replies with the last result, the number of correct bytes and the
+ * number of reads. */
 static void serve_body (void *arg, request_t *request)
 {
     const uint8_t *data = arg;
@@ -215,7 +217,7 @@ static void serve_body (void *arg, request_t *request)
     ssize_t n;
     while ((n = request_read (request, &piece, PIECE)) > 0 &&
            memcmp (piece, data + at, (size_t)n) == 0) {
-        memset (piece, 0, (size_t)n); /* it is ours */
+        memset (piece, 0, (size_t)n); /* the handler may modify it */
         at += (size_t)n;
         reads++;
     }
@@ -265,7 +267,7 @@ static void serve_slowly (void *arg, request_t *request)
     reply_text (request, 200, "done");
 }
 
-/* The first line of the answer; FD is closed. */
+/* Reads the start of the status line, discards the rest of the reply, and closes FD. */
 static void read_status (int fd, char line[16])
 {
     char rest[1000];
@@ -338,7 +340,7 @@ static void tokens_name_their_user (void **state)
     assert_int_equal (token_check_user (other, "login at g1", text, 999), 0);
     assert_true (token_parse (text, &id, &expires));
     assert_int_equal (expires, 1000);
-    text[7] = '5'; /* somebody else */
+    text[7] = '5'; /* another user */
     assert_int_equal (token_check_user (key, "login at g1", text, 999), 0);
     assert_int_equal (token_check_user (key, "login at g1", "", 999), 0);
     assert_false (token_parse ("DFSABCDEFGHIJKLMNOPQ", &id, &expires));

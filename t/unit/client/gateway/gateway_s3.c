@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What the S3 door makes of foreign bytes: signatures (the examples that Amazon's
- * manual works out), bodies in signed pieces, checksums, keys as paths and back, XML.
- */
+/* Tests the parsers of the S3 API: signatures (with the examples from Amazon's manual),
+ * chunked bodies, checksums, the mapping between keys and paths, XML, and error
+ * replies. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@
     "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/"          \
     "aws4_request,SignedHeaders=" headers ",Signature=" signature
 
-/* A request of literals; NAMES and values in turn, ended by NULL. */
+/* A request. FIELDS alternates header names and values, and ends with NULL. */
 typedef struct example {
     const char *method, *path, *query;
     const char *fields[16];
@@ -220,9 +220,9 @@ static void no_handler_runs_after_a_name_that_is_too_long (void **state)
     assert_int_equal (count, 0);
 }
 
-/* --- bodies in pieces --- */
+/* --- chunked bodies --- */
 
-/* The manual's body of 65 KiB, whose pieces have SIGNATURES; returns its length. */
+/* Writes the manual's 65 KiB body with the chunk SIGNATURES, and returns its length. */
 static size_t signed_body (const char *const signatures[3], char *out)
 {
     char *to = out;
@@ -269,7 +269,7 @@ static signature_chain_t chain_of_the_manual (void)
               "4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9"));
 }
 
-/* Feeds LEN bytes in pieces of STEP; the length of the content, or -1. */
+/* Decodes LEN bytes in pieces of STEP. Returns the length of the content, or -1. */
 static ssize_t feed (chunked_t *chunked, const char *body, size_t len, size_t step,
                      const failure_t **failure)
 {
@@ -301,7 +301,7 @@ static void signed_pieces_are_checked_one_by_one (void **state)
         assert_true (chunked_is_complete (chunked));
         chunked_destroy (&chunked);
     }
-    /* One other byte in the second piece, and a body that ends early. */
+    /* Try an altered byte in the second chunk, and then a truncated body. */
     signature_chain_t chain = chain_of_the_manual ();
     chunked_t *chunked = chunked_new (&chain, false);
     body[len - 200] = 'b';
@@ -315,7 +315,7 @@ static void signed_pieces_are_checked_one_by_one (void **state)
     chunked_destroy (&chunked);
 }
 
-/* The manual's other body: a checksum and its signature are behind it. */
+/* The manual's second example ends with a checksum and its signature. */
 static void signed_trailers_are_checked (void **state)
 {
     static const example_t e = {
@@ -389,7 +389,7 @@ static void trailers_bring_a_checksum (void **state)
 
 /* --- keys --- */
 
-/* The key that PATH stands for, as a listing puts it together. */
+/* Returns the key for PATH, decoded as in a listing. */
 static char *key_of (const char *path, bool directory)
 {
     char *key = calloc (1, 4 * strlen (path) + 2), *copy = strdup (path);
@@ -440,7 +440,7 @@ static void every_key_has_a_path_and_back (void **state)
         *key = 0;
         for (uint64_t n = 1 + rng_below (&rng, 5);
              n > 0 && strlen (key) < KEY_MAX - 550; n--) {
-            if (rng_below (&rng, 8) == 0) { /* around the length of a name */
+            if (rng_below (&rng, 8) == 0) { /* near the maximum length of a name */
                 size_t at = strlen (key), len = 250 + rng_below (&rng, 12);
                 len += rng_below (&rng, 3) == 0 ? 253 : 0;
                 memset (key + at, 'x', len);
@@ -464,7 +464,7 @@ static void names_of_nobody_are_no_keys (void **state)
         assert_null (key_path_decode_name (names[i], &goes_on));
 }
 
-/* --- what is known of contents --- */
+/* --- the content attribute --- */
 
 static void etags_are_of_the_content_or_the_version (void **state)
 {
@@ -479,7 +479,7 @@ static void etags_are_of_the_content_or_the_version (void **state)
          "\"0123456789abcdef0123456789abcdef\""},
         {"etag=0123456789abcdef0123456789abcdef-12&upload=x", 5,
          "\"0123456789abcdef0123456789abcdef-12\""},
-        /* Anybody can write the attribute. */
+        /* Any user with write permission can set the attribute. */
         {"etag=\r\nx: 0123456789abcdef0123456789abcdef", 5,
          "\"0000000000000000000000000000002a-1\""},
         {"etag", 5, "\"0000000000000000000000000000002a-1\""},
@@ -494,7 +494,8 @@ static void etags_are_of_the_content_or_the_version (void **state)
     }
 }
 
-/* The checksum of KIND of all PARTS, joined from theirs, and as it is. */
+/* Checks that combining the checksums of N parts gives the checksum of the whole
+ * content, and that the result survives formatting and parsing. */
 static void join_parts (enum checksum_kind kind, const size_t *sizes, size_t n)
 {
     content_t content = {.kind = kind}, again;
@@ -597,7 +598,7 @@ static int collect (const char *path, const char *text, void *arg)
 
 static void other_characters_are_words_in_headers (void **state)
 {
-    /* What clients send; what they get back. */
+    /* Pairs of the value that a client sends and the value that it gets back. */
     static const char *const texts[][2] = {
         {"plain =? text ?= ", "plain =? text ?= "},
         {"Gr\xc3\xbc\xc3\x9f"
@@ -648,8 +649,8 @@ static const struct {
     int code, status;
 } codes[] = {DFS_ERROR_TABLE (CODE)};
 
-/* What the command line calls passing (exit status 6) clients try again, and nothing
- * else; that the cluster does not answer they hear only when it does not. */
+/* Exactly the transient errors (exit status 6 on the command line) map to 503, which S3
+ * clients retry. Only an unreachable cluster is reported as unavailable. */
 static void failures_say_what_happened (void **state)
 {
     (void)state;

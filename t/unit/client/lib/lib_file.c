@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that are written: against a plain array, with a cluster that misbehaves. */
+/* Tests the open files of libdfs against a fake cluster that injects faults. Random
+ * operations are compared with a plain array, and fixed cases cover commits, appends,
+ * copies, attributes, listings and change events. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -33,7 +35,8 @@ static void good (int64_t rc, const dfs_error_t *err)
     assert_true (rc >= 0);
 }
 
-/* The welcome tells how much goes along with commits. */
+/* Sets the inline limit and reconnects, because a client learns the limit from the
+ * Welcome. */
 static void set_inline (world_t *world, unsigned max)
 {
     dfs_options_t options = {.config = world->fake->config, .timeout_ms = 60000};
@@ -45,7 +48,7 @@ static void set_inline (world_t *world, unsigned max)
     assert_non_null (world->dfs);
 }
 
-/* --- at random --- */
+/* --- random operations --- */
 
 static void misbehave (void *arg, uint64_t choice)
 {
@@ -94,9 +97,9 @@ static void test_random (void **state)
     }
 }
 
-/* --- what else it promises --- */
+/* --- other guarantees --- */
 
-/* What could not be committed stays, can be read, and is committed by the next call. */
+/* After a failed commit, the data stays readable, and the next call commits it. */
 static void test_failure (void **state)
 {
     world_t *world = *state;
@@ -126,7 +129,7 @@ static int sync_file (dfs_t *dfs, void *file, dfs_error_t *err)
     return dfs_file_sync (file, NULL, err);
 }
 
-/* Who stops waiting while bytes are being appended has them once all the same. */
+/* An append is applied exactly once, even if its sync is canceled. */
 static void test_interrupted (void **state)
 {
     world_t *world = *state;
@@ -135,24 +138,24 @@ static void test_interrupted (void **state)
     char got[16];
 
     good (dfs_file_append (file, "one ", 4, &err), &err);
-    world->fake->knobs.hold = 2; /* the file was made by the first change */
+    world->fake->knobs.hold = 2; /* the first change created the file */
     dfs_op_t *op = dfs_start (world->dfs, sync_file, file, NULL, &err);
     while (world->fake->counts.writes == 0)
         usleep (1000);
     dfs_cancel (op);
     assert_int_equal (dfs_wait (&op, &err), DFS_ECANCELED);
-    assert_int_equal (dfs_file_refresh (file, &err), 1); /* it is there already */
+    assert_int_equal (dfs_file_refresh (file, &err), 1); /* already applied */
     assert_int_equal (dfs_file_size (file), 4);
     good (dfs_file_append (file, "two ", 4, &err), &err);
     assert_int_equal (dfs_file_read (file, got, sizeof got, 0, &err), 8);
     assert_memory_equal (got, "one two ", 8);
-    fake_restart (world->fake); /* it need not wait for the silence to be long enough */
+    fake_restart (world->fake); /* avoids waiting for the timeout */
     good (dfs_file_finish (&file, &err), &err);
     assert_stored (world, "/log", (const uint8_t *)"one two ", 8);
 }
 
-/* The answer to an append got lost, and so did the session that would remember it: the
- * file tells whether it was done. */
+/* The reply to an append is lost, and so is the session that held the result. The
+ * client finds out from the file whether the append was applied. */
 static void test_expired (void **state)
 {
     world_t *world = *state;
@@ -169,7 +172,7 @@ static void test_expired (void **state)
         good (dfs_file_sync (file, NULL, &err), &err);
         assert_int_equal (world->fake->knobs.forget, 0);
     }
-    /* it expired before it heard of this one */
+    /* The session expires before the broker receives this append. */
     world->fake->knobs.expire = 1;
     fake_restart (world->fake);
     good (dfs_file_append (file, "three ", 6, &err), &err);
@@ -177,8 +180,8 @@ static void test_expired (void **state)
     assert_stored (world, "/log", (const uint8_t *)all, strlen (all));
 }
 
-/* The same when the broker has another session by the time it is asked again: the next
- * call begins with that, and finds the bytes. */
+/* The reply to an append is lost, and the retry reaches the broker in a new session.
+ * That sync fails, and the next call finds that the bytes were appended. */
 static void test_lapsed (void **state)
 {
     world_t *world = *state;
@@ -192,7 +195,7 @@ static void test_lapsed (void **state)
     assert_stored (world, "/log", (const uint8_t *)"one ", 4);
 }
 
-/* False: the commit was over before. */
+/* Sets the mode during a commit. Returns false if the commit had already ended. */
 static bool set_in_commit (world_t *world, dfs_file_t *file, unsigned delay_us)
 {
     const dfs_attr_t set = {.mode = 0600};
@@ -213,8 +216,8 @@ static bool set_in_commit (world_t *world, dfs_file_t *file, unsigned delay_us)
     return file->set_fields != 0;
 }
 
-/* Attributes that were set during a commit are an entry of their own. When nobody
- * remembers whether that was done, it is done again. */
+/* Attributes that are set during a commit need a separate log entry. If its result is
+ * lost with the session, the client repeats it. */
 static void test_expired_attributes (void **state)
 {
     world_t *world = *state;
@@ -246,8 +249,8 @@ static int read_five (dfs_t *dfs, void *arg, dfs_error_t *err)
     return (int)dfs_file_read (file_and_buf[0], file_and_buf[1], 5, 0, err);
 }
 
-/* While each answer about the file is older than what was committed meanwhile, there is
- * nothing to read, and nobody gets bytes that nobody has written. */
+/* A read retries for as long as the broker's replies are older than the last commit,
+ * and never returns bytes that were not written. */
 static void test_read_while_committed (void **state)
 {
     world_t *world = *state;
@@ -270,7 +273,8 @@ static void test_read_while_committed (void **state)
     dfs_file_close (&file);
 }
 
-/* Closing tells what is wrong as well, and gives a chance to mend it. */
+/* dfs_file_finish reports an error and leaves the file open, so that the caller can
+ * retry. */
 static void test_finish (void **state)
 {
     world_t *world = *state;
@@ -289,7 +293,8 @@ static void test_finish (void **state)
     free (data);
 }
 
-/* A file that is saved anew has its old content for others until that is done. */
+/* Other clients see the old content of a truncated file until the new content is
+ * committed. */
 static void test_saved_anew (void **state)
 {
     world_t *world = *state;
@@ -308,8 +313,8 @@ static void test_saved_anew (void **state)
     free (data);
 }
 
-/* Whole chunks are with workers before anybody commits them; those that are written
- * over meanwhile are as they were written last. */
+/* Complete chunks are sent to the workers before the commit. If they are overwritten
+ * meanwhile, the last write wins. */
 static void test_early (void **state)
 {
     world_t *world = *state;
@@ -334,7 +339,7 @@ static void test_early (void **state)
     free (data);
 }
 
-/* More than the budget goes through it, and never more is in memory. */
+/* Buffered writes never exceed the memory budget, however much is written. */
 static void test_budget (void **state)
 {
     world_t *world = *state;
@@ -407,7 +412,7 @@ static void test_appenders (void **state)
     free (all);
 }
 
-/* One version of a file that may have changed since is as good a source as any. */
+/* A handle on one version remains a valid copy source after the file is replaced. */
 static void test_copy_version (void **state)
 {
     world_t *world = *state;
@@ -424,7 +429,7 @@ static void test_copy_version (void **state)
     free (old);
 }
 
-/* What was compared is copied, or nothing. */
+/* A clone fails if the source no longer has the expected version. */
 static void test_object_clone_version (void **state)
 {
     world_t *world = *state;
@@ -435,7 +440,7 @@ static void test_object_clone_version (void **state)
                       DFS_ECONFLICT);
 }
 
-/* Who copies a file that others write gets bytes of one version, or fewer. */
+/* A copy from a file that is being rewritten may be short, but never mixes versions. */
 static void test_copy_rewritten (void **state)
 {
     world_t *world = *state;
@@ -460,7 +465,7 @@ static void test_copy_rewritten (void **state)
 
 /* --- names --- */
 
-/* An inode needs no path, whether that is "" or NULL. */
+/* A file can be addressed by its inode alone, with a path of "" or NULL. */
 static void test_no_path (void **state)
 {
     world_t *world = *state;
@@ -480,7 +485,7 @@ static void test_no_path (void **state)
     assert_int_equal (again.inode, attr.inode);
 }
 
-/* Whether it is the file that is missing, or the attribute, is told apart. */
+/* A missing file and a missing attribute have different errors. */
 static void test_no_attribute (void **state)
 {
     world_t *world = *state;
@@ -503,7 +508,7 @@ static void test_attributes (void **state)
     dfs_file_t *file = open_at (world, "/f", O_RDWR | O_CREAT);
     dfs_error_t err;
 
-    /* with the content, in one entry */
+    /* With pending data, attributes are committed in the same log entry. */
     good (dfs_file_write (file, "abc", 3, 0, &err), &err);
     unsigned requests = world->fake->counts.applied;
     good (dfs_file_setattr (file, &set, DFS_ATTR_MODE | DFS_ATTR_MTIME, &err), &err);
@@ -515,7 +520,7 @@ static void test_attributes (void **state)
     assert_int_equal (world->fake->counts.applied, requests + 1);
     assert_int_equal (attr.mode, S_IFREG | 0600);
     assert_int_equal (attr.mtime_ns, -5);
-    /* at once, when there is none */
+    /* Without pending data, attributes are committed at once. */
     set.mode = 0640;
     good (dfs_file_setattr (file, &set, DFS_ATTR_MODE, &err), &err);
     good (dfs_at_stat (world->dfs, (dfs_at_t){attr.inode, ""}, false, &attr, &err),
@@ -542,7 +547,7 @@ static void test_dir (void **state)
         dfs_dir_t *dir =
             dfs_dir_open (world->dfs, (dfs_at_t){0, "/"}, first ? &behind : NULL, &err);
         assert_non_null (dir);
-        world->fake->knobs.list_gone = 1; /* its moment is not kept */
+        world->fake->knobs.list_gone = 1; /* the listing's point in time is pruned */
         for (unsigned i = first; i < 12; i++) {
             assert_int_equal (dfs_dir_read (dir, &entry, &err), 1);
             snprintf (name, sizeof name, "f%02u", i);
@@ -554,7 +559,8 @@ static void test_dir (void **state)
     }
 }
 
-/* Its first page is asked for before anybody reads, and once; it need not be read. */
+/* With the option `ahead`, the first page is requested once, before the first read. The
+ * directory may be closed unread. */
 static void test_dir_ahead (void **state)
 {
     world_t *world = *state;
@@ -565,7 +571,7 @@ static void test_dir_ahead (void **state)
     unsigned n = 1;
 
     dfs_dir_t *dir = dfs_dir_open (world->dfs, root, &ahead, NULL);
-    /* The fake answers in order. */
+    /* The fake replies in order. */
     assert_int_equal (dfs_at_stat (world->dfs, (dfs_at_t){0, "/no"}, true, &attr, NULL),
                       DFS_ENOENT);
     assert_int_equal (world->fake->counts.lists, 1);
@@ -591,7 +597,8 @@ typedef struct seen {
     unsigned calls;
 } seen_t;
 
-/* A broker is there; 77 changes; it goes, and is there again. */
+/* Expects these events: a connection, a change of inode 77, a disconnection and a
+ * reconnection. */
 static int see (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
     seen_t *seen = arg;
@@ -607,7 +614,7 @@ static int see (const uint64_t *inodes, size_t n, bool live, void *arg)
         return 0;
     case 2:
         assert_true (n == 0);
-        return live ? 5 : 0; /* it may be back before this thread looks */
+        return live ? 5 : 0; /* the broker may already be back */
     default:
         assert_true (live && n == 0);
         return 5;

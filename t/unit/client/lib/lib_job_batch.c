@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Jobs that cost less together: when they go to the pool, and how many at once. */
+/* Tests job batches: when queued jobs are submitted to the pool, and how many run
+ * together. */
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,7 +20,7 @@ enum { JOBS = 2 * DIGEST_LANES + 1 };
 
 typedef struct noted {
     job_t job;
-    size_t among; /* so many were done together; 0: it ran by itself */
+    size_t among; /* the size of its batch; 0 if it ran alone */
     bool done;
 } noted_t;
 
@@ -86,7 +87,8 @@ static void add_job (world_t *world, size_t i, uint64_t bytes)
     job_batch_add (&world->batch, world->pool, &world->jobs[i].job, bytes, PATIENCE);
 }
 
-/* Threads share what is queued by whole sets of lanes; another job is in none. */
+/* The threads take queued jobs in batches that fill all hash lanes. A job that has no
+ * batch function runs alone. */
 static void the_pool_fills_its_lanes (void **state)
 {
     world_t *world = *state;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A broker of an older release passes over what it does not know: it is not asked. */
+/* Tests that libdfs refuses requests that an older broker does not support, because
+ * that broker would silently skip the unknown fields. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +8,8 @@
 #include "msgs/level.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
-/* In the place of msgs/level_rows.c: a question and a change that came with level 2. */
+/* Replaces msgs/level_rows.c, and declares some requests and one operation as level
+ * 2. */
 const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "list", 2},
     {&dfs__envelope__descriptor, "open", 2},
@@ -46,18 +48,19 @@ static void test_older_broker (void **state)
     assert_int_equal (dfs_stat (world->dfs, "/d", true, &st, &err), DFS_EVERSION);
     assert_non_null (strstr (err.text, "Stat.paths) needs format level 2"));
     assert_int_equal (world->fake->counts.applied, applied);
-    put_and_compare (world, 300000); /* the handle goes on */
+    put_and_compare (world, 300000); /* the handle still works */
 
     world->fake->knobs.old = 0;
     fake_restart_now (world->fake);
-    /* Who has not noticed yet that the broker is another one refuses as before. */
+    /* This request makes the client notice the new broker; until then it would still
+     * refuse. */
     assert_int_equal (dfs_mkdir (world->dfs, "/e", 0755, false, &err), 0);
     assert_int_equal (dfs_symlink (world->dfs, "d", "/l", false, &err), 0);
     assert_int_equal (dfs_list (world->dfs, "/", NULL, entry, &n, &err), 0);
     assert_int_equal (n, 12);
 }
 
-/* Files are opened and fetched by questions that they share. */
+/* The check also applies to the Open and Fetch requests that several reads share. */
 static void test_older_broker_read (void **state)
 {
     world_t *world = *state;

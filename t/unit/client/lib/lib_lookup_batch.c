@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Questions of many threads at the same time travel together, and each has its own
- * answer. */
+/* Tests that the concurrent lookups of many threads share messages, and that each
+ * thread gets its own result. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -21,17 +21,17 @@ static void test_gather (void **state)
 
     (void)state;
     coalesce_record_reply (&gather, 1 * MS);
-    /* up to three never wait */
+    /* Up to three lookups never wait. */
     for (size_t under_way = 0; under_way < 3; under_way++)
         assert_int_equal (coalesce_deadline (&gather, 1, under_way, now, now), 0);
-    /* of sixteen, twelve wait for each other, but not for long */
+    /* With sixteen callers, twelve lookups wait for each other, but only briefly. */
     assert_int_equal (coalesce_deadline (&gather, 16, 0, now, now), 0);
     assert_int_equal (coalesce_deadline (&gather, 11, 0, now, now), now + MS / 2);
     assert_int_equal (coalesce_deadline (&gather, 12, 4, now, now), 0);
     assert_int_equal (coalesce_deadline (&gather, 1, 0, now - MS / 2, now), 0);
-    /* a hundred go in several messages */
+    /* A hundred lookups are sent in several messages. */
     assert_int_equal (coalesce_deadline (&gather, 40, 60, now, now), 0);
-    /* and when they are gone, one does not wait any more */
+    /* After the load ends, a single lookup no longer waits. */
     for (int i = 0; i < 16; i++) {
         coalesce_deadline (&gather, 1, 0, now, now);
         coalesce_record_reply (&gather, 1 * MS);
@@ -52,7 +52,7 @@ static dfs_at_t name_of (const asker_t *self, char name[32])
     return (dfs_at_t){.path = name};
 }
 
-/* Its own file, by name and by inode, and one that is not there. */
+/* Looks up the thread's own file by name and by inode, and a missing file. */
 static void *ask (void *arg)
 {
     asker_t *self = arg;
@@ -120,7 +120,8 @@ static void *ask_once (void *arg)
     return NULL;
 }
 
-/* Half of them give up before there is an answer: the others have theirs. */
+/* Half of the threads are interrupted before the reply. The others still get their
+ * results. */
 static void test_given_up (void **state)
 {
     world_t *world = *state;
@@ -137,14 +138,15 @@ static void test_given_up (void **state)
     }
     for (size_t i = 0; i < THREADS; i += 2) {
         while (!askers[i].ended) {
-            world->fake->knobs.busy_stat = 0; /* it may be counting down */
+            world->fake->knobs.busy_stat = 0; /* the fake may be decrementing it */
             usleep (1000);
         }
         pthread_join (askers[i].thread, NULL);
     }
 }
 
-/* The entry itself finds out whether the file whose name goes is open here. */
+/* An unlink lists the client's open files, so it needs no lookup to find out whether
+ * its target is open. */
 static void test_open_without_a_name (void **state)
 {
     world_t *world = *state;
@@ -170,11 +172,11 @@ static void test_open_without_a_name (void **state)
         assert_int_equal (counts->stats, stats);
     }
     unsigned stats = counts->stats;
-    /* there are too many to tell of all */
+    /* With too many open files to list, a lookup is needed. */
     assert_int_equal (dfs_at_remove (world->dfs, (dfs_at_t){0, "/f69"}, false, &err),
                       0);
     assert_int_equal (counts->stats, stats + 1);
-    /* the session need not keep these two any more */
+    /* Closing the two unlinked files releases them in the session. */
     for (size_t i = 0; i < 70; i++) {
         dfs_file_close (&files[i]);
         assert_int_equal (counts->released, (i >= 1) + (i >= 69));

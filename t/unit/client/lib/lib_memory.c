@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that come from memory and go there. */
+/* Tests puts from memory, gets into memory, streaming and composed uploads, and the
+ * buffers that hold written data. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +25,7 @@ static void test_put_memory (void **state)
     world_t *world = *state;
     dfs_error_t err;
 
-    world->fake->knobs.refuse_chunk = 4; /* what was sent is read again */
+    world->fake->knobs.refuse_chunk = 4; /* forces chunks to be read again */
     world->fake->knobs.missing = 2;
     for (size_t i = 0; i < SIZES; i++) {
         uint8_t *data = bytes_of (sizes[i], i);
@@ -40,7 +41,7 @@ static void test_put_memory (void **state)
     assert_int_equal (fake_file (world->fake, "/f", 2)->mode, 0600);
 }
 
-/* The policy that it was placed under is not the one that it would get. */
+/* The put recovers when the file's policy differs from the one used for placement. */
 static void test_put_memory_again (void **state)
 {
     world_t *world = *state;
@@ -76,7 +77,7 @@ static void test_get_memory (void **state)
     assert_int_equal (item.size, 10);
     assert_memory_equal (got, data + 699990, 10);
     free (got);
-    item.offset = 1ULL << 40; /* behind the end */
+    item.offset = 1ULL << 40; /* past the end */
     assert_int_equal (dfs_get_memory (world->dfs, &item, 0, &got, &err), 0);
     assert_int_equal (item.size, 0);
     free (got);
@@ -85,7 +86,7 @@ static void test_get_memory (void **state)
     free (data);
 }
 
-/* Writes DATA in pieces that grow. */
+/* Writes DATA in pieces of growing size. */
 static int write_pieces (dfs_upload_t *upload, const uint8_t *data, size_t len)
 {
     dfs_error_t err;
@@ -96,7 +97,7 @@ static int write_pieces (dfs_upload_t *upload, const uint8_t *data, size_t len)
     return rc;
 }
 
-/* Whole slices of a stream are not copied, others are. */
+/* Uploads with several chunk sizes, because only complete slices avoid a copy. */
 static void test_upload (void **state)
 {
     static const uint64_t chunks[] = {0, MIB, 3 * MIB, 5 * MIB / 2};
@@ -118,7 +119,7 @@ static void test_upload (void **state)
     }
 }
 
-/* Who gives up leaves nothing, however much was written. */
+/* A discarded upload leaves no file, however much was written. */
 static void test_upload_discarded (void **state)
 {
     world_t *world = *state;
@@ -136,13 +137,12 @@ static void test_upload_discarded (void **state)
     assert_null (fake_file (world->fake, "/gone", 5));
 }
 
-/* The reason reaches who writes, and who commits all the same hears of it again. */
+/* An upload's error is returned by each write, and again by the commit. */
 static void test_upload_fails (void **state)
 {
     world_t *world = *state;
     uint8_t *data = bytes_of (9000000, 1);
-    dfs_put_options_t options = {.chunk_size =
-                                     1}; /* refused, as soon as it is looked at */
+    dfs_put_options_t options = {.chunk_size = 1}; /* invalid */
     dfs_put_item_t item = to ("/gone");
     dfs_error_t err = {0};
     dfs_upload_t *upload = dfs_upload_start (world->dfs, &item, &options, &err);
@@ -169,7 +169,8 @@ static void *write_feed (void *arg)
     return NULL;
 }
 
-/* However it is written and read, it comes in order, and whole blocks as they are. */
+/* A stream pipe keeps the order for all read and write sizes, and passes complete
+ * blocks without copying them. */
 static void test_feed (void **state)
 {
     uint8_t *data = bytes_of (FED, 5), *first = malloc (STREAM_PIPE_BLOCK);
@@ -206,7 +207,7 @@ static int commit_when_canceled (dfs_t *dfs, void *upload, dfs_error_t *err)
     return dfs_upload_commit (upload, NULL, err);
 }
 
-/* What ends before any file is looked at is no success, however short the file is. */
+/* A commit that is canceled before it starts must fail, however short the file is. */
 static void test_upload_canceled (void **state)
 {
     world_t *world = *state;
@@ -226,7 +227,7 @@ static void test_upload_canceled (void **state)
     }
 }
 
-/* Files become one, byte for byte, and none of these is moved. */
+/* Composing files concatenates them without transferring data. */
 static void test_compose (void **state)
 {
     world_t *world = *state;
@@ -257,22 +258,22 @@ static void test_compose (void **state)
     assert_int_equal (world->fake->counts.xattrs, 1);
     assert_stored (world, "/f", all, len);
     free (all);
-    /* one that is not there: nothing becomes of it */
+    /* A missing part fails the whole upload. */
     parts[1].path = "/none";
     upload = dfs_upload_start (world->dfs, &item, NULL, &err);
     assert_int_equal (dfs_compose (upload, parts, 2, &err), DFS_ENOENT);
     assert_int_equal (dfs_upload_commit (&upload, &item, &err), DFS_ENOENT);
 }
 
-/* Who looks at a file before it is committed finds the time that it has later: else
- * git and make would take it for another. */
+/* A file has the same mtime before and after its commit. Otherwise git and make would
+ * consider it changed. */
 static void test_times_of_written (void **state)
 {
     world_t *world = *state;
     const dfs_attr_t set = {.mtime_ns = 5};
     dfs_attr_t before, after;
     dfs_error_t err;
-    uint8_t *data = bytes_of (9000000, 1); /* goes in several parts */
+    uint8_t *data = bytes_of (9000000, 1); /* needs several commits */
     dfs_file_t *file = dfs_file_open_at (world->dfs, (dfs_at_t){0, "/f"},
                                          O_RDWR | O_CREAT, NULL, &err);
 
@@ -293,7 +294,8 @@ static void test_times_of_written (void **state)
     free (data);
 }
 
-/* It takes several entries: others see no old bytes behind the new ones meanwhile. */
+/* A rewrite after a truncation takes several log entries. No intermediate version may
+ * contain old bytes. */
 static void test_written_anew_in_parts (void **state)
 {
     world_t *world = *state;
@@ -322,7 +324,7 @@ static void test_written_anew_in_parts (void **state)
     free (data);
 }
 
-/* --- what was written --- */
+/* --- buffers for written data --- */
 
 static unsigned given_back;
 static void count_release (const uint8_t *shared)
@@ -338,7 +340,7 @@ static void test_slice_of_shared_bytes (void **state)
     zmq_msg_t msg;
 
     (void)state;
-    assert_true (slice_reserve (pool, SLICE_MAX)); /* it costs nothing */
+    assert_true (slice_reserve (pool, SLICE_MAX)); /* a borrowed slice uses no budget */
     slice_unreserve (pool, SLICE_MAX);
     assert_int_equal (slice_message (slice, &msg), 0);
     slice_unref (&slice);
@@ -349,7 +351,7 @@ static void test_slice_of_shared_bytes (void **state)
     slice_pool_destroy (&pool);
 }
 
-/* What was written once in large pieces leaves its memory to what is written next. */
+/* The buffers of large writes are reused by later writes. */
 static void test_written_memory_is_used_again (void **state)
 {
     buffer_cache_t *spares = buffer_cache_new ();
@@ -375,7 +377,7 @@ static void test_written_memory_is_used_again (void **state)
         if (round == 0)
             first = overlay.runs[1].data;
         assert_true (round != 1 || overlay.runs[0].data == first);
-        if (round == 2) /* on its way for longer than it is here */
+        if (round == 2) /* still in flight after the overlay is cleared */
             sent = overlay_share (overlay.runs[0].data);
         overlay_clear (&overlay);
     }
@@ -386,8 +388,8 @@ static void test_written_memory_is_used_again (void **state)
     free (back);
 }
 
-/* Nothing is left of what could not be committed but that it was no append: what was
- * appended meanwhile still belongs to the end. */
+/* When a failed commit has no data left and was not an append, a later append that is
+ * merged into it must still go to the end of the file. */
 static void test_append_over_nothing (void **state)
 {
     overlay_t sent = {.end = 7}, later = {.append = true};

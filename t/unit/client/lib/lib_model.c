@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Applies each random operation to both an open file and an array, and compares
+ * them. */
 #include "t/unit/client/lib/lib_model.h"
 
 #include <fcntl.h>
@@ -11,7 +13,7 @@
 #define FILES 3
 #define MOST  3000000
 
-/* What a file should hold. */
+/* An open file and its expected content. */
 typedef struct file {
     const model_t *model;
     char path[32];
@@ -20,7 +22,7 @@ typedef struct file {
     dfs_file_t *file;
 } file_t;
 
-/* Ends the program, saying what was wrong: there is nothing to go on with. */
+/* Prints the message and aborts unless WHAT holds. */
 #define WANT(what, ...)                                                                \
     do {                                                                               \
         if (!(what)) {                                                                 \
@@ -31,7 +33,7 @@ typedef struct file {
         }                                                                              \
     } while (0)
 
-/* With MODEL_VERBOSE set each step is told. */
+/* Prints a step if MODEL_VERBOSE is set. */
 #define STEP(...)                                                                      \
     do {                                                                               \
         if (getenv ("MODEL_VERBOSE"))                                                  \
@@ -58,7 +60,7 @@ static size_t below (rng_t *rng, size_t n)
     return n ? rng_below (rng, n) : 0;
 }
 
-/* As they are for everybody. */
+/* Checks the committed content, as other clients see it. */
 static void look (const file_t *f)
 {
     dfs_get_item_t item = {.source = f->path, .length = UINT64_MAX};
@@ -73,7 +75,7 @@ static void look (const file_t *f)
     free (all);
 }
 
-/* Mostly short, now and then long. */
+/* Returns a length that is usually short and occasionally long. */
 static size_t some_length (rng_t *rng)
 {
     static const size_t most[] = {100, 5000, 5000, 70000, 600000};
@@ -185,7 +187,7 @@ static void see (const struct iovec *parts, int n, void *arg)
     }
 }
 
-/* All of it in order, so that it is read ahead. */
+/* Reads the whole file sequentially, which triggers read-ahead. */
 static void do_read_on (const file_t *m, rng_t *rng)
 {
     size_t step = 20000 + below (rng, 300000);

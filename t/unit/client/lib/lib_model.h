@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that are written, cut, copied and opened again at random, against plain arrays:
- * what a seed does is the same each time. For any cluster; ends the program when they
- * differ. */
+/* Writes, truncates, copies and reopens files at random, and compares them with plain
+ * arrays. A seed always produces the same operations. The model works with a fake or a
+ * real cluster, and aborts the program at the first difference. */
 #ifndef T_UNIT_CLIENT_LIB_LIB_MODEL_H
 #define T_UNIT_CLIENT_LIB_LIB_MODEL_H
 
@@ -9,8 +9,8 @@
 
 typedef struct model {
     dfs_t *dfs;
-    const char *prefix;                          /* of their paths */
-    void (*before) (void *arg, uint64_t choice); /* each step; may be NULL */
+    const char *prefix;                          /* of the files' paths */
+    void (*before) (void *arg, uint64_t choice); /* optional per-step hook */
     void *arg;
 } model_t;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* put of libdfs, of files to which something happens while they are read. */
+/* Tests puts of local files that are reread or modified during the upload. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #include "t/unit/client/lib/fake/lib_world.h"
 
-/* Called before each reading of a file, with the place; in any thread. */
+/* A hook that runs before each pread, on any thread. */
 static void (*before_read) (off_t offset);
 static world_t *reader_world;
 
@@ -22,8 +22,8 @@ ssize_t pread (int fd, void *buf, size_t len, off_t offset)
     return syscall (SYS_pread64, fd, buf, len, offset);
 }
 
-/* Waits until VALUE is LEAST or more; not for ever, for where one thread does all the
- * readings it never is. */
+/* Waits until VALUE reaches LEAST. The wait is bounded, because that never happens if
+ * one thread does all the reads. */
 static void wait_for (atomic_uint *value, unsigned least)
 {
     for (int i = 0; i < 10000 && *value < least; i++)
@@ -32,7 +32,7 @@ static void wait_for (atomic_uint *value, unsigned least)
 
 static atomic_uint reread;
 
-/* The last chunk is read while the first is being read again... */
+/* Delays the read of the last chunk until the first chunk is being reread. */
 static void hold_readings (off_t offset)
 {
     static atomic_uint first;
@@ -41,19 +41,18 @@ static void hold_readings (off_t offset)
         wait_for (&reread, 1);
     else if (first++ > 0) {
         reread = 1;
-        /* ...which goes on when the last one was sent to its worker. */
+        /* The reread continues once the last chunk has reached its worker. */
         wait_for (&reader_world->fake->counts.frames_in, 2);
     }
 }
 
-/* What is read again is read from the file that was opened, though all of it has been
- * read once. */
+/* A chunk can be reread from the open file after the whole file has been read once. */
 static void test_put_reread (void **state)
 {
     reader_world = *state;
     reader_world->fake->knobs.lose_durable = 1;
     before_read = hold_readings;
-    /* Of the same length, one thread might take both. */
+    /* If the chunks had equal lengths, one thread might take both. */
     put_and_compare (reader_world, 262144 + 200000);
     before_read = NULL;
     assert_int_equal (reread, 1);
@@ -77,9 +76,8 @@ static void grow (off_t offset)
     change (O_APPEND, "more", 4, 0);
 }
 
-/* A log that is being written, still empty, of one chunk or many: what was there at
- * first is stored.
- */
+/* For a file that grows, such as a log, the put stores the initial content. That
+ * content may be empty, one chunk or many. */
 static void test_put_growing (void **state)
 {
     static const size_t sizes[] = {0, 7, 200000, 30 * 1024 * 1024};
@@ -102,7 +100,7 @@ static void test_put_growing (void **state)
 static atomic_uint writings;
 static unsigned writings_max;
 
-/* The file is another one, and longer, as soon as half of it is read. */
+/* Replaces the file with longer content once half of it has been read. */
 static void write_anew (off_t offset)
 {
     static uint8_t data[900000];
@@ -113,7 +111,8 @@ static void write_anew (off_t offset)
     change (0, data, sizeof data, 0);
 }
 
-/* A file that is written anew meanwhile is stored as it was at one time, or not. */
+/* A file that is rewritten during the put is stored in one consistent state, or not at
+ * all. */
 static void test_put_rewritten (void **state)
 {
     static uint8_t last[900000];
@@ -135,8 +134,8 @@ static void test_put_rewritten (void **state)
 
 #define TURNS_LEN ((size_t)1200000)
 
-/* The file is all of one letter when its first MiB is read, and of another for the
- * rest. */
+/* Fills the file with one letter when its first MiB is read, and with another letter
+ * when the rest is read. */
 static void write_in_turns (off_t offset)
 {
     static uint8_t data[TURNS_LEN];
@@ -144,12 +143,11 @@ static void write_in_turns (off_t offset)
 
     memset (data, offset == 0 ? 'a' : 'b', sizeof data);
     change (0, data, sizeof data, 0);
-    if (utimensat (AT_FDCWD, changing, times, 0) !=
-        0) /* the clock may not have ticked */
+    if (utimensat (AT_FDCWD, changing, times, 0) != 0) /* the clock is coarse */
         abort ();
 }
 
-/* Each reading is the same mixture, which the file never was. */
+/* Every attempt reads the same mixture of two states, which the put must not store. */
 static void test_put_same_mixture (void **state)
 {
     static const uint8_t zeros[TURNS_LEN];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files that are read in order. */
+/* Tests sequential reads of open files: read-ahead, dfs_file_lend and dfs_file_pass. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +20,10 @@ static dfs_file_t *open_at (world_t *world, const char *path, int flags)
     return file;
 }
 
-/* Of a read without a copy. */
+/* The state of a zero-copy read. */
 typedef struct lent_bytes {
     const uint8_t *wanted;
-    size_t len, calls, most; /* bytes and calls so far, the most parts of one */
+    size_t len, calls, most; /* MOST: the most parts in one call */
 } lent_bytes_t;
 
 static void take_lent (const struct iovec *parts, int n, void *arg)
@@ -39,8 +39,8 @@ static void take_lent (const struct iovec *parts, int n, void *arg)
     self->most = (size_t)n > self->most ? (size_t)n : self->most;
 }
 
-/* All of it is lent once, also over places where pieces that were fetched end, and what
- * was written here before that is committed. */
+/* dfs_file_lend delivers a range in one call, even across the boundaries of fetched
+ * pieces, and includes uncommitted writes. */
 static void test_lend (void **state)
 {
     world_t *world = *state;
@@ -69,7 +69,7 @@ static void test_lend (void **state)
     free (data);
 }
 
-/* So are holes, and bytes of many extents. */
+/* dfs_file_lend also delivers holes, and ranges of many extents. */
 static void test_lend_sparse (void **state)
 {
     world_t *world = *state;
@@ -98,7 +98,7 @@ static void test_lend_sparse (void **state)
     free (data);
 }
 
-/* Who reads in order asks workers for much at once. */
+/* Sequential reads are combined into large fetches. */
 static void test_ahead (void **state)
 {
     world_t *world = *state;
@@ -115,7 +115,7 @@ static void test_ahead (void **state)
         assert_true (world->dfs->files->ahead <= 64 * MIB);
     }
     assert_true (world->fake->counts.fetches - fetches < reads / 2);
-    /* here and there nothing is fetched that nobody reads */
+    /* Scattered reads return the right bytes too. */
     for (size_t i = 0; i < 20; i++) {
         size_t at = i * 7919 * 1000 % (len - step);
         assert_int_equal (dfs_file_read (file, got, 100, at, &err), 100);
@@ -126,8 +126,8 @@ static void test_ahead (void **state)
     free (got);
 }
 
-/* Chunks that are fetched one by one meet when they are checked: only those that came
- * damaged are asked for again, and nobody gets their bytes. */
+/* Chunks that are fetched separately are verified in one batch. Only the damaged chunks
+ * are fetched again, and their bytes never reach the reader. */
 static void test_damaged (void **state)
 {
     world_t *world = *state;
@@ -152,12 +152,12 @@ static void test_damaged (void **state)
     free (got);
 }
 
-/* --- passed on --- */
+/* --- dfs_file_pass --- */
 
 typedef struct passed {
     const uint8_t *wanted;
     size_t len, calls; /* so far */
-    size_t enough;     /* then no more is taken */
+    size_t enough;     /* the callback stops at this length */
     bool wrong;
 } passed_t;
 
@@ -183,8 +183,8 @@ static int64_t pass (dfs_file_t *file, size_t len, size_t offset, const uint8_t 
     return n;
 }
 
-/* In order, of any beginning and length, whatever the workers do: nobody gets bytes
- * that came damaged. */
+/* dfs_file_pass delivers any range in order, and never delivers damaged bytes, even if
+ * workers corrupt or reorder their frames. */
 static void pass_all (world_t *world, size_t chunk_size)
 {
     size_t len = 40 * MIB + 77;
@@ -206,7 +206,7 @@ static void pass_all (world_t *world, size_t chunk_size)
     assert_int_equal (pass (file, 100, len - 7, data, &passed), 7);
     assert_int_equal (pass (file, 100, len, data, &passed), 0);
     assert_int_equal (passed.calls, 0);
-    /* what was written here is in it, and so is what nobody wrote */
+    /* Uncommitted writes and holes are included. */
     memset (data + 5 * MIB, 0, 3 * MIB);
     memset (data + 9 * MIB - 5, 'x', 10);
     assert_int_equal (dfs_file_punch (file, 5 * MIB, 3 * MIB, &err), 0);
@@ -227,7 +227,7 @@ static void test_pass_large_chunks (void **state)
     pass_all (*state, 64 * MIB);
 }
 
-/* Who takes it may have enough. */
+/* The callback can stop the transfer. */
 static void test_pass_enough (void **state)
 {
     world_t *world = *state;
@@ -251,7 +251,7 @@ static void test_pass_enough (void **state)
 
 typedef struct look {
     const dfs_t *dfs;
-    uint64_t most; /* that was on its way */
+    uint64_t most; /* the most bytes in flight */
 } look_t;
 
 static int take_and_look (const void *data, size_t len, void *arg)
@@ -264,7 +264,7 @@ static int take_and_look (const void *data, size_t len, void *arg)
     return 0;
 }
 
-/* What is on its way can be bounded, and all comes nevertheless. */
+/* dfs_limit_reads bounds the bytes in flight, and the whole file still arrives. */
 static void test_pass_with_little_memory (void **state)
 {
     static const uint64_t limits[] = {0, 8 * MIB, 1};

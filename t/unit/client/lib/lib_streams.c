@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A client that connects to an encrypted stream again keeps its frame counter. */
+/* Tests that a client keeps its frame counter when it reconnects to an encrypted
+ * stream, so that it rejects a replayed frame. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

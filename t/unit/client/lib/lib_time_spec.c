@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Moments as people type them, where clocks are put forward and back as well. */
+/* Tests the parsing of points in time as users type them, including times near a
+ * daylight saving change. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +24,7 @@ static int before (void **state)
 {
     (void)state;
     typed_at (1798023600); /* 2026-12-23 12:00 */
-    /* As Europe/Berlin, without a table of zones. */
+    /* The rules of Europe/Berlin, which need no time zone database. */
     setenv ("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
     tzset ();
     return 0;
@@ -73,7 +74,7 @@ static void dates_are_of_this_place (void **state)
     assert_time ("@1766595600", "2025-12-24T17:00:00Z");
     assert_time ("@GMT-2026.12.24-17.00.00", "2026-12-24T17:00:00Z");
     assert_time ("11:59", "2026-12-23T10:59:00Z");
-    assert_time ("14:00", "2026-12-22T13:00:00Z"); /* not yet today */
+    assert_time ("14:00", "2026-12-22T13:00:00Z"); /* still in the future today */
 }
 
 static void what_others_print_can_be_pasted (void **state)
@@ -138,12 +139,12 @@ static void changed_clocks_have_two_readings (void **state)
 static void one_of_two_readings_may_be_to_come (void **state)
 {
     (void)state;
-    typed_at (1792890000); /* 2026-10-25 03:00 in summer: it is 2:00 again */
+    typed_at (1792890000); /* 2026-10-25, as 03:00 becomes 02:00 */
     assert_time ("02:30", "2026-10-25T00:30:00Z");
     assert_time ("2026-10-25 02:30", "2026-10-25T00:30:00Z");
     typed_at (1792882800); /* 01:00, before both */
     assert_time ("02:30", "2026-10-24T00:30:00Z");
-    typed_at (1774738800); /* 2026-03-29 00:00, and 02:30 will never be */
+    typed_at (1774738800); /* 2026-03-29 00:00; 02:30 is skipped */
     assert_time ("02:30", "2026-03-28T01:30:00Z");
     typed_at (1792897200); /* 2026-10-25 04:00, after both */
     assert_refused ("02:30", "occurred twice");
@@ -161,7 +162,7 @@ static void other_places_change_by_other_steps (void **state)
         "2026-04-04T15:15:00Z");
     assert_refused ("2026-10-04 02:15", "did not occur");
     assert_time ("2026-10-04 02:30", "2026-10-03T15:30:00Z");
-    setenv ("TZ", "<+0545>-5:45", 1); /* Kathmandu: never */
+    setenv ("TZ", "<+0545>-5:45", 1); /* Kathmandu: no daylight saving */
     tzset ();
     assert_time ("2026-03-29 02:30", "2026-03-28T20:45:00Z");
 }
@@ -181,7 +182,7 @@ static void what_is_no_moment_is_said (void **state)
         "@",
         "@x",
         "5x",
-        "213504d", /* more nanoseconds than there are numbers for */
+        "213504d", /* overflows 64 bits of nanoseconds */
         "-5m",
         "2026-12-24 ",
         "1h2",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which directories have changed, as brokers tell it: nothing is missed when the thread
- * that hears them runs late. */
+/* Tests that the change tracker misses no changed directory when its listener thread
+ * receives an event late. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,18 +12,18 @@
 #include "client/link/change_tracker.h"
 #include "t/unit/client/link/link_model.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define DOCS 5 /* the inode of a directory */
 
-/* --- a broker, as the library shows it --- */
+/* --- a fake libdfs --- */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t wake = PTHREAD_COND_INITIALIZER;
-static uint64_t inode; /* that is to be told */
+static uint64_t inode; /* the next inode to report */
 static bool live, interrupted;
-static uint64_t version; /* of its last change */
-static uint64_t since;   /* as it was last asked for changes */
+static uint64_t version; /* of the latest change */
+static uint64_t since;   /* the start of the last query for changes */
 
 int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
 {
@@ -63,7 +63,7 @@ static void await_live (void)
     pthread_mutex_unlock (&lock);
 }
 
-/* Returns when the thread that listens has taken it. */
+/* Reports a change of inode WHAT, and waits until the listener has received it. */
 static void tell (uint64_t what)
 {
     pthread_mutex_lock (&lock);
@@ -89,8 +89,8 @@ void dfs_read_at (dfs_t *dfs, uint64_t at)
     (void)at;
 }
 
-int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uint64_t *parents,
-                 dfs_error_t *err)
+int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n,
+                               uint64_t *parents, dfs_error_t *err)
 {
     (void)dfs;
     (void)inodes;
@@ -101,7 +101,7 @@ int changed_dirs_find_parents (dfs_t *dfs, const uint64_t *inodes, size_t n, uin
 }
 
 int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t after,
-                     dfs_error_t *err)
+                        dfs_error_t *err)
 {
     (void)dfs;
     (void)dirs;
@@ -116,10 +116,10 @@ void changed_dir_clear (changed_dir_t *dir)
     (void)dir;
 }
 
-/* --- */
+/* --- tests --- */
 
-/* What is taken is N directories, of which the one is /docs; -1: all is to be compared.
- */
+/* Asserts that the tracker returns N directories, the first of which is /docs. N is -1
+ * if a full comparison is expected. */
 static void assert_taken (change_tracker_t *touched, int n)
 {
     link_dir_t *dirs;
@@ -149,7 +149,7 @@ static void what_is_heard_late_is_taken_next (void **state)
     *change_tracker_max_inode (touched) = 77; /* a file in it */
     assert_false (change_tracker_has_late_events (touched));
 
-    version = 11; /* of that file: the thread that hears of it does not run yet */
+    version = 11; /* the file changes, but no event has arrived yet */
     assert_taken (touched, 0);
     assert_false (change_tracker_has_late_events (touched));
     tell (77);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Random trees: what the comparison says, done to the copy, makes it like the source,
- * and a second comparison finds nothing. */
+/* Tests the comparison of random trees. Applying the resulting plan must make the
+ * mirror equal to its source, and a second comparison must find no difference. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 #include "msgs/path.h"
 #include "t/unit/client/link/link_model.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define SEEDS (getenv ("DFS_LONG") ? 20000u : 4000u)
 
@@ -47,7 +47,7 @@ static void a_copy_becomes_like_its_source (void **state)
     assert_true (changes > SEEDS);
 }
 
-/* As much at a time as one may have in memory. */
+/* A comparison that is split into parts to bound its memory gives the same result. */
 static void a_part_after_the_other_makes_the_same (void **state)
 {
     const link_scope_t scope = {.max_changes = 3};
@@ -78,14 +78,14 @@ static void a_part_after_the_other_makes_the_same (void **state)
     assert_true (parts > SEEDS / 10);
 }
 
-/* --- only what changed --- */
+/* --- incremental comparisons --- */
 
 #define CHANGES 32
 
-/* Something changed in a directory: a name, or with none its own attributes. */
+/* A change of NAME in DIR, or of DIR's own attributes if NAME is empty. */
 typedef struct told {
     char dir[160], name[160];
-    bool fresh; /* DIR was not there before, though perhaps another one */
+    bool fresh; /* DIR is a new directory, even if its path existed */
 } told_t;
 
 static int by_path (const void *a, const void *b)
@@ -96,7 +96,7 @@ static int by_path (const void *a, const void *b)
     return order ? order : path_order (x->name, y->name);
 }
 
-/* PATH changed: its name in its directory, or OWN attributes. */
+/* Records a change of PATH's directory entry or, with OWN, of its attributes. */
 static void tell (told_t *told, size_t *n, const char *path, bool own)
 {
     const char *slash = own ? path + strlen (path) : strrchr (path, '/');
@@ -107,13 +107,13 @@ static void tell (told_t *told, size_t *n, const char *path, bool own)
     snprintf (next->name, sizeof next->name, "%s", own ? "" : slash ? slash + 1 : path);
 }
 
-/* Does something to TREE at random; TOLD gets what a feed would tell. */
+/* Makes a random change to TREE, and adds the change feed's events to TOLD. */
 static void change (dfs_t *tree, told_t *told, size_t *n)
 {
     node_t *node = &tree->nodes[model_pick ((unsigned)tree->n)];
     node_t copy = *node;
 
-    if (!*copy.path) { /* the top has attributes alone */
+    if (!*copy.path) { /* only the root's attributes can change */
         node->mode = !node->mode;
         tell (told, n, "", true);
         return;
@@ -129,17 +129,16 @@ static void change (dfs_t *tree, told_t *told, size_t *n)
         break;
     case 1:
         model_drop (tree, copy.path);
-        if (model_pick (2)) { /* something else comes in its place */
+        if (model_pick (2)) { /* replace it with the other type */
             copy.type = copy.type == DFS_FILE ? DFS_DIRECTORY : DFS_FILE;
             copy.content = copy.type == DFS_FILE;
             model_set (tree, &copy);
-            if (copy.type ==
-                DFS_DIRECTORY) /* a new one, even if there was one before */
+            if (copy.type == DFS_DIRECTORY) /* always a new directory */
                 tell (told, n, copy.path, true);
             told[*n - 1].fresh = copy.type == DFS_DIRECTORY;
         }
         break;
-    default: /* a new directory, with something in it */
+    default: /* create a directory with content */
         model_drop (tree, "new");
         model_set (tree, &(node_t){.path = "new", .type = DFS_DIRECTORY});
         model_set (tree, &(node_t){.path = "new/d", .type = DFS_DIRECTORY});
@@ -149,7 +148,8 @@ static void change (dfs_t *tree, told_t *told, size_t *n)
     }
 }
 
-/* The N of TOLD as a link has them; NAMES: with the names, not only the directories. */
+/* Converts the N sorted events of TOLD to dfs-link's list of changed directories. With
+ * NAMES, the list includes the changed names. */
 static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *found)
 {
     link_dir_t *dirs = calloc (CHANGES, sizeof *dirs), *dir = dirs;
@@ -171,7 +171,7 @@ static link_dir_t *dirs_of (const told_t *told, size_t n, bool names, size_t *fo
     return dirs;
 }
 
-/* As a link knows it by the inode. */
+/* Returns whether the directory existed before, which dfs-link knows from its inode. */
 static bool was_there (const char *path, uint64_t inode, void *arg)
 {
     (void)inode;

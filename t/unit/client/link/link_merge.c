@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Random histories of two sites that lost sight of each other: after the return there
- * is each content that nobody who saw it deleted, and both sides are equal. */
+/* Tests the merge of two sites that changed independently during a partition, with
+ * random histories. After the merge both sites must be equal, and content may be
+ * missing only if a site that had seen it deleted it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,13 +16,13 @@
 #include "client/link/precondition.h"
 #include "t/unit/client/link/link_model.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 #define SEEDS (getenv ("DFS_LONG") ? 6000u : 2000u)
 
 static uint64_t last_content;
 
-/* NODE gets another name, in a directory that is there. */
+/* Moves NODE to a random name in an existing directory. */
 static void move (dfs_t *dfs, const node_t *node)
 {
     const node_t *dir = &dfs->nodes[model_pick ((unsigned)dfs->n)];
@@ -34,7 +35,7 @@ static void move (dfs_t *dfs, const node_t *node)
         model_move (dfs, from, to);
 }
 
-/* Somebody works: writes, makes, removes and moves. */
+/* Makes a few random changes: writes, creations, deletions and moves. */
 static void work (dfs_t *dfs)
 {
     for (unsigned steps = model_pick (6); steps > 0; steps--) {
@@ -61,7 +62,7 @@ static void work (dfs_t *dfs)
             model_drop (dfs, made.path);
         } else if (node->type == DFS_FILE)
             node->content = ++last_content;
-        else if (model_pick (3) == 0) { /* a file of that name instead */
+        else if (model_pick (3) == 0) { /* replace the directory with a file */
             snprintf (made.path, sizeof made.path, "%s", node->path);
             model_drop (dfs, made.path);
             model_set (dfs, &made);
@@ -87,7 +88,8 @@ static void compare (const dfs_t *from, const dfs_t *to, link_plan_t *plan)
     assert_int_equal (link_compare (&a, &b, plan, &err), 0);
 }
 
-/* What SIDE has and BASE had not, or what neither side removed, is in the RESULT. */
+/* Checks that RESULT has each content of SIDE that is new since BASE, or that neither
+ * site deleted. */
 static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
                    const dfs_t *result, unsigned number)
 {
@@ -100,16 +102,16 @@ static void check (const dfs_t *base, const dfs_t *side, const dfs_t *other,
     }
 }
 
-/* Both changed what is in that file, in different ways: that of the new home has the
- * name. */
+/* Returns whether both sites changed the file's content differently. The new primary's
+ * version then keeps the name. */
 static bool is_conflict (const node_t *was, const node_t *a, const node_t *b)
 {
     return was->type == DFS_FILE && a->content != was->content &&
            b->content != was->content && a->content != b->content;
 }
 
-/* A mode that one SIDE changed alone is in the RESULT, whatever the OTHER did besides.
- */
+/* Checks that RESULT has each mode that only SIDE changed, whatever else OTHER
+ * changed. */
 static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
                          unsigned number)
 {
@@ -125,7 +127,7 @@ static void check_modes (dfs_t *base, dfs_t *side, dfs_t *other, dfs_t *result,
     }
 }
 
-/* What is to happen to THEIRS when MINE comes back. */
+/* Plans the changes to THEIRS for the moment when MINE rejoins. */
 static void plan_return (dfs_t *base, const dfs_t *mine, const dfs_t *theirs,
                          link_plan_t *out)
 {
@@ -147,7 +149,8 @@ static bool same (const dfs_t *a, const dfs_t *b)
     return a->n == b->n && memcmp (a->nodes, b->nodes, a->n * sizeof (node_t)) == 0;
 }
 
-/* Site "a" had BASE, and MINE when it lost sight of its home, which has THEIRS. */
+/* Generates a partition from seed NUMBER. Both sites start with BASE; site "a" ends
+ * with MINE, and the primary with THEIRS. */
 static void lose_sight (unsigned number, dfs_t *base, dfs_t *mine, dfs_t *theirs)
 {
     model_seed (number);
@@ -182,7 +185,7 @@ static void nothing_is_lost_in_a_return (void **state)
         check_modes (&base, &theirs, &mine, &result, i);
         link_plan_clear (&out);
 
-        /* It follows from then on, and has all that there is. */
+        /* The site is a mirror from now on, and receives the merged tree. */
         compare (&result, &mine, &out);
         model_apply (&result, &mine, &out);
         link_plan_clear (&out);
@@ -192,8 +195,8 @@ static void nothing_is_lost_in_a_return (void **state)
     assert_true (beside > SEEDS / 100);
 }
 
-/* Only some of PLAN was done when the line broke: whatever was under way, and no
- * removals, which come last. */
+/* Applies a random part of PLAN, as if the connection broke. Removals come last in a
+ * plan, so only those that make way for a replacement are applied. */
 static void do_some (const dfs_t *from, dfs_t *to, const link_plan_t *plan)
 {
     link_change_t *some = calloc (plan->n_changes + 1, sizeof *some);
@@ -241,12 +244,12 @@ static void a_return_that_broke_off_is_repeated (void **state)
     }
 }
 
-/* --- others go on working at the new home --- */
+/* --- concurrent changes at the new primary --- */
 
 #define CONTENTS 256
 
-/* What somebody at the new home has removed or replaced, be it one of several copies,
- * and what they have made. */
+/* The contents that concurrent users deleted or replaced, even if only in one of
+ * several files, and the contents that they created. */
 static bool dropped[CONTENTS], made[CONTENTS];
 
 static void work_on (dfs_t *dfs, const dfs_t *before)
@@ -263,7 +266,7 @@ static void work_on (dfs_t *dfs, const dfs_t *before)
             made[dfs->nodes[i].content] = true;
 }
 
-/* CHANGE, a file, comes to NOW as apply.c has it done. */
+/* Applies the file upload CHANGE to NOW under its preconditions, as apply.c does. */
 static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
                       const link_change_t *change)
 {
@@ -282,7 +285,7 @@ static bool put_file (const dfs_t *mine, dfs_t *then, dfs_t *now,
     return model_apply (mine, now, &plan);
 }
 
-/* The same of anything else. */
+/* Applies any other CHANGE in the same way. */
 static bool change_name (const dfs_t *mine, dfs_t *then, dfs_t *now,
                          const link_change_t *change)
 {
@@ -313,7 +316,8 @@ static bool remove_gone (dfs_t *then, dfs_t *now, const link_plan_t *plan,
     return done;
 }
 
-/* PLAN was made for THEN; somebody changes NOW before, between and behind its steps. */
+/* Applies PLAN, which was made for THEN, to NOW. The bits of DISTURBED select
+ * concurrent changes before, between and after the steps. */
 static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
                        const link_plan_t *plan, unsigned disturbed)
 {
@@ -338,7 +342,7 @@ static bool carry_out (const dfs_t *mine, dfs_t *then, dfs_t *now,
     return done && remove_gone (then, now, plan, false);
 }
 
-/* What somebody has, and nobody who saw it removed. */
+/* Like check, but also permits the loss of contents that concurrent users deleted. */
 static void check_kept (const dfs_t *base, const dfs_t *side, const dfs_t *other,
                         const dfs_t *result, unsigned number)
 {
@@ -383,7 +387,8 @@ static void what_others_do_meanwhile_stays (void **state)
     assert_true (again > SEEDS / 200);
 }
 
-/* Half of 200,000 names went at both sides, one by one. */
+/* Each site deletes half of 200,000 names individually. The merge must not take
+ * quadratic time. */
 static void a_large_tree_takes_no_longer_for_each_name (void **state)
 {
     enum { MANY = 200000 };
@@ -400,21 +405,21 @@ static void a_large_tree_takes_no_longer_for_each_name (void **state)
         snprintf (base.paths[i], 16, "%07zu", i);
         gone[i].path = base.paths[i];
     }
-    struct itimerval most = {.it_value.tv_sec = 60}, none = {0}; /* of the processor */
+    struct itimerval most = {.it_value.tv_sec = 60}, none = {0}; /* CPU time */
     setitimer (ITIMER_PROF, &most, NULL);
     link_merge (&base, &mine, &theirs, "b", &out);
     setitimer (ITIMER_PROF, &none, NULL);
-    assert_int_equal (out.n_removals, MANY / 4); /* those that were still there */
+    assert_int_equal (out.n_removals, MANY / 4); /* those that the primary still has */
     link_plan_clear (&out);
     free (gone);
     link_names_clear (&base);
 }
 
-/* One row of the table in doc/design: what was, mine, theirs, and what comes of it. */
+/* Tests each row of the conflict table in doc/design. */
 static void each_row_of_the_table (void **state)
 {
     static const struct {
-        uint64_t mine, theirs; /* content of "f.txt", which had 1; 0: removed */
+        uint64_t mine, theirs; /* content of "f.txt", initially 1; 0: deleted */
         uint64_t result, beside;
     } rows[] = {
         {1, 1, 1, 0}, {2, 1, 2, 0}, {0, 1, 0, 0}, {1, 2, 2, 0}, {1, 0, 0, 0},

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the libdfs calls that dfs-link's comparison needs on an in-memory tree,
+ * and applies plans to such trees. */
 #include "t/unit/client/link/link_model.h"
 
 #include <assert.h>
@@ -7,7 +9,7 @@
 
 #include "msgs/path.h"
 
-#define TREE      64 /* names of a random one */
+#define TREE      64 /* bounds the size of a random tree */
 #define PATH_MOST 60
 
 static dfs_stat_t stat_of (const node_t *node)
@@ -41,7 +43,7 @@ void dfs_stat_clear (dfs_stat_t *st)
 }
 
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -62,7 +64,7 @@ int dfs_stat_many (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
     return stat_with_extra (dfs, paths, n, follow, st, extra, codes, err);
 }
 
-/* Removes names. */
+/* Supports only unlinks. */
 int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *err)
 {
     (void)err;
@@ -74,7 +76,7 @@ int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *e
 }
 
 int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_with_extra_f *each, void *arg, dfs_error_t *err)
+                     list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     size_t len = strlen (path + 1);
 
@@ -155,7 +157,8 @@ void model_set (dfs_t *dfs, const node_t *node)
     *at = *node;
 }
 
-/* Names that sort before and behind a slash: those below a directory come first. */
+/* Adds random entries below DIR. Some names sort before the slash and some after it,
+ * which tests that a directory's contents are listed first. */
 static void grow (dfs_t *dfs, const char *dir, int depth)
 {
     static const char *const names[] = {"a", "a-b", "a!", "b", "a.b"};
@@ -184,7 +187,7 @@ void model_plant (dfs_t *dfs, bool there)
     grow (dfs, "", 0);
 }
 
-/* --- doing what a plan says --- */
+/* --- applying plans --- */
 
 void model_drop (dfs_t *dfs, const char *path)
 {
@@ -212,7 +215,7 @@ void model_move (dfs_t *dfs, const char *from, const char *to)
             continue;
         int n = snprintf (node.path, sizeof node.path, "%s%s", to,
                           before.nodes[i].path + len);
-        if (n > PATH_MOST) { /* names that mark a conflict are longer */
+        if (n > PATH_MOST) { /* leave space for conflict names */
             *dfs = before;
             return;
         }
@@ -222,7 +225,8 @@ void model_move (dfs_t *dfs, const char *from, const char *to)
     }
 }
 
-/* mkdir -p; false when something else is on the way. */
+/* Creates the missing parents of PATH. Returns false if one of them is not a
+ * directory. */
 static bool make_above (dfs_t *dfs, const char *path)
 {
     node_t above = {.type = DFS_DIRECTORY};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Clusters with one directory, in memory, for tests of what is done between two. */
+/* Models a cluster as one directory tree in memory, for tests that compare and merge
+ * the trees of two clusters. */
 #ifndef T_UNIT_CLIENT_LINK_LINK_MODEL_H
 #define T_UNIT_CLIENT_LINK_LINK_MODEL_H
 
@@ -15,26 +16,27 @@ typedef struct node {
     uint64_t mtime, content, xattrs;
 } node_t;
 
-/* Its names are in the order of listings, the top first. */
+/* The nodes are in listing order, with the root first. */
 struct dfs {
     node_t nodes[MODEL_NODES];
-    size_t n; /* 0: it is not there */
+    size_t n; /* 0 if the tree does not exist */
 };
 
-/* Random numbers, and a random tree; not THERE: none. */
+/* These seed the generator, return a random number below N, and create a random tree.
+ * Without THERE, the tree does not exist. */
 void model_seed (uint64_t seed);
 unsigned model_pick (unsigned n);
 void model_plant (dfs_t *dfs, bool there);
 
 node_t *model_find (dfs_t *dfs, const char *path);
 void model_set (dfs_t *dfs, const node_t *node);
-/* PATH and all below it go. */
+/* Removes PATH and everything below it. */
 void model_drop (dfs_t *dfs, const char *path);
-/* FROM and all below it are called TO, which is free, from now on; nothing is done to
- * what would be below itself or have too long a name. */
+/* Renames FROM to the unused path TO. Does nothing if TO is inside FROM, or if a path
+ * would become too long. */
 void model_move (dfs_t *dfs, const char *from, const char *to);
-/* Does what PLAN says to TO, as client/link/apply.c does; false when something is in
- * the way. */
+/* Applies PLAN to TO, as client/link/apply.c does. Returns false if a change could not
+ * be applied. */
 bool model_apply (const dfs_t *from, dfs_t *to, const link_plan_t *plan);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What is asked of another cluster keeps to its bounds, which may change at any time.
- */
+/* Tests the bandwidth limit for requests to another cluster, which can change at any
+ * time, and the parsing of its hours. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,13 +11,13 @@
 #include "client/link/throttle.h"
 #include "common/clock.h"
 
-#include <cmocka.h> /* last: its macro fail () is not ours */
+#include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
 static void hours_are_written_in_many_ways (void **state)
 {
     static const struct {
         const char *text;
-        int from, to; /* FROM < 0: they are none */
+        int from, to; /* FROM < 0: the text is invalid */
     } cases[] = {
         {"08:00-18:00", 480, 1080},
         {"8-18", 480, 1080},
@@ -61,7 +61,7 @@ static void so_much_a_second (void **state)
     atomic_bool canceled = true;
 
     (void)state;
-    throttle_wait (&pace, 1000 * MIB, NULL); /* no bound */
+    throttle_wait (&pace, 1000 * MIB, NULL); /* no limit */
     throttle_set (&pace, MIB, NULL);
     uint64_t began = clock_mono ();
     for (int i = 0; i < 5; i++)
@@ -69,7 +69,8 @@ static void so_much_a_second (void **state)
     assert_true (clock_mono () - began >= 380 * MS);
     throttle_set (&slow, KIB, NULL);
     throttle_wait (&slow, MIB, NULL);
-    throttle_wait (&slow, 3600 * MIB, &canceled); /* they are not asked for */
+    /* a canceled request is not counted */
+    throttle_wait (&slow, 3600 * MIB, &canceled);
     assert_true (slow.requested - slow.released <= (double)MIB);
 }
 

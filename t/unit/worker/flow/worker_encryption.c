@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Sealed frames at a worker's doors: what who has the key can do, and that nobody else
- * can do anything. What is dropped is counted and named in the log. */
+/* Tests encrypted frames on a worker's ingest and stream ports. Only a peer that has
+ * the key can send or receive them, and the worker logs the frames that it drops. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 
 #define LEN 100000
 
-static char garbage[512]; /* the last line about it */
+static char garbage[512]; /* the last ingest_garbage log line */
 
 static void keep_garbage (enum log_level level, const char *line, void *arg)
 {
@@ -29,7 +29,7 @@ static void keep_garbage (enum log_level level, const char *line, void *arg)
         snprintf (garbage, sizeof garbage, "%s", line);
 }
 
-/* One end of a sealed connection that does as the test likes. */
+/* The sending end of an encrypted connection, which the test controls directly. */
 typedef struct wire {
     void *curve;
     void *sealed;
@@ -74,7 +74,7 @@ static void hang_up (wire_t *wire)
     sock_close (&wire->sealed);
 }
 
-/* Sends a new key over wire->curve, and opens a sealed connection with it. */
+/* Sends a new key over wire->curve, and opens an encrypted connection with it. */
 static void use_new_key (rig_t *rig, wire_t *wire)
 {
     uint8_t message[AEAD_KEY_MESSAGE];
@@ -86,7 +86,7 @@ static void use_new_key (rig_t *rig, wire_t *wire)
     dial (rig, wire);
     while (handshake (wire) != ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
         assert_null (strstr (garbage, "stream key"));
-        hang_up (wire); /* it came before its key */
+        hang_up (wire); /* the worker has not read the key yet */
         usleep (5000);
         dial (rig, wire);
     }
@@ -105,8 +105,8 @@ static void close_wire (rig_t *rig, wire_t *wire)
     aead_destroy (&wire->aead);
 }
 
-/* The header of a whole chunk of LEN bytes from SEED, for the first N workers; *DATA is
- * owned. */
+/* Returns the header of a complete chunk of LEN bytes from SEED, with a grant for the
+ * first N workers. The caller frees *DATA. */
 static frame_t whole (rig_t *rig, uint32_t len, unsigned seed, uint32_t n,
                       uint8_t **data)
 {
@@ -124,7 +124,7 @@ static frame_t whole (rig_t *rig, uint32_t len, unsigned seed, uint32_t n,
     return f;
 }
 
-/* F with its DATA, sealed as the next one of WIRE. */
+/* Encrypts F and DATA as the next frame of WIRE. */
 static packed_t *seal (const wire_t *wire, const frame_t *f, const uint8_t *data)
 {
     packed_t *p = malloc (sizeof *p);
@@ -156,7 +156,7 @@ static void is_stored (rig_t *rig, packed_t *p)
     free (p);
 }
 
-/* Nothing came of P, and the log says WHY. */
+/* Asserts that the worker neither stores nor refuses P, and logs WHY. Frees P. */
 static void is_dropped (rig_t *rig, packed_t *p, const char *why)
 {
     for (int i = 0; i < 60000 && !strstr (garbage, why); i++)
@@ -168,8 +168,8 @@ static void is_dropped (rig_t *rig, packed_t *p, const char *why)
     free (p);
 }
 
-/* A link to worker 1, whose port for sealed frames is SEALED, that can be written to.
- */
+/* Returns a writable frame link to worker 1, using SEALED as its port for encrypted
+ * frames. */
 static frame_link_t *link_to (rig_t *rig, uint16_t sealed)
 {
     dfs_error_t err = {0};
@@ -194,14 +194,14 @@ static frame_link_t *link_to (rig_t *rig, uint16_t sealed)
     return link;
 }
 
-/* More short chunks than a bundle takes, and a long one between them. */
+/* Sends more short chunks than fit in one bundle, with a long chunk among them. */
 static void by_the_link (void **state)
 {
     enum { N = 80, LONG = 50 };
     rig_t *rig = *state;
     copykey_t keys[N];
     frame_link_t *link = link_to (rig, rig->sealed_ports[0]);
-    /* One that takes longer to get there on a busy machine goes the other way. */
+    /* On a busy machine, a slow connection attempt falls back to CURVE. */
     for (int i = 0; i < 100 && !frame_link_sealed (link); i++) {
         frame_link_destroy (&link);
         link = link_to (rig, rig->sealed_ports[0]);
@@ -220,14 +220,15 @@ static void by_the_link (void **state)
         free (data);
     }
     assert_null (
-        rig_look (rig, CHANGES, 0, &keys[N - 1], 50)); /* it waits for others */
+        rig_look (rig, CHANGES, 0, &keys[N - 1], 50)); /* still in the unsent bundle */
     frame_link_flush (link);
-    for (int i = 0; i < 2 * N; i++) /* and on to the next worker */
+    for (int i = 0; i < 2 * N; i++) /* on both workers */
         assert_int_equal (rig_wait (rig, CHANGES, i / N, &keys[i % N])->kind, STORED);
     frame_link_destroy (&link);
 }
 
-/* Each frame of a bundle is judged by itself, up to where the bundle is cut. */
+/* Each frame of a bundle is checked separately, up to the point where the bundle is
+ * truncated. */
 static void in_a_bundle (void **state)
 {
     rig_t *rig = *state;
@@ -254,7 +255,7 @@ static void in_a_bundle (void **state)
     close_wire (rig, &wire);
 }
 
-/* Behind a firewall that knows only the ordinary port. */
+/* The link falls back to CURVE if a firewall admits only the worker's main port. */
 static void by_curve_when_the_port_is_shut (void **state)
 {
     rig_t *rig = *state;
@@ -303,7 +304,7 @@ static void cut (void **state)
     p->header_len--;
     send_packed (&wire, p, LEN);
     is_dropped (rig, p, "ingest_garbage");
-    p = pack (rig, &wire, 22); /* the connection goes on */
+    p = pack (rig, &wire, 22); /* the connection still works */
     send_packed (&wire, p, LEN);
     is_stored (rig, p);
     close_wire (rig, &wire);
@@ -321,7 +322,7 @@ static void of_another_stream (void **state)
     packed_t *p = pack (rig, &stranger, 30);
     send_packed (&wire, p, LEN);
     is_dropped (rig, p, "encrypted frame for an unknown stream");
-    /* Whoever sees a frame cannot make it one of his own connection. */
+    /* A captured frame cannot be relabeled as a frame of another connection. */
     p = pack (rig, &other, 31);
     uint64_t name = aead_stream (wire.aead);
     memcpy (p->header + p->header_len - AEAD_TRAILER, &name, sizeof name);
@@ -337,7 +338,7 @@ static void a_token_lets_in_once (void **state)
     rig_t *rig = *state;
     wire_t wire, thief;
     open_wire (rig, &wire);
-    thief = wire; /* he has seen the handshake */
+    thief = wire; /* has seen the handshake */
     dial (rig, &thief);
     assert_int_equal (handshake (&thief), ZMQ_EVENT_HANDSHAKE_FAILED_AUTH);
     hang_up (&thief);
@@ -369,7 +370,7 @@ static void a_descriptor_with_a_stale_key (void **state)
     close_wire (rig, &wire);
 }
 
-/* A frame in the clear is none at the sealed door, nor is a key. */
+/* The port for encrypted frames accepts neither a plaintext frame nor a key. */
 static void in_the_clear (void **state)
 {
     rig_t *rig = *state;
@@ -402,7 +403,7 @@ static void *stream (rig_t *rig, const aead_key_t *key, uint16_t port, void **mo
     return pull;
 }
 
-/* The next frame of PULL, opened; BODY is initialised. */
+/* Receives and decrypts the next frame from PULL. BODY must be initialized. */
 static frame_t receive (void *pull, aead_t *aead, zmq_msg_t *body)
 {
     uint8_t head[FRAME_HEADER_MAX + AEAD_TRAILER];
@@ -416,7 +417,7 @@ static frame_t receive (void *pull, aead_t *aead, zmq_msg_t *body)
     return f;
 }
 
-/* The client gets its stream sealed, and nobody else gets any of it. */
+/* A client's stream is encrypted, and a peer with another key cannot connect to it. */
 static void streams_are_sealed (void **state)
 {
     rig_t *rig = *state;
@@ -447,8 +448,8 @@ static void streams_are_sealed (void **state)
     free (want);
 }
 
-/* BODY is a bundle of the pieces FROM to TO, each a chunk of 4000 bytes from that seed.
- */
+/* Asserts that BODY is a bundle of the pieces FROM to TO. Each piece is a chunk of 4000
+ * bytes, generated from its number. */
 static void has_pieces (zmq_msg_t *body, unsigned from, unsigned to)
 {
     size_t at = 0;
@@ -467,8 +468,8 @@ static void has_pieces (zmq_msg_t *body, unsigned from, unsigned to)
     zmq_msg_close (&bytes);
 }
 
-/* Short pieces that wait together go together; one that is not there is refused in its
- * turn. */
+/* Short pieces that are queued together are bundled. A missing piece is refused at its
+ * position in the sequence. */
 static void streams_have_bundles (void **state)
 {
     rig_t *rig = *state;
@@ -481,7 +482,8 @@ static void streams_have_bundles (void **state)
         rig_send_order (rig, 0, CLIENT, i, &keys[i], 0, 4000);
     const uint16_t port = rig_wait (rig, STREAM_READY, 0, NULL)->port;
     const aead_key_t key = rig->stream;
-    /* Orders are taken in turn: when this one is answered all others are queued. */
+    /* Orders are processed in sequence, so the reply to this order shows that all
+     * others are queued. */
     rig_send_order (rig, 0, CLIENT + 1, 1, &(copykey_t){0}, 0, 1);
     while (rig_wait (rig, STREAM_READY, 0, NULL)->session == CLIENT)
         continue;

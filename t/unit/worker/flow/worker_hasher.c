@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Frames of arriving chunks wait for each other, but not for ever, nor too many. */
+/* Tests the batched hashing of incoming chunks. Frames wait for each other to fill the
+ * hash lanes, within limits on time and memory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,7 +34,8 @@ static void note_sum (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg)
     hasher_chunk_destroy (&chunk->hash);
 }
 
-static void add_bytes (hasher_chunk_t *hash, size_t from, size_t len, bool more, uint64_t now)
+static void add_bytes (hasher_chunk_t *hash, size_t from, size_t len, bool more,
+                       uint64_t now)
 {
     zmq_msg_t body;
 
@@ -43,7 +45,7 @@ static void add_bytes (hasher_chunk_t *hash, size_t from, size_t len, bool more,
     zmq_msg_close (&body);
 }
 
-/* A chunk of one frame comes. */
+/* Adds a chunk that consists of one frame. */
 static void add_whole (hasher_t *hasher, coming_t *chunk, bool more, uint64_t now)
 {
     *chunk = (coming_t){.hash = hasher_chunk_new (hasher, LEN, chunk)};
@@ -72,7 +74,7 @@ static void mixed_frames (size_t lanes)
         add_bytes (chunks[i].hash, i + chunks[i].at, len, true, now);
         chunks[i].at += len;
         left -= chunks[i].at == LEN;
-        if (i == 0 && chunks[i].at == LEN) /* given up while it waits */
+        if (i == 0 && chunks[i].at == LEN) /* abandoned while queued */
             hasher_chunk_destroy (&chunks[i].hash);
         hasher_run (hasher, now);
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The copy of all names on a worker: what it asks for, whatever it is answered. */
+/* Tests which requests a worker's metadata backup sends after errors and duplicate
+ * replies. */
 #include <poll.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,8 +37,8 @@ static Dfs__BackupReply new_reply (uint64_t index, uint64_t last)
     return reply;
 }
 
-/* When all start, nobody serves for a moment: what is acknowledged in the next minute
- * would be on no worker if the brokers' disks went. */
+/* While a cluster starts, briefly no broker serves. The worker must retry soon, or the
+ * changes of the next minute would be in no backup if the brokers lost their disks. */
 static void names_are_asked_for_again_soon (void **state)
 {
     (void)state;
@@ -53,7 +54,7 @@ static void names_are_asked_for_again_soon (void **state)
     reply.code = DFS_ENOTLEADER;
     metadata_backup_reply (names, &reply);
     assert_true (asks_in_time (names, &ask));
-    metadata_backup_leader_changed (names); /* who was asked is dead, and will not answer */
+    metadata_backup_leader_changed (names); /* the old leader will never reply */
     assert_true (asks_in_time (names, &ask));
     metadata_backup_destroy (&names);
     remove_tree (dir);
@@ -70,7 +71,7 @@ static void give_state (metadata_backup_t *names, uint64_t index)
     metadata_backup_reply (names, &reply);
 }
 
-/* Entries FIRST and SECOND; the broker has them up to LAST. */
+/* Delivers the entries FIRST and SECOND from a broker whose log ends at LAST. */
 static void give_entries (metadata_backup_t *names, uint64_t first, uint64_t second,
                           uint64_t last)
 {
@@ -83,9 +84,9 @@ static void give_entries (metadata_backup_t *names, uint64_t first, uint64_t sec
     metadata_backup_reply (names, &reply);
 }
 
-/* A broker that copies a large state for a minute is asked again meanwhile; a disk may
- * have been full. The copy goes on behind what it has, or it would be an old one when
- * it is needed. */
+/* Replies can be duplicated, because a broker that copies a large state for a minute is
+ * asked again meanwhile, and writes can fail on a full disk. The backup must resume
+ * after its last entry, or it would be out of date when it is needed. */
 static void the_copy_goes_on_where_it_was (void **state)
 {
     (void)state;
@@ -105,7 +106,7 @@ static void the_copy_goes_on_where_it_was (void **state)
     give_entries (names, 101, 102, 200);
     assert_true (asks_in_time (names, &ask));
     assert_int_equal (ask.after, 102);
-    give_entries (names, 103, 104, 104); /* that is all: it is kept */
+    give_entries (names, 103, 104, 104);      /* the backup is complete */
     assert_true (asks_in_time (names, &ask)); /* this confirms the first copy */
     assert_int_equal (ask.after, 104);
     give_entries (names, 105, 106, 106);
@@ -117,8 +118,8 @@ static void the_copy_goes_on_where_it_was (void **state)
     give_entries (names, 109, 111, 200); /* cannot be written */
     while (metadata_backup_busy (names))
         poll (NULL, 0, 10);
-    assert_true (
-        metadata_backup_next_request (names, clock_mono () + 2 * SEC, &ask)); /* it retries soon */
+    assert_true (metadata_backup_next_request (names, clock_mono () + 2 * SEC,
+                                               &ask)); /* it retries soon */
     assert_int_equal (ask.after, 108);
     metadata_backup_destroy (&names);
     remove_tree (dir);

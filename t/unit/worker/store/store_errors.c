@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The kernel says no. Is a chunk damaged, is the disk full or broken, or will the same
- * succeed in a moment? */
+/* Tests how the store handles failed system calls. It must distinguish a damaged chunk,
+ * a full disk, a failed disk and a transient error. */
 #include "config.h"
 
 #include <dlfcn.h>
@@ -45,7 +45,7 @@ static void expect_all (storetest_t *t, uint64_t n)
 
 /* --- descriptors --- */
 
-/* None is free until `more`. */
+/* Lowers the limit so that no descriptor is free, and returns the previous limit. */
 static struct rlimit no_descriptors (void)
 {
     struct rlimit before;
@@ -58,7 +58,8 @@ static struct rlimit no_descriptors (void)
     return before;
 }
 
-/* A busy server runs out of them now and then. */
+/* A busy server occasionally runs out of descriptors, which must not mark a chunk or a
+ * disk as bad. */
 static void without_descriptors_nothing_is_condemned (void **state)
 {
     (void)state;
@@ -81,7 +82,7 @@ static void without_descriptors_nothing_is_condemned (void **state)
         assert_int_not_equal (rc, DFS_EIO);
     }
     assert_true (failed > N / 2);
-    int rc = 0; /* as soon as a new volume is needed */
+    int rc = 0; /* fails once a new volume is needed */
     uint64_t n = N;
     while (rc == 0 && n < 2 * N)
         rc = storetest_put_wait (&t, n++, LARGE, 1);
@@ -96,7 +97,7 @@ static void without_descriptors_nothing_is_condemned (void **state)
 
 /* --- directories --- */
 
-static atomic_int entries_left; /* of a directory, before it cannot be read */
+static atomic_int entries_left; /* until readdir fails */
 
 static int no_directory (enum io_op op, int fd, const char *path, const char *path2,
                          uint64_t offset, uint64_t len, const struct iovec *iov, int n,
@@ -107,7 +108,8 @@ static int no_directory (enum io_op op, int fd, const char *path, const char *pa
     return op == IO_READDIR && atomic_fetch_sub (&entries_left, 1) <= 0 ? EIO : 0;
 }
 
-/* The store would take the volumes that it did not see for free numbers. */
+/* The store must not open after an incomplete listing, because it would reuse the
+ * numbers of the volumes that it missed. */
 static void a_directory_read_in_part_is_no_store (void **state)
 {
     (void)state;
@@ -132,7 +134,7 @@ static void a_directory_read_in_part_is_no_store (void **state)
     storetest_end (&t);
 }
 
-/* A file that stands where the next volume is to be is nobody's to empty. */
+/* An existing file at the path of the next volume is never overwritten. */
 static void no_file_is_taken_for_a_new_volume (void **state)
 {
     (void)state;
@@ -178,7 +180,7 @@ static int within_quota (enum io_op op, int fd, const char *path, const char *pa
     return 0;
 }
 
-/* The file system has room, for others. */
+/* An exceeded quota counts as a full disk, although the file system has free space. */
 static void a_quota_is_a_full_disk (void **state)
 {
     (void)state;
@@ -196,7 +198,7 @@ static void a_quota_is_a_full_disk (void **state)
         int rc = 0;
         while (rc == 0 && n < 4000)
             rc = storetest_put_wait (&t, n++, len, 1);
-        assert_int_equal (rc, DFS_ENOSPC); /* as brokers and clients know it */
+        assert_int_equal (rc, DFS_ENOSPC); /* not EDQUOT */
         assert_int_equal (disk_now (&t).condition, CONDITION_FULL);
         assert_int_equal (storetest_check (&t, 0, len), 0);
         atomic_store (&quota, 12 * MIB);
@@ -212,14 +214,14 @@ static void a_quota_is_a_full_disk (void **state)
     }
 }
 
-/* --- a batch that is written in part --- */
+/* --- a partly written batch --- */
 
 static storetest_t *writing;
-static atomic_bool cut; /* the next batch */
+static atomic_bool cut; /* cut the next batch short */
 static store_append_t *behind;
 
-/* Half of it is in the file when the disk is full, and a large chunk has its place
- * behind it already. */
+/* Writes half of a batch, reserves space for a large chunk after it, and reports a full
+ * disk. */
 static int cut_short (enum io_op op, int fd, const char *path, const char *path2,
                       uint64_t offset, uint64_t len, const struct iovec *iov, int n,
                       void *arg)
@@ -234,8 +236,8 @@ static int cut_short (enum io_op op, int fd, const char *path, const char *path2
     return ENOSPC;
 }
 
-/* The next one has its number: a start that took the first for it would forget chunks
- * that were acknowledged. */
+/* The next batch reuses the number of the failed one. If recovery confused the two, it
+ * would lose acknowledged chunks. */
 static void a_batch_written_in_part_hides_no_other (void **state)
 {
     (void)state;
@@ -266,8 +268,9 @@ static void a_batch_written_in_part_hides_no_other (void **state)
 
 /* --- a sync that fails --- */
 
-/* The kernel takes the pages for clean afterwards: a second sync succeeds without
- * them. What the store finds at its next start is durable only when written again. */
+/* After a failed sync, the kernel marks the pages clean, so a second sync succeeds
+ * without writing them. Data that the store finds at its next start is therefore
+ * durable only after it is rewritten. */
 static void a_chunk_found_after_a_failed_sync_stays (void **state)
 {
     (void)state;
@@ -298,12 +301,12 @@ static void a_chunk_found_after_a_failed_sync_stays (void **state)
         iofault_stop ();
         storetest_end (&t);
     }
-    assert_true (found > 0); /* a refused chunk was there */
+    assert_true (found > 0); /* a refused chunk was recovered */
 }
 
 /* --- verifying --- */
 
-/* Bytes that this process had read from disks. */
+/* Returns the number of bytes that this process has read from disks. */
 static long long from_disks (void)
 {
     char line[100];
@@ -316,8 +319,8 @@ static long long from_disks (void)
     return n;
 }
 
-/* A small chunk is a part of a page, and the kernel keeps pages of which it is told to
- * forget a part. */
+/* Verification must bypass the cache even for a chunk smaller than a page, although the
+ * kernel keeps a page when asked to drop only a part of it. */
 static void a_small_chunk_is_verified_on_the_disk (void **state)
 {
     (void)state;
@@ -350,8 +353,8 @@ static void a_small_chunk_is_verified_on_the_disk (void **state)
         skip_because ("TMPDIR is a file system in memory");
 }
 
-/* Bytes that are not what their CRCs say get no chunk, by whichever way they go to the
- * disk. */
+/* Data that does not match its CRCs is refused, with both direct and buffered
+ * writes. */
 static void wrong_bytes_are_refused (void **state)
 {
     (void)state;
@@ -387,7 +390,7 @@ int io_uring_submit (struct io_uring *ring);
 static atomic_uint submits;
 static atomic_uint refuse_every; /* 0: none */
 
-/* In the place of the library's. */
+/* Wraps liburing's function to inject failures. */
 int io_uring_submit (struct io_uring *ring)
 {
     static int (*real) (struct io_uring *);
@@ -407,8 +410,8 @@ static void *put_some (void *arg)
     return (void *)codes;
 }
 
-/* What the kernel did not take stays in the queue of the library, and would be written
- * with the next from memory that is somebody else's by then. */
+/* A write that the kernel refuses must not stay in liburing's queue. It would be
+ * submitted with the next write, after its buffer has been reused. */
 static void a_write_that_the_kernel_refuses_is_made (void **state)
 {
     (void)state;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Large reads go past the kernel's cache where the disk is quick: the right bytes come
- * either way. The store's own cache has what is read again soon. */
+/* Tests the store's read path. Large reads use direct I/O if that is faster, and return
+ * the right bytes either way. The store's own cache keeps blocks that are reread
+ * soon. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +22,7 @@
 #define PIECE ((size_t)MIB)
 #define HOUR  (3600 * SEC)
 
-static atomic_uint direct; /* reads past the cache */
+static atomic_uint direct; /* the number of direct reads */
 
 static int before (enum io_op op, int fd, const char *path, const char *path2,
                    uint64_t offset, uint64_t len, const struct iovec *iov, int iovcnt,
@@ -38,7 +39,7 @@ static int before (enum io_op op, int fd, const char *path, const char *path2,
 typedef struct fixture {
     storetest_t test;
     uint8_t *buf;
-    bool able; /* the file system knows direct I/O */
+    bool able; /* the file system supports direct I/O */
 } fixture_t;
 
 static int begin (void **state)
@@ -94,13 +95,13 @@ static void read_all (fixture_t *self, uint64_t seed, size_t len)
     free (right);
 }
 
-/* How many of 8 large reads go past the cache after READS others, of which each took
- * DIRECT_NS or CACHED_NS. */
+/* Sets the disk's statistics to READS earlier reads that took DIRECT_NS or CACHED_NS,
+ * and asserts that EXPECTED of 8 large reads use direct I/O. */
 static void read_after (fixture_t *self, unsigned reads, uint64_t direct_ns,
                         uint64_t cached_ns, unsigned expected)
 {
     disk_t *disk = self->test.store->disks[0];
-    /* Whole pages, and with something behind the last one. */
+    /* One chunk ends at a page boundary, and the other does not. */
     const size_t sizes[] = {4 * PIECE, 3 * PIECE + 300001};
 
     disk->reads = reads;
@@ -118,17 +119,18 @@ static void quicker_way_is_taken (void **state)
 
     assert_int_equal (storetest_put_wait (&self->test, 0, 4 * PIECE, 10), 0);
     assert_int_equal (storetest_put_wait (&self->test, 1, 3 * PIECE + 300001, 10), 0);
-    read_after (self, 0, 0, 0, 4); /* in turns, to learn it */
+    read_after (self, 0, 0, 0, 4); /* alternates to measure both */
     read_after (self, 32, 1, HOUR, 8);
     read_after (self, 32, HOUR, 1, 0);
-    read_after (self, 32, HOUR + HOUR / 8, HOUR, 8); /* costs less */
-    read_after (self, 120, HOUR, 1, 4);              /* is it still slower? */
+    read_after (self, 32, HOUR + HOUR / 8, HOUR, 8); /* nearly as fast, and cheaper */
+    read_after (self, 120, HOUR, 1, 4);              /* probes direct I/O again */
 }
 
 #define ROOM  (4 * PIECE)
 #define BLOCK ((size_t)64 * KIB)
 
-/* Reads LEN bytes as a store does that has CACHE; how many of them were there. */
+/* Reads LEN bytes through CACHE as the store does, and returns the number of bytes that
+ * were hits. */
 static size_t read_by (cache_t *cache, size_t len)
 {
     static uint8_t block[BLOCK];
@@ -146,9 +148,10 @@ static void cache_has_what_comes_again_soon (void **state)
     cache_t *cache = cache_new (ROOM);
     (void)state;
     assert_int_equal (read_by (cache, ROOM / 2), 0);
-    assert_int_equal (read_by (cache, ROOM / 2), 0); /* once is no reason */
+    assert_int_equal (read_by (cache, ROOM / 2), 0); /* one read caches nothing */
     assert_int_equal (read_by (cache, ROOM / 2), ROOM / 2);
-    /* A stream that has no room, however often it comes, drives nothing out. */
+    /* A stream that is larger than the cache evicts nothing, however often it is
+     * repeated. */
     for (int i = 0; i < 4; i++)
         assert_int_equal (read_by (cache, 8 * ROOM), ROOM / 2);
     cache_destroy (&cache);

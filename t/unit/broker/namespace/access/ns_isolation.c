@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What others have for themselves: it is not taken, told or changed by a way round. */
+/* Tests that a user cannot read, change or delete other users' private data by an
+ * indirect route, such as a restore, an object key, an inode number or the history. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +24,7 @@ static int restore_as (ns_fixture_t *fx, uint32_t user, const char *path,
     return apply_for (fx, user, 0, &op);
 }
 
-/* What is put in the place of a directory takes nothing private along. */
+/* A restore cannot replace a directory that has private content below it. */
 static void no_restore_takes_what_is_private (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -67,8 +68,8 @@ static int make_folder (ns_fixture_t *fx, uint32_t user, const char *path)
     return apply_as (fx, user, &op);
 }
 
-/* The key of an object may go through that of another, or be the name of a directory.
- */
+/* An object's key may pass through another object's key, or equal the name of a
+ * directory. Such objects need the same permissions as others. */
 static void objects_are_added_by_who_may_add (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -91,7 +92,7 @@ static void objects_are_added_by_who_may_add (void **state)
     assert_ok (store_object (fx, adder, "cr", "/b//dir"));
     assert_ok (make_folder (fx, adder, "/b//a/"));
     fx->time += 2 * DAY;
-    assert_code (store_object (fx, adder, "cr", "/b//a"), DFS_EPERM); /* is there */
+    assert_code (store_object (fx, adder, "cr", "/b//a"), DFS_EPERM); /* exists */
     assert_ok (store_object (fx, writer, "cr", "/b//a"));
     assert_code (store_object (fx, writer, "cr", "/b//own"), DFS_EPERM);
 }
@@ -107,7 +108,7 @@ static int stat_number (ns_fixture_t *fx, uint32_t user, uint64_t inode)
     return code;
 }
 
-/* A mount asks by numbers: any name that the file has will do. */
+/* A mount looks files up by inode. Permission for any one hard link is enough. */
 static void one_name_of_a_file_is_enough (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -139,7 +140,8 @@ static int lock_as (ns_fixture_t *fx, uint32_t user, uint64_t inode, Dfs__LockTy
     return apply_for (fx, user, 0, &op);
 }
 
-/* Who loses a right lets go of what they hold, and mounts of what they keep. */
+/* A user who loses a permission can still unlock, and mounts are told to drop their
+ * caches. */
 static void a_lost_right_leaves_nothing (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -158,16 +160,19 @@ static void a_lost_right_leaves_nothing (void **state)
     assert_ok (lock_as (fx, ben, inode, DFS__LOCK_TYPE__LOCK_WRITE));
 }
 
-/* Files that others have open are opened anew when their directory moves to where they
- * may not look, and only then. */
+/* Clients must reopen their files if, and only if, a directory moves to a place where
+ * some user loses access. */
 static void moves_to_private_places_are_noticed (void **state)
 {
     static const struct {
         const char *from, *to;
         bool loses;
-    } moves[] = {{"/d/x", "/d/y", false},        {"/d/y", "/d/more/y", false},
-                 {"/d/more/y", "/d/own/y", true}, {"/d/own/y", "/d/y", true},
-                 {"/d/y", "/z", true},            {"/z", "/d/z", false}};
+    } moves[] = {{"/d/x", "/d/y", false},
+                 {"/d/y", "/d/more/y", false},
+                 {"/d/more/y", "/d/own/y", true},
+                 {"/d/own/y", "/d/y", true},
+                 {"/d/y", "/z", true},
+                 {"/z", "/d/z", false}};
     ns_fixture_t *fx = *state;
 
     add_user (fx, "anna");
@@ -187,7 +192,8 @@ static void moves_to_private_places_are_noticed (void **state)
     }
 }
 
-/* Who was removed takes no place among those that a directory is shared with. */
+/* A removed user does not count toward the limit of users that a directory is shared
+ * with. */
 static void the_removed_are_not_shared_with (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -233,7 +239,7 @@ static void everyone_is_nobody_in_particular (void **state)
     assert_false (reply.admin);
 }
 
-/* What became of PATH, for USER: "to:/a", "removed", … */
+/* Returns the history of PATH as USER sees it, such as "to:/a written". */
 static const char *became (ns_fixture_t *fx, uint32_t user, const char *path)
 {
     static const char *const names[] = {"",   "written",  "changed", "from",
@@ -293,8 +299,8 @@ static int edit_user (ns_fixture_t *fx, uint32_t user, const char *name,
     return apply_as (fx, user, &op);
 }
 
-/* A lost laptop is shut out, makes room for the next one, and does not take the other
- * machines along; nor does the last way in of the last administrator go. */
+/* Revoking the key of one machine frees its slot and leaves the user's other keys
+ * valid. The last key of the last administrator cannot be revoked. */
 static void one_machine_is_shut_out (void **state)
 {
     const Dfs__UserStep invite = DFS__USER_STEP__USER_INVITE;

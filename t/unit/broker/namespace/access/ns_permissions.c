@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Rights: random trees, lists, groups and moves against a plain model; programs; content.
- * NS_SEED and NS_STEPS choose others. */
+/* Tests permissions. Random trees, access lists, groups and moves are compared with a
+ * simple model; NS_SEED and NS_STEPS set the seed and the length of that run. Further
+ * cases cover program keys, gateways, access to content by digest, mirrors and remote
+ * links. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +19,7 @@ enum { USERS = 3, GROUPS = 2, PEOPLE = USERS + GROUPS + 1, DIRS = 24, ROUNDS = 4
 static const char *const names[PEOPLE] = {"everyone", "anna",   "ben",
                                           "carl",     "family", "team"};
 
-/* --- words --- */
+/* --- helpers --- */
 
 static int group (ns_fixture_t *fx, const char *name, const char *member, bool remove)
 {
@@ -48,7 +50,7 @@ static int right_of (ns_fixture_t *fx, const char *path, const char *who)
 /* --- the model --- */
 
 typedef struct dir {
-    int parent; /* of the root: -1 */
+    int parent; /* -1 for the root */
     char name[16];
     int said[PEOPLE];
     bool closed;
@@ -126,7 +128,7 @@ static void change (ns_fixture_t *fx, model_t *m, rng_t *rng)
         int g = (int)rng_below (rng, GROUPS), u = (int)rng_below (rng, USERS), n = 0;
         for (int i = 0; i < USERS; i++)
             n += m->in[g][i];
-        if (m->in[g][u] && n == 1) /* the last one ends it */
+        if (m->in[g][u] && n == 1) /* removing the last member would delete the group */
             break;
         assert_ok (group (fx, names[1 + USERS + g], names[1 + u], m->in[g][u]));
         m->in[g][u] = !m->in[g][u];
@@ -140,21 +142,23 @@ static void change (ns_fixture_t *fx, model_t *m, rng_t *rng)
     }
 }
 
-/* Something that is shared with USER is there, or below. */
+/* Returns whether directory AT, or a directory below it, is shared with USER. */
 static bool model_leads (const model_t *m, int user, int at)
 {
     for (int d = 0; d < m->n; d++) {
         model_t one = *m;
 
-        one.dirs[d].closed = true; /* what is said there alone */
+        one.dirs[d].closed = true; /* ignore inherited permissions */
         if (is_below (m, d, at) && model_right (&one, user, d) > 0)
             return true;
     }
     return false;
 }
 
-/* What the tables say, and what happens to who tries. */
-static void compare (ns_fixture_t *fx, const model_t *m, const uint32_t *ids, rng_t *rng)
+/* Compares the reported permissions, and the results of real attempts, with the
+ * model. */
+static void compare (ns_fixture_t *fx, const model_t *m, const uint32_t *ids,
+                     rng_t *rng)
 {
     char path[512], missing[520];
 
@@ -200,7 +204,8 @@ static void as_a_plain_model (void **state)
     }
 }
 
-/* Who may add can undo what they did, for a day, and touch nothing older. */
+/* The add permission lets users change their own files for one day, but no older
+ * files. */
 static void add_destroys_nothing_old (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -220,7 +225,8 @@ static void add_destroys_nothing_old (void **state)
     assert_ok (apply_as (fx, nas, &op));
 }
 
-/* ACCESS: id of its key of access; NULL: it has a public key. */
+/* Creates a program key and returns its user ID. ACCESS is the ID of its access key, or
+ * NULL for a public key. WANT is the expected code. */
 static uint32_t add_program (ns_fixture_t *fx, uint32_t owner, const char *name,
                              const char *access, const char *dir, int most, int want)
 {
@@ -245,7 +251,8 @@ static uint32_t add_program (ns_fixture_t *fx, uint32_t owner, const char *name,
     return users[n - 1]->id;
 }
 
-/* Each user by itself, and all at once. */
+/* Checks which users can read everything, both one by one and in a batch. WANT has an
+ * 'x' for each such user. */
 static void compare_readers (ns_fixture_t *fx, const char *want)
 {
     Dfs__User **users;
@@ -263,7 +270,7 @@ static void compare_readers (ns_fixture_t *fx, const char *want)
 
 static void all_readers_are_found_at_once (void **state)
 {
-    ns_fixture_t *fx = *state; /* with an administrator */
+    ns_fixture_t *fx = *state; /* has an administrator */
 
     uint32_t anna = add_user (fx, "anna");
     add_user (fx, "ben");
@@ -281,7 +288,7 @@ static void all_readers_are_found_at_once (void **state)
     compare_readers (fx, "x------");
 }
 
-/* Asks as a gateway does, once a second. */
+/* Queries the permission of an access key, as a gateway does once a second. */
 static int access_right (ns_fixture_t *fx, uint32_t gate)
 {
     static const uint8_t key[32];
@@ -292,7 +299,8 @@ static int access_right (ns_fixture_t *fx, uint32_t gate)
     return reply.has_right ? (int)reply.right : 0;
 }
 
-/* What holds in all of a directory is looked for again when it may have changed. */
+/* The permission that holds throughout a key's directory is cached until it may have
+ * changed. */
 static void rights_of_keys_are_kept (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -306,7 +314,7 @@ static void rights_of_keys_are_kept (void **state)
     assert_int_equal (access_right (fx, gate), WRITE);
     least_t *kept = &fx->ns->ways[s3 % WAYS_KEPT].least;
     assert_int_equal (kept->user, s3);
-    kept->right = ADD; /* who looks again would see that it is not so */
+    kept->right = ADD; /* a wrong value reveals whether the cache is used */
     assert_ok (ns_put (fx, "ci", "/a/f", "1"));
     assert_int_equal (access_right (fx, gate), ADD);
     assert_ok (make_private (fx, "/own", true));
@@ -319,7 +327,7 @@ static void rights_of_keys_are_kept (void **state)
     assert_int_equal (access_right (fx, gate), READ);
 }
 
-/* Microseconds of work for a listing as USER. */
+/* Returns the CPU time in microseconds of a listing by USER. */
 static uint64_t list_as (ns_fixture_t *fx, namespace_reader_t *reader, uint32_t user)
 {
     struct timespec from, to;
@@ -337,8 +345,7 @@ static uint64_t list_as (ns_fixture_t *fx, namespace_reader_t *reader, uint32_t 
            (uint64_t)(to.tv_nsec / 1000) - (uint64_t)(from.tv_nsec / 1000);
 }
 
-/* All that is shared with anybody is looked through once after a change, and not by each
- * listing. */
+/* All shares are scanned once after a change, not by every listing. */
 static void listings_do_not_look_through_all_shares (void **state)
 {
     enum { SHARES = 4000, ROUNDS_LISTED = 30 };
@@ -367,7 +374,8 @@ static void listings_do_not_look_through_all_shares (void **state)
     assert_true (3 * second < first);
 }
 
-/* A program may what its owner may, no more than its key says, in its directory. */
+/* A program key has its owner's permissions, limited to the key's maximum and
+ * directory. */
 static void programs_do_less_than_their_owners (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -389,7 +397,7 @@ static void programs_do_less_than_their_owners (void **state)
             assert_int_equal (right_of (fx, "/a", name), 0);
             assert_code (stat_as (fx, id, "/a/b/no"), DFS_ENOENT);
             assert_code (stat_as (fx, id, "/a/no"), DFS_EPERM);
-            assert_ok (stat_as (fx, id, "/a")); /* it leads there */
+            assert_ok (stat_as (fx, id, "/a")); /* on the way to its directory */
             assert_ok (share (fx, 0, "/a", "anna", READ));
             assert_int_equal (right_of (fx, "/a/b", name), READ);
             assert_ok (share (fx, 0, "/a", "anna", 0));
@@ -400,9 +408,9 @@ static void programs_do_less_than_their_owners (void **state)
     arena_reset (fx->arena);
 }
 
-/* By a key of access others speak for a program, who could find its secret. What they
- * do then is the program's: its rights count, and what it makes is its owner's. For
- * people they speak who logged in, which the brokers saw. */
+/* A user who could obtain the secret of an access key can act for its program. The
+ * program's permissions then apply, and new files belong to its owner. A gateway can
+ * also act for users whose login the brokers have verified. */
 static void gateways_speak_for_programs (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -415,11 +423,13 @@ static void gateways_speak_for_programs (void **state)
     assert_ok (ns_put (fx, "ci", "/b/part", "1"));
     assert_ok (share (fx, 0, "/", "anna", WRITE));
     assert_ok (share (fx, 0, "/", "ben", WRITE));
-    uint32_t s3 = add_program (fx, anna, "s3", "DFS00000000000000000", "/a", ADD, DFS_OK);
+    uint32_t s3 =
+        add_program (fx, anna, "s3", "DFS00000000000000000", "/a", ADD, DFS_OK);
     uint32_t nas = add_program (fx, anna, "nas", NULL, "/a", ADD, DFS_OK);
 
     op.op_case = DFS__OP__OP_COMMIT;
-    op.commit = ns_commit_op (fx, "cr", "/a/f", "1"); /* the gateway may read that one */
+    /* the gateway can read this content */
+    op.commit = ns_commit_op (fx, "cr", "/a/f", "1");
     assert_ok (apply_for (fx, gate, s3, &op));
     assert_string_equal (ns_stat (fx, "/a/f")->owner, "anna");
     assert_code (apply_for (fx, ben, s3, &op), DFS_EPERM);
@@ -436,13 +446,14 @@ static void gateways_speak_for_programs (void **state)
     op.commit = ns_commit_op (fx, "cri", "/b/f", "1");
     assert_code (apply_for (fx, gate, s3, &op), DFS_EPERM);
     assert_code (apply_for (fx, gate, 0, &op), DFS_EPERM);
-    assert_ok (apply_for (fx, old, 0, &op)); /* an administrator, as they used to be */
+    assert_ok (apply_for (fx, old, 0, &op)); /* gateways used to be administrators */
     assert_string_equal (ns_stat (fx, "/b/f")->owner, "old");
     op.commit = ns_commit_op (fx, "cri", "/a/g", "1");
     assert_ok (apply_for (fx, anna, s3, &op));
 }
 
-/* Not even what everyone may: a gateway that is taken over has nothing by itself. */
+/* A gateway lacks even the permissions of "everyone", so a compromised gateway has no
+ * access of its own. */
 static void gateways_may_nothing_by_themselves (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -485,8 +496,8 @@ static int remove_tree (ns_fixture_t *fx, uint32_t gate, uint32_t who, const cha
     return apply_for (fx, gate, who, &op);
 }
 
-/* Uploads in parts lie outside of what a key reaches. Each key has its own alone, and
- * what nobody touches for a week anybody may clear away. */
+/* Multipart uploads are stored outside a key's directory. Each key can access only its
+ * own uploads, but any key may remove an upload that has been idle for a week. */
 static void uploads_in_parts_are_their_programs (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -524,7 +535,7 @@ static void uploads_in_parts_are_their_programs (void **state)
     assert_ok (remove_tree (fx, gate, s3, "/.dfs/uploads/3"));
 }
 
-/* To know the digest of a small content is not to have it. */
+/* Knowing the digest of inline content does not give access to that content. */
 static void digests_are_no_keys (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -537,7 +548,8 @@ static void digests_are_no_keys (void **state)
     op.op_case = DFS__OP__OP_COMMIT;
     op.commit = ns_commit_op (fx, "c", "/own/mine", "1");
     assert_code (apply_as (fx, anna, &op), DFS_EMISSING);
-    op.commit = ns_commit_op (fx, "c", "/own/mine", "2"); /* nobody has that one */
+    /* content that is not stored */
+    op.commit = ns_commit_op (fx, "c", "/own/mine", "2");
     assert_code (apply_as (fx, anna, &op), DFS_EMISSING);
     op.commit = ns_commit_op (fx, "ci", "/own/mine", "1");
     assert_ok (apply_as (fx, anna, &op));
@@ -577,11 +589,12 @@ static int remove_as (ns_fixture_t *fx, uint32_t user, const char *path)
     return apply_as (fx, user, &op);
 }
 
-/* What is brought from elsewhere is changed there: administrators forget, too. */
+/* A mirror is read-only for everyone but its link user, even for administrators. */
 static void what_has_its_home_elsewhere_is_changed_there (void **state)
 {
     ns_fixture_t *fx = *state;
-    uint32_t link = add_somebody (fx, "link", true), eve = add_somebody (fx, "eve", true);
+    uint32_t link = add_somebody (fx, "link", true),
+             eve = add_somebody (fx, "eve", true);
     uint32_t ben = add_user (fx, "ben");
 
     assert_ok (ns_mkdir (fx, "/d"));
@@ -619,8 +632,8 @@ static int make_leading (ns_fixture_t *fx, uint32_t user, const char *path,
     return apply_as (fx, user, &op);
 }
 
-/* What is behind such a name is for the other cluster to allow: who may read the directory
- * that it is in is sent there, whatever is to be done. */
+/* The other cluster checks permissions beyond a remote link. A user who can read the
+ * link's directory is redirected there for every operation. */
 static void what_is_elsewhere_is_asked_there (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -670,7 +683,8 @@ int main (void)
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (all_readers_are_found_at_once, ns_setup,
                                          ns_teardown),
-        cmocka_unit_test_setup_teardown (rights_of_keys_are_kept, ns_setup, ns_teardown),
+        cmocka_unit_test_setup_teardown (rights_of_keys_are_kept, ns_setup,
+                                         ns_teardown),
         cmocka_unit_test_setup_teardown (listings_do_not_look_through_all_shares,
                                          ns_setup, ns_teardown),
         cmocka_unit_test_setup_teardown (digests_are_no_keys, ns_setup, ns_teardown),

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may do what: each operation under each right, and what else rights bound. */
+/* Tests every operation under every permission, and the effect of permissions on
+ * symlinks, directory sizes and quotas. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,14 +11,15 @@
 
 enum { EVERYBODY, ADMINS = MANAGE + 1, INVITED, LEADER };
 
-/* Who may do it at least; one without a row is an error of the build. */
+/* Returns the lowest permission that KIND requires, and sets its arguments in AT. An
+ * operation that is missing from this switch is a compile error. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
 static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
 {
     *at = (any_fields_t){.path = "/d/f", .to = "/own/x"};
     switch (kind) {
-    case DFS__OP__OP_STAGE: /* what a session has itself */
+    case DFS__OP__OP_STAGE: /* these affect only the caller's own state */
     case DFS__OP__OP_UPLOAD_DROP:
     case DFS__OP__OP_RELEASE:
     case DFS__OP__OP_KEY_EDIT:
@@ -80,7 +82,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
 }
 #pragma GCC diagnostic pop
 
-/* The code of the operation FIELD in the hands of USER, who has RIGHT at /d. */
+/* Applies the operation FIELD as USER, who has RIGHT on /d, and returns the code. */
 static int attempt (ns_fixture_t *fx, uint32_t user, int right,
                     const ProtobufCFieldDescriptor *field, any_fields_t *at)
 {
@@ -93,7 +95,7 @@ static int attempt (ns_fixture_t *fx, uint32_t user, int right,
     at->inode = ns_stat (fx, "/d/f")->inode;
     any_choose (fx->arena, &op.base, field, at);
     dfs_error_t err;
-    if (check_op (&op, false, &err) < 0) /* the test's own fault */
+    if (check_op (&op, false, &err) < 0) /* a bug in the test */
         fail_msg ("%s: %s", field->name, err.text);
     int code = apply_as (fx, user, &op);
     ns_rm_tree (fx, "/d");
@@ -114,7 +116,7 @@ static void each_operation_needs_its_right (void **state)
         any_fields_t at;
         int least = needed ((Dfs__Op__OpCase)field->id, &at);
 
-        if (least == LEADER) { /* no client is heard with it */
+        if (least == LEADER) { /* refused from any client */
             Dfs__Op op = DFS__OP__INIT;
             any_choose (fx->arena, &op.base, field, &at);
             assert_true (check_op (&op, false, NULL) < 0);
@@ -130,7 +132,7 @@ static void each_operation_needs_its_right (void **state)
     }
 }
 
-/* A symlink of one's own leads to no rights elsewhere. */
+/* A symlink in a user's own directory grants no permission on its target. */
 static void symlinks_lead_to_no_rights (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -150,7 +152,7 @@ static void symlinks_lead_to_no_rights (void **state)
     ns_text (&quota.path, "/own/pay");
     set (&quota, files, 1);
     assert_code (apply_as (fx, anna, &op), DFS_EPERM);
-    ns_text (&quota.path, "/own"); /* nobody lifts their own limit */
+    ns_text (&quota.path, "/own"); /* users cannot change their own quota */
     assert_code (apply_as (fx, anna, &op), DFS_EPERM);
     op.op_case = DFS__OP__OP_MKDIR;
     op.mkdir = &dir;
@@ -160,7 +162,7 @@ static void symlinks_lead_to_no_rights (void **state)
     assert_code (stat_as (fx, 0, "/pay/new"), DFS_ENOENT);
 }
 
-/* Who passes through a directory is not told how much is in it. */
+/* A user who can only traverse a directory does not see its size. */
 static void sizes_are_for_readers (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -172,15 +174,16 @@ static void sizes_are_for_readers (void **state)
     assert_ok (ns_put (fx, "ci", "/h/pay", "1"));
     assert_ok (share (fx, 0, "/h/photos", "anna", READ));
     namespace_ask_as (fx->ns, anna);
-    assert_ok (namespace_stat (fx->ns, &(where_t){0, "/h", 2}, 0, fx->arena, &attr, NULL));
-    assert_null (attr->below);
     assert_ok (
-        namespace_stat (fx->ns, &(where_t){0, "/h/photos", 9}, 0, fx->arena, &attr, NULL));
+        namespace_stat (fx->ns, &(where_t){0, "/h", 2}, 0, fx->arena, &attr, NULL));
+    assert_null (attr->below);
+    assert_ok (namespace_stat (fx->ns, &(where_t){0, "/h/photos", 9}, 0, fx->arena,
+                               &attr, NULL));
     assert_non_null (attr->below);
     namespace_ask_as (fx->ns, 0);
 }
 
-/* What belongs to somebody is counted wherever it is, and limited. */
+/* A user's quota counts the user's files in all directories. */
 static void users_have_quotas (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -209,13 +212,13 @@ static void users_have_quotas (void **state)
     assert_string_equal (text[0], "anna has used 100 % of its quota of 2 files");
     put.commit = ns_commit_op (fx, "ci", "/b/3", "3");
     assert_code (apply_as (fx, anna, &put), DFS_EQUOTA);
-    assert_ok (apply_as (fx, 0, &put)); /* that is not hers */
+    assert_ok (apply_as (fx, 0, &put)); /* this file is not anna's */
     assert_ok (ns_rm (fx, "/a/1"));
     put.commit = ns_commit_op (fx, "ci", "/b/4", "4");
     assert_ok (apply_as (fx, anna, &put));
 }
 
-/* What was said at a directory goes when its history does. */
+/* A directory's access list is deleted when the directory's history is pruned. */
 static void rights_go_with_their_directory (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -227,7 +230,8 @@ static void rights_go_with_their_directory (void **state)
     assert_ok (share (fx, 0, "/d", "anna", READ));
     assert_false (namespace_reads_all (fx->ns, anna));
     assert_ok (ns_rmdir (fx, "/d"));
-    assert_int_equal (table_size (&fx->ns->view, T_ACL), 3); /* 0, the root, and it */
+    /* for 0, the root and /d */
+    assert_int_equal (table_size (&fx->ns->view, T_ACL), 3);
     fx->time += 400 * 24 * 3600 * SECOND;
     assert_ok (ns_code (ns_prune (fx, fx->time, 1000)));
     assert_int_equal (table_size (&fx->ns->view, T_ACL), 2);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* People of another cluster: they have the keys that it says, and no others. */
+/* Tests remote users, who have exactly the keys that their own cluster reports. */
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
@@ -8,7 +8,8 @@
 
 enum { KEYS = 3 };
 
-/* NAME comes in by the keys that begin with the bytes of KEYS. */
+/* Sets the keys of the remote user NAME. Each byte of KEYS is the first byte of one
+ * key. */
 static int let_in (ns_fixture_t *fx, uint32_t user, const char *name, uint32_t origin,
                    const char *keys)
 {
@@ -42,7 +43,8 @@ static int remove_user (ns_fixture_t *fx, const char *name)
     return apply_as (fx, 0, &op);
 }
 
-/* The first bytes of the keys of NAME, as ASKER is told: "-" when there is no such user. */
+/* Returns the first byte of each key of NAME as ASKER sees them, or "-" if there is no
+ * such user. */
 static const char *keys_of (ns_fixture_t *fx, uint32_t asker, const char *name)
 {
     static char text[KEYS + 1];
@@ -74,7 +76,7 @@ static void they_have_the_keys_that_their_cluster_says (void **state)
     assert_string_equal (keys_of (fx, 0, "anna@b"), "yx");
     assert_ok (let_in (fx, 0, "anna@b", 7, "z"));
     assert_string_equal (keys_of (fx, 0, "anna@b"), "z");
-    assert_ok (let_in (fx, 0, "anna@b", 7, "")); /* disabled there */
+    assert_ok (let_in (fx, 0, "anna@b", 7, "")); /* disabled in her own cluster */
     assert_string_equal (keys_of (fx, 0, "anna@b"), "");
 }
 
@@ -101,7 +103,7 @@ static void only_administrators_let_them_in_and_by_whole_names (void **state)
         assert_code (let_in (fx, 0, bad[i], 8, "x"), DFS_EINVAL);
 }
 
-/* Another cluster needs the public keys, and nothing else. */
+/* Another cluster receives the public keys, but not their machine labels. */
 static void who_asks_for_keys_is_told_of_no_machines (void **state)
 {
     ns_fixture_t *fx = *state;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The level in force of a namespace: what belongs to a higher one leaves no trace
- * before the raise, and is there after it. What waits here is in ns_level_rows.c. */
+/* Tests the format level of a namespace. Features of a higher level leave no trace
+ * before the raise, and work after it. ns_level_rows.c defines the features that need
+ * level 2 here. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +42,7 @@ static uint64_t freed (ns_fixture_t *fx, char tag)
     return facts.freed;
 }
 
-/* Stored and removed: nothing refers to it when its page is gone, too. */
+/* Stores and deletes a file, and prunes until the chunk TAG has no references. */
 static void free_chunk (ns_fixture_t *fx, char tag)
 {
     assert_ok (ns_put (fx, "c", "/x", (char[]){tag, 0}));
@@ -51,7 +52,8 @@ static void free_chunk (ns_fixture_t *fx, char tag)
     assert_int_equal (ns_refs (fx, tag), 0);
 }
 
-/* A later program would see records that this one must not have made. */
+/* Tables and counters of a higher level stay empty, because a later release would
+ * otherwise find records that must not exist. */
 static void tables_and_counters_wait (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -65,7 +67,7 @@ static void tables_and_counters_wait (void **state)
     assert_int_equal (fx->ns->counters[C_FORGOTTEN], 0);
 
     assert_ok (raise_to (fx, 2));
-    assert_ok (raise_to (fx, 2)); /* asked for twice */
+    assert_ok (raise_to (fx, 2)); /* a repeated request */
     assert_int_equal (namespace_level (fx->ns), 2);
     free_chunk (fx, 'B');
     assert_int_equal (table_size (view, T_FREE), 1);
@@ -87,7 +89,8 @@ static int mkdir_mode (ns_fixture_t *fx, const char *path, uint32_t mode)
     return ns_code (ns_apply (fx, &op));
 }
 
-/* Older brokers pass over a field that they do not know: the others have to, too. */
+/* Older brokers skip unknown fields, so newer brokers must ignore them too until the
+ * raise. */
 static void fields_wait (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -120,7 +123,7 @@ static void what_waits_is_named (void **state)
     op.commit = ns_commit_op (fx, "c", "/x", "A.");
     assert_code (level_check (1, &op.base, &err), DFS_EVERSION);
     assert_non_null (strstr (err.text, "Extent.kind"));
-    /* what is left out of a copy stays in the message */
+    /* A downgrade omits the field from its copy, and leaves the original unchanged. */
     set_field (op.commit->extents[0], domain, 3);
     const Dfs__Op *fit = (const Dfs__Op *)level_downgrade (1, &op.base, fx->arena);
     assert_ptr_not_equal (fit, &op);
@@ -129,8 +132,8 @@ static void what_waits_is_named (void **state)
     assert_int_equal (fit->commit->extents[1]->kind, DFS__EXTENT_KIND__EXTENT_HOLE);
 }
 
-/* Each entry gives the same state, whether its broker was there before or is started on
- * what another one has. */
+/* At each level, the state hash is the same for a running broker and for one that has
+ * just opened the stored state. */
 static void the_hash_goes_by_the_level (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -147,7 +150,7 @@ static void the_hash_goes_by_the_level (void **state)
     }
 }
 
-/* The next release's state, and its entry. */
+/* A log entry or a stored state of a future level is refused. */
 static void higher_levels_are_refused (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -190,7 +193,7 @@ static int plain_teardown (void **state)
     return 0;
 }
 
-/* Only a program that knows it makes a table. */
+/* A table does not exist until a release that knows it opens the namespace. */
 static void a_missing_table_is_empty (void **state)
 {
     ns_fixture_t *fx = *state;

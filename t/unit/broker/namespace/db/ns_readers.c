@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What a reader says of a moment is what the owner of the namespace says, whenever that takes
- * it for able to. */
+/* Tests that a reader thread's view of a point in time equals the storage thread's view
+ * whenever namespace_readers_know () permits the read. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "t/unit/broker/namespace/ns_users.h"
 
 #define STEPS 3000
-#define PATHS 8 /* asked for after each step */
+#define PATHS 8 /* lookups after each step */
 
 typedef struct said {
     int code;
@@ -36,7 +36,8 @@ static said_t ask (namespace_t *ns, ns_fixture_t *fx, uint64_t at, const char *p
     return out;
 }
 
-/* Of directories and links the record of now tells some of it. */
+/* Compares only some attributes, because the others come from the current record for
+ * directories and links. */
 static void assert_same (const said_t *a, const said_t *b)
 {
     assert_string_equal (dfs_error_name (a->code), dfs_error_name (b->code));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Every moment of a random history, read afterwards, is what the tree was like then, or
- * is refused as pruned; one of which there is a snapshot is there. NS_SEED and NS_STEPS
- * choose others. */
+/* Tests reads at every point in time of a random history. Each read must return the
+ * tree as it was then, or fail as pruned. A point in time that has a snapshot must be
+ * readable. NS_SEED and NS_STEPS set the seed and the length of the run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
-/* The tree as text: each path with what it holds. NULL: pruned. */
+/* Returns each path of the tree with its content as text, or NULL if AT is pruned. */
 static char *tree_at (ns_fixture_t *fx, namespace_reader_t *reader, uint64_t at,
                       uint32_t limit)
 {
@@ -50,7 +50,7 @@ static char *tree_at (ns_fixture_t *fx, namespace_reader_t *reader, uint64_t at,
     return text;
 }
 
-/* In a namespace that was compiled for it, bugs are planted, and have to be found. */
+/* With NS_PLANT, the namespace contains planted bugs, which the test must detect. */
 #ifdef NS_PLANT
 int namespace_planted;
 #endif
@@ -69,14 +69,14 @@ static void same_tree (uint64_t at, const char *then, const char *now)
     fail ();
 }
 
-/* Where the log begins: moments are counted from there. */
+/* The log index from which points in time are counted. */
 static uint64_t base;
 
 typedef struct counts {
     unsigned equal, pruned, kept;
 } counts_t;
 
-/* --- snapshots: each of the last N moments may have one, named by its index --- */
+/* --- snapshots of recent log indexes, each named after its index --- */
 
 static int snapshot (ns_fixture_t *fx, uint64_t at)
 {
@@ -103,8 +103,8 @@ static int snapshot_remove (ns_fixture_t *fx, uint64_t at)
     return ns_code (ns_apply (fx, &op));
 }
 
-/* Makes or removes one. What may have one must be whole, and what was pruned may not.
- */
+/* Creates or removes a random snapshot. Creation may fail only if the index is
+ * pruned. */
 static void change_snapshots (ns_fixture_t *fx, rng_t *rng, char **trees, bool *kept)
 {
     uint64_t last = namespace_applied (fx->ns) - base;
@@ -140,19 +140,20 @@ static void compare (ns_fixture_t *fx, char **trees, const bool *kept, uint64_t 
     namespace_reader_destroy (&reader);
 }
 
-/* While one is open, what it has not come to may be there. */
+/* Runs all jobs to completion, because an unfinished job still holds records. */
 static void finish_jobs (ns_fixture_t *fx)
 {
     uint64_t job;
-    fx->time += 3600 * SECOND; /* clients have left theirs */
-    ns_prune (fx, 0, 16);      /* an entry brings the time */
+    fx->time += 3600 * SECOND; /* clients have abandoned their jobs */
+    ns_prune (fx, 0, 16);      /* an entry advances the log time */
     while ((job = namespace_next_job (fx->ns))) {
         arena_reset (fx->arena);
         assert_ok (ns_code (ns_step (fx, job, 10000)));
     }
 }
 
-/* Without snapshots and history, nothing of the past is left. */
+/* Prunes all history and removes all snapshots, after which no old record may
+ * remain. */
 static void let_all_go (ns_fixture_t *fx, const bool *kept, uint64_t n)
 {
     namespace_totals_t totals;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The additions of format level 3 to a file's record: generations, merges and holes. */
+/* Tests the additions of format level 3 to a file's record: generations, merges and
+ * holes. */
 #include <string.h>
 
 #include "broker/namespace/db/state.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The rules for created and replaced files at format levels 2 and 3, and logouts. */
+/* Tests the owner, mode and quota of replaced files at format levels 2 and 3, and the
+ * limit on recorded logouts. */
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/state.h"
 #include "t/unit/broker/namespace/ns_rollback.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Operations by inode, what OpMake makes, and attributes: what is asked for beside a
- * change is there with it, or not at all. */
+/* Tests operations that address files by inode, OpMake, and attributes. Attributes that
+ * accompany a change are applied atomically with it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +60,7 @@ static Dfs__Xattr xattr (const char *name, const char *value)
     return x;
 }
 
-/* "NAME=VALUE " of each, in the order in which they are told. */
+/* Returns "NAME=VALUE " for each extended attribute, in the order of the reply. */
 static const char *xattrs_of (ns_fixture_t *fx, uint64_t inode)
 {
     static char text[1000];
@@ -104,9 +104,9 @@ static void makes_each_kind (void **state)
     assert_int_equal (file->attr->uid, 1000);
     assert_int_equal (file->attr->gid, 100);
     assert_int_equal (file->attr->atime_ns, 5);
-    assert_string_equal (file->attr->owner, "ada"); /* whatever its uid is */
+    assert_string_equal (file->attr->owner, "ada"); /* independent of the uid */
     assert_int_equal (ns_stat (fx, "/dir/file")->inode, file->inode);
-    /* It is there: that will do, unless it must be new. */
+    /* An existing file is accepted unless the creation is exclusive. */
     Dfs__OpResult *again =
         make (fx, dir->inode, "file", DFS__FILE_TYPE__FILE_REGULAR, false, &how);
     assert_int_equal (again->inode, file->inode);
@@ -116,7 +116,7 @@ static void makes_each_kind (void **state)
     assert_code (
         ns_code (make (fx, 0, "/dir", DFS__FILE_TYPE__FILE_REGULAR, false, NULL)),
         DFS_EISDIR);
-    /* A special file says which one it is. */
+    /* A special file must state its kind. */
     assert_code (ns_code (make (fx, dir->inode, "fifo", DFS__FILE_TYPE__FILE_SPECIAL,
                                 true, NULL)),
                  DFS_EINVAL);
@@ -130,8 +130,8 @@ static void makes_each_kind (void **state)
     assert_ok (ns_code (device));
     assert_int_equal (device->attr->rdev, 0x103);
     set_field (&what, special, DFS__SPECIAL_KIND__SPECIAL_FIFO);
-    assert_code (ns_code (ask (fx, &op)), DFS_EINVAL); /* a pipe has no numbers */
-    /* What is made in a directory of a group may be that group's. */
+    assert_code (ns_code (ask (fx, &op)), DFS_EINVAL); /* a FIFO has no device number */
+    /* A setgid directory passes its group on to new entries. */
     Dfs__OpSetattr group = DFS__OP_SETATTR__INIT;
     set_field (&group, mode, 02770);
     set_field (&group, gid, 50);
@@ -142,7 +142,7 @@ static void makes_each_kind (void **state)
     assert_int_equal (below->attr->mode, 02600);
     assert_int_equal (below->attr->gid, 50);
     assert_ok (ns_code (ns_rm_tree (fx, "/shared")));
-    /* A directory has a link for each one in it. */
+    /* A directory has one link for each subdirectory. */
     assert_ok (ns_mkdir (fx, "/dir/a"));
     assert_ok (ns_mkdir (fx, "/dir/b"));
     assert_ok (ns_mv (fx, "/dir/b", "/b"));
@@ -164,11 +164,11 @@ static void walks_from_an_inode (void **state)
     assert_code (stat_code (fx, a, "../a"), DFS_EINVAL);
     assert_code (stat_code (fx, c, "d"), DFS_ENOTDIR);
     assert_code (stat_code (fx, a, "none"), DFS_ENOENT);
-    /* Names are by inode, wherever that has gone. */
+    /* A base inode stays valid when it is moved. */
     assert_ok (ns_mv (fx, "/a/b", "/moved"));
     assert_ok (stat_code (fx, b, "c"));
     assert_code (stat_code (fx, a, "b"), DFS_ENOENT);
-    /* An inode without a name in the operation can be neither moved nor removed. */
+    /* An inode can be moved or removed only by a name. */
     OP (UNLINK, OpUnlink, unlink);
     dfs__op_unlink__init (&what);
     set_field (&what, path_base, c);
@@ -177,7 +177,7 @@ static void walks_from_an_inode (void **state)
     ns_text (&what.path, "c");
     assert_ok (ns_code (ask (fx, &op)));
     assert_code (stat_code (fx, c, ""), DFS_ESTALE);
-    /* Nor does anything come into a tree that is being removed. */
+    /* Nothing can be created in a tree that is being removed. */
     for (char name[] = "/moved/a/a"; name[7] <= 'z'; name[7]++)
         for (name[9] = 'a'; name[9] <= 'z'; name[9]++)
             assert_ok (ns_put (fx, "cp", name, "A"));
@@ -201,13 +201,13 @@ static void keeps_extended_attributes (void **state)
     Dfs__Xattr *three[] = {&b, &etag, &a}, *one[] = {&gone};
     assert_ok (ns_code (set (fx, f, three, 3)));
     assert_string_equal (xattrs_of (fx, f), "content.etag=x user.a=1 user.b=2 ");
-    assert_int_equal (ns_stat (fx, "/f")->n_xattrs, 0); /* told to who asks */
+    assert_int_equal (ns_stat (fx, "/f")->n_xattrs, 0); /* only returned on request */
     a.has_if_absent = a.if_absent = 1;
     assert_code (ns_code (set (fx, f, three, 3)), DFS_EEXIST);
     assert_ok (ns_code (set (fx, f, one, 1)));
     gone.has_if_present = gone.if_present = 1;
     assert_code (ns_code (set (fx, f, one, 1)), DFS_ENOENT);
-    /* What tells of the bytes goes with them, the rest stays. */
+    /* A write removes the content.* attributes and keeps the others. */
     assert_ok (ns_put (fx, "a", "/f", "C"));
     assert_string_equal (xattrs_of (fx, f), "user.a=1 ");
     Dfs__OpCommit *commit = ns_commit_op (fx, "r", "/f", "D");
@@ -218,7 +218,7 @@ static void keeps_extended_attributes (void **state)
     commit->set = &with;
     assert_ok (ns_code (ns_commit (fx, commit)));
     assert_string_equal (xattrs_of (fx, f), "content.etag=x user.a=1 ");
-    /* 64 KiB in all. */
+    /* The attributes of one inode are limited to 64 KiB in total. */
     size_t size = 64 * 1024;
     char *large = calloc (1, size + 1);
     memset (large, 'v', size - strlen ("user.large"));
@@ -232,7 +232,7 @@ static void keeps_extended_attributes (void **state)
     free (large);
 }
 
-/* A refusal of attributes refuses the content with them. */
+/* If the attributes of a change are refused, its content is refused too. */
 static void changes_all_or_nothing (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -264,12 +264,12 @@ static void changes_all_or_nothing (void **state)
     assert_int_equal (result->attr->size, 100);
     assert_false (result->attr->has_sha256_tree);
     assert_string_equal (xattrs_of (fx, before->inode), "user.x=1 ");
-    /* Which version it was written over may matter. */
+    /* A write can be conditional on the version. */
     set_field (&what, expected_version, before->version);
     assert_code (ns_code (ask (fx, &op)), DFS_ECONFLICT);
 }
 
-/* What release 1 kept in `uid` is the owner's number. */
+/* Release 1 stored the ID of the owning user in `uid`. */
 static void owners_of_level_1_stay_owners (void **state)
 {
     ns_fixture_t fx;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Objects whose keys lie inside each other: by name, and at random against a list. */
+/* Tests S3 objects whose keys are prefixes of each other, with fixed cases and with
+ * random operations that are compared with a list. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +27,7 @@ static int store_as (ns_fixture_t *fx, const char *how, const char *key,
     return ns_code (ns_commit (fx, commit));
 }
 
-/* KEY that ends in a slash and has TAGS: as a gateway does it. */
+/* Stores an object as a gateway does, including a KEY that ends in a slash. */
 static int store (ns_fixture_t *fx, const char *key, const char *tags)
 {
     char whole[128] = "";
@@ -66,7 +67,7 @@ static int drop (ns_fixture_t *fx, const char *key)
     return ns_code (ns_apply (fx, &op));
 }
 
-/* What KEY holds; NULL: it is not there. A directory holds "". */
+/* Returns the content of KEY, "" for a directory, or NULL if the key does not exist. */
 static const char *look (ns_fixture_t *fx, const char *key)
 {
     char path[128];
@@ -132,7 +133,7 @@ static void a_directory_is_a_key_until_that_goes (void **state)
     assert_string_equal (look (fx, "d"), "D");
     assert_ok (drop (fx, "d"));
     assert_code (ns_stat_code (fx, BUCKET "/d"), DFS_ENOENT);
-    /* What somebody made for its own sake stays. */
+    /* A directory that was created explicitly outlives its last object. */
     assert_ok (ns_mkdir (fx, BUCKET "/own"));
     assert_ok (store (fx, "own/x", "X"));
     assert_ok (drop (fx, "own/x"));
@@ -217,7 +218,8 @@ static void at_random_as_a_list_says (void **state)
         if (rng_below (&rng, 2)) {
             snprintf (have[i], sizeof have[i], "%.*s", (int)rng_below (&rng, 3),
                       (const char *[]){"AB", "CD", "EF"}[rng_below (&rng, 3)]);
-            /* A gateway puts nothing over bytes as bytes. */
+            /* Delete first: an empty folder object would not replace existing
+             * content. */
             if (!*have[i] && there[i])
                 assert_true (drop (fx, keys[i]) == 0);
             assert_ok (store (fx, keys[i], have[i]));

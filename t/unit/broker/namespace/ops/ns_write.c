@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Random writes, cuts, appends and copies of files, against plain arrays: what is there
- * now and what history keeps. NS_SEED and NS_STEPS choose others. */
+/* Compares random writes, truncations, appends and copies with plain arrays, for both
+ * current files and old versions. NS_SEED and NS_STEPS set the seed and the length of
+ * the run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,8 @@
 
 enum { FILES = 3, VERSIONS = 24, SIZE_MAX_ = 40000, CHUNK = 1000 };
 
-/* Each byte: the letter of its chunk and its place in it; 0 in a hole. */
+/* The model of a file. Each element encodes a chunk's letter and an offset in that
+ * chunk, or is 0 in a hole. */
 typedef struct model {
     uint32_t bytes[SIZE_MAX_];
     uint64_t size;
@@ -22,9 +24,9 @@ typedef struct world {
     ns_fixture_t *fx;
     rng_t rng;
     model_t files[FILES];
-    model_t past[VERSIONS]; /* of any file, the oldest goes first */
+    model_t past[VERSIONS]; /* a ring of old versions of all files */
     size_t n_past;
-    uint8_t digests[26][32]; /* of the letters */
+    uint8_t digests[26][32]; /* the digest of each letter */
 } world_t;
 
 static uint32_t cell (char tag, uint64_t place)
@@ -32,7 +34,7 @@ static uint32_t cell (char tag, uint64_t place)
     return (uint32_t)tag << 16 | (uint32_t)place;
 }
 
-/* An extent of a random part of a random chunk, at OFFSET; at most ROOM long. */
+/* Returns an extent at OFFSET that refers to at most ROOM bytes of a random chunk. */
 static Dfs__Extent *random_extent (world_t *w, uint64_t offset, uint64_t room,
                                    char *tag)
 {
@@ -60,7 +62,7 @@ static void put (model_t *m, uint64_t at, uint64_t length, char tag, uint64_t pl
         m->size = at + length;
 }
 
-/* A range of LENGTH at AT, in the file at BASE + AT. */
+/* Returns a random range of LENGTH bytes at AT, and applies it to M at BASE + AT. */
 static Dfs__WriteRange *random_range (world_t *w, model_t *m, uint64_t base,
                                       uint64_t at, uint64_t length)
 {
@@ -96,7 +98,7 @@ static void keep_past (world_t *w, const model_t *m)
     w->past[w->n_past++ % VERSIONS] = *m;
 }
 
-/* Writes ranges of M, and what M says then. */
+/* Writes random ranges to both the file and its model M. */
 static void random_write (world_t *w, model_t *m)
 {
     Dfs__OpWrite write = DFS__OP_WRITE__INIT;
@@ -142,7 +144,7 @@ static void random_write (world_t *w, model_t *m)
     assert_int_equal (ns_stat (w->fx, path)->hole_bytes, holes);
 }
 
-/* The file INODE at VERSION is what M says. */
+/* Asserts that the version of the file that M describes has M's content. */
 static void compare (world_t *w, const model_t *m)
 {
     uint64_t offset = 0;
@@ -192,7 +194,7 @@ static void make_file (world_t *w, size_t i)
     w->files[i].version = result->version;
 }
 
-/* Another name for the same content, which then goes its own way. */
+/* Copies a file. The two files share their extents until one of them changes. */
 static void copy_file (world_t *w, size_t from, size_t to)
 {
     char a[8], b[8];
@@ -243,7 +245,7 @@ static void run (uint64_t seed, uint64_t steps)
         case 1:
             change_policy (w, i);
             break;
-        case 2: /* what is pruned is gone; no other version suffers */
+        case 2: /* pruning must not damage the remaining versions */
             assert_ok (ns_code (ns_prune (&fx, fx.time, 10000)));
             w->n_past = 0;
             break;
@@ -260,7 +262,7 @@ static void run (uint64_t seed, uint64_t steps)
     for (size_t i = 0; i < FILES; i++)
         compare (w, &w->files[i]);
     assert_int_equal (ns_faults (&fx), 0);
-    /* All of it goes, and nothing is left behind. */
+    /* Deleting and pruning all files leaves no pages or references. */
     for (size_t i = 0; i < FILES; i++) {
         char path[8];
         snprintf (path, sizeof path, "/%zu", i);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who keeps a copy of a directory and looks only at the names that are told, and at all of it
- * where a file changed that has none of these, misses nothing. */
+/* Tests the list of recently changed names in a directory. A mirror misses no change if
+ * it checks the listed names, and scans the whole directory only when a changed file
+ * has none of these names. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +13,7 @@
 #define TOUCHED 4096
 #define ROOM    (1024 * 1024)
 
-/* A name, and what a copy has of it. */
+/* A directory entry with the attributes that a mirror copies. */
 typedef struct row {
     uint64_t dir;
     char name;
@@ -54,7 +55,7 @@ static bool has_directory (const rows_t *rows, uint64_t inode)
     return inode == 1;
 }
 
-/* Directories are told of by themselves. */
+/* Ignores the attributes of directories, whose changes are reported separately. */
 static bool is_same (const row_t *a, const row_t *b)
 {
     return a && b && a->attr.inode == b->attr.inode &&
@@ -64,7 +65,7 @@ static bool is_same (const row_t *a, const row_t *b)
 }
 
 typedef struct told {
-    uint64_t inodes[TOUCHED]; /* that a broker tells of */
+    uint64_t inodes[TOUCHED]; /* the inodes in the change feed */
     size_t n;
     bool all;
 } told_t;
@@ -94,7 +95,8 @@ static Dfs__StatResult changed (ns_fixture_t *fx, uint64_t dir, uint64_t after)
 static bool has_name (const Dfs__StatResult *dir, char name)
 {
     for (size_t i = 0; i < dir->n_changed; i++)
-        if (dir->changed[i]->name.len == 1 && dir->changed[i]->name.data[0] == (uint8_t)name)
+        if (dir->changed[i]->name.len == 1 &&
+            dir->changed[i]->name.data[0] == (uint8_t)name)
             return true;
     return false;
 }
@@ -125,8 +127,9 @@ static uint64_t newest (const rows_t *rows)
     return out;
 }
 
-/* Names that differ are told, or their files are, and have no name that is, and were there
- * before. Returns how many are of the first kind. */
+/* Checks that each changed entry is either listed by name, or is an existing file that
+ * appears in the change feed and under no listed name. Returns the number listed by
+ * name. */
 static size_t check (ns_fixture_t *fx, const rows_t *before, const rows_t *after,
                      const told_t *told, uint64_t index)
 {
@@ -145,9 +148,9 @@ static size_t check (ns_fixture_t *fx, const rows_t *before, const rows_t *after
             named++;
             continue;
         }
-        assert_non_null (is); /* who follows finds a file by its inode */
+        assert_non_null (is); /* a mirror finds the file by its inode */
         assert_true (is->attr.inode <= newest (before));
-        if (is->attr.nlink < 2) /* the others follow when all is compared */
+        if (is->attr.nlink < 2) /* hard links need a full comparison */
             assert_true (was_told (told, is->attr.inode) &&
                          !has_inode (&dir, is->attr.inode));
     }
@@ -189,19 +192,19 @@ static void what_is_not_known_is_not_told (void **state)
     assert_true (changed (fx, dir, index).all_changed);
     assert_int_equal (changed (fx, dir, index).n_changed, 1);
 
-    /* whose names they may not see */
+    /* The user has no permission to see the names. */
     namespace_ask_as (fx->ns, 99);
     assert_false (changed (fx, dir, index).all_changed);
     assert_int_equal (changed (fx, dir, index).n_changed, 0);
     namespace_ask_as (fx->ns, 0);
 
-    /* more than fit */
+    /* The names do not fit in the reply. */
     Dfs__StatResult out = DFS__STAT_RESULT__INIT;
     size_t room = 1;
     assert_ok (namespace_changed (fx->ns, dir, index, &room, fx->arena, &out, NULL));
     assert_false (out.all_changed);
 
-    /* more than are remembered */
+    /* There are more changes than the broker remembers. */
     for (int i = 0; i < 17000; i++) {
         arena_reset (fx->arena);
         assert_ok (ns_put (fx, "r", "/d/f", i % 2 ? "A" : "B"));
@@ -210,13 +213,13 @@ static void what_is_not_known_is_not_told (void **state)
     index = namespace_applied (fx->ns);
     assert_true (changed (fx, dir, index).all_changed);
 
-    /* before this broker began */
+    /* The changes predate the broker's start. */
     ns_reopen (fx, false);
     assert_false (changed (fx, dir, index - 1).all_changed);
     assert_true (changed (fx, dir, index).all_changed);
 }
 
-/* Makes or replaces the files FROM to TO in /d. */
+/* Creates or replaces the files FROM to TO - 1 in /d. */
 static void put_many (ns_fixture_t *fx, const char *how, int from, int to)
 {
     char path[32];
@@ -228,7 +231,8 @@ static void put_many (ns_fixture_t *fx, const char *how, int from, int to)
     }
 }
 
-/* A listing tells more quickly of a directory of which most has changed. */
+/* If most of a directory has changed, a full listing is cheaper than the list of
+ * names. */
 static void so_many_are_told_as_are_worth_it (void **state)
 {
     ns_fixture_t *fx = *state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Listings by keys: whole paths in byte order, from any key on, against a sorted list.
- */
+/* Tests listings in S3 key order, which return full paths in byte order from any start
+ * key. The results are compared with a sorted list. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 enum { KEYS_MAX = 400, KEY_LEN = 40 };
 
 typedef struct keys {
-    char text[KEYS_MAX][KEY_LEN]; /* sorted; a directory's ends in a slash */
+    char text[KEYS_MAX][KEY_LEN]; /* sorted; directories end in a slash */
     size_t n;
 } keys_t;
 
@@ -29,7 +29,8 @@ static void add (keys_t *keys, const char *text)
     qsort (keys->text, keys->n, KEY_LEN, by_text);
 }
 
-/* Names of a few characters around the slash, so that many begin with others. */
+/* Makes a short name of characters that sort near the slash, so that many names are
+ * prefixes of others. */
 static void random_name (rng_t *rng, char *out)
 {
     size_t n = 1 + rng_below (rng, 3);
@@ -50,7 +51,7 @@ static void fill (ns_fixture_t *fx, rng_t *rng, keys_t *keys)
             sprintf (path + strlen (path), "%s%s", i ? "/" : "", name);
         }
         if (ns_put (fx, "cp", path, "") < 0)
-            continue; /* it is there, or a file is in the way */
+            continue; /* it exists, or a file is in the way */
         for (char *slash = strchr (path + 1, '/'); slash;
              slash = strchr (slash + 1, '/')) {
             char dir[KEY_LEN];
@@ -62,7 +63,7 @@ static void fill (ns_fixture_t *fx, rng_t *rng, keys_t *keys)
     assert_ok (namespace_commit (fx->ns, NULL));
 }
 
-/* Whether a listing that is asked for so has KEY. */
+/* Returns whether the listing ASKED, starting after CURSOR, must contain KEY. */
 static bool wanted (const Dfs__List *asked, const char *cursor, const char *key)
 {
     const char *slash = strchr (key, '/');

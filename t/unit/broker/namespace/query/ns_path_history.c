@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What happened to a path, what was removed, and how it comes back. */
+/* Tests the history of a path, listings of deleted files, restores, snapshot schedules
+ * and history locks. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,8 @@
 
 enum { STEP = 256 };
 
-/* Each event of PATH, the newest first: "removed@9 moved-from:/a/b@7 …". */
+/* Returns the events of PATH, newest first, such as "removed written=2000
+ * from:/a/b". */
 static const char *history (ns_fixture_t *fx, const char *path, bool by_name)
 {
     static const char *const names[] = {"",   "written",  "changed", "from",
@@ -54,7 +56,7 @@ static void a_file_is_followed_through_its_names (void **state)
     assert_string_equal (history (fx, "/docs/plan", false),
                          "removed written=2000 from:/inbox/p written=1000");
     assert_string_equal (history (fx, "/docs/never", false), "DFS_ENOENT");
-    /* a directory that is gone, with what was in it */
+    /* The history of a file outlives its directory. */
     assert_ok (ns_put (fx, "c", "/docs/plan", "C"));
     assert_ok (ns_code (ns_rm_tree (fx, "/docs")));
     assert_non_null (strstr (history (fx, "/docs/plan", false), "written=1000"));
@@ -131,7 +133,7 @@ static Dfs__OpResult *restore_step (ns_fixture_t *fx, const char *path, const ch
     return ns_apply (fx, &op);
 }
 
-/* Steps that it took, or a negative code. */
+/* Runs a restore, and returns the number of steps or a negative code. */
 static int restore (ns_fixture_t *fx, const char *path, const char *to, uint64_t at)
 {
     uint64_t job = 0;
@@ -167,11 +169,12 @@ static void a_file_comes_back (void **state)
     assert_code (restore (fx, "/d/f", "/d/f", 0), DFS_EEXIST);
     assert_int_equal (restore (fx, "/d/f", "/d/f", first), 1);
     assert_string_equal (ns_content (fx, "/d/f"), "A");
-    assert_int_equal (ns_stat (fx, "/d/f")->inode, inode); /* a new version of it */
+    /* a new version of the same file */
+    assert_int_equal (ns_stat (fx, "/d/f")->inode, inode);
     assert_int_equal (restore (fx, "/d/f", "/d/g", first + 1), 1);
     assert_string_equal (ns_content (fx, "/d/g"), "B");
     assert_ok (ns_code (ns_rm_tree (fx, "/d")));
-    assert_int_equal (restore (fx, "/d/f", "/d/f", 0), 1); /* and /d with it */
+    assert_int_equal (restore (fx, "/d/f", "/d/f", 0), 1); /* also restores /d */
     assert_string_equal (ns_content (fx, "/d/f"), "A");
     assert_string_equal (
         history (fx, "/d/f", false),
@@ -182,7 +185,8 @@ static void a_file_comes_back (void **state)
     assert_code (restore (fx, "/d", "/", first), DFS_EINVAL);
 }
 
-/* By what it was restored from, and by who had its name before: each event once. */
+/* The history reaches old versions both through the source of a restore and through the
+ * previous holder of the name, but lists each event once. */
 static void a_file_that_came_back_tells_each_version_once (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -202,13 +206,13 @@ static void a_file_that_came_back_tells_each_version_once (void **state)
     assert_string_equal (history (fx, "/f", false),
                          "restored=4000 removed written=4000 restored=2000 removed "
                          "written=3000 written=2000 from:/old written=1000");
-    /* its copy beside it came from the same versions */
+    /* A file restored to another path shares the earlier versions. */
     assert_int_equal (restore (fx, "/f", "/g", second), 1);
     assert_string_equal (history (fx, "/g", false),
                          "restored=2000 written=2000 written=1000");
 }
 
-/* A tree that was put back took a file with it that nobody had then. */
+/* Restoring a tree removes newer files, which must remain in the history. */
 static void what_a_restore_replaced_is_found (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -228,7 +232,7 @@ static void what_a_restore_replaced_is_found (void **state)
     assert_int_equal (restore (fx, "/d/more", "/d/more", 0), 1);
     assert_string_equal (ns_content (fx, "/d/sub/new"), "ABC");
     assert_string_equal (ns_content (fx, "/d/more/deep"), "ABCD");
-    /* what a moved directory had is where that is */
+    /* The history follows a file when its directory moves. */
     assert_ok (ns_mv (fx, "/d/sub", "/e"));
     assert_string_equal (history (fx, "/d/sub/new", false),
                          "to:/e/new restored=3000 replaced written=3000");
@@ -262,7 +266,7 @@ static void check_tree (ns_fixture_t *fx, const char *top)
     assert_ok (ns_stat_code (fx, path));
 }
 
-/* Nobody sees half of it, and it can be undone. */
+/* A restore of a tree is atomic, and can be undone. */
 static void a_tree_comes_back_at_once (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -298,7 +302,8 @@ static void a_tree_comes_back_at_once (void **state)
     finish_jobs (fx);
 }
 
-/* What its client has left goes, and so does what cannot be finished. */
+/* A partial tree is removed if its client abandons the restore, or if the restore
+ * cannot finish. */
 static void half_a_tree_does_not_stay (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -310,7 +315,8 @@ static void half_a_tree_does_not_stay (void **state)
     Dfs__OpResult *result = restore_step (fx, "/t", "/t", 0, 0);
     uint64_t job = result->goes_on;
     assert_true (job > 0);
-    assert_int_equal (namespace_next_job (fx->ns), 0); /* its client's */
+    /* the job belongs to its client */
+    assert_int_equal (namespace_next_job (fx->ns), 0);
     assert_code (ns_code (ns_step (fx, job, 4096)), DFS_EAGAIN);
     fx->session = 4;
     assert_code (ns_code (restore_step (fx, "/t", "/t", 0, job)), DFS_EINVAL);
@@ -334,8 +340,8 @@ static void half_a_tree_does_not_stay (void **state)
     assert_true (files > totals.files);
 }
 
-/* Two names of a file are two names of it again; of one that has a name elsewhere, the
- * tree gets its own. */
+/* A restore preserves hard links within the tree. A file that also has a link outside
+ * the tree becomes a separate file. */
 static void hard_links_stay_links (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -371,13 +377,13 @@ static void hard_links_stay_links (void **state)
     uint64_t job =
         restore_step (fx, "/t", "/twice", namespace_applied (fx->ns), 0)->goes_on;
     assert_true (job > 0);
-    fx->time += 700 * SECOND; /* its client has left it */
+    fx->time += 700 * SECOND; /* the client has abandoned the job */
     assert_ok (ns_mkdir (fx, "/x"));
     finish_jobs (fx);
     assert_int_equal (table_size (&fx->ns->view, T_COPIED), 0);
 }
 
-/* kill -9 behind an entry that is committed. */
+/* Simulates kill -9 after a commit. */
 static void crash (ns_fixture_t *fx)
 {
     assert_ok (namespace_commit (fx->ns, NULL));
@@ -408,8 +414,8 @@ static int erase (ns_fixture_t *fx, const char *path)
     return ns_code (ns_apply (fx, &op));
 }
 
-/* Removing a tree, bringing it back, and taking its past away: whole, or not there,
- * wherever the leader dies. */
+/* Removing, restoring and erasing a tree are atomic, at whichever step the leader
+ * crashes. */
 static void no_crash_leaves_half_of_it (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -442,7 +448,7 @@ static void no_crash_leaves_half_of_it (void **state)
     assert_code (restore (fx, "/t/a0", "/old", then), DFS_ENOENT);
 }
 
-/* --- rules of a policy --- */
+/* --- retention settings of a policy --- */
 
 static int set_past (ns_fixture_t *fx, uint64_t history, uint64_t lock,
                      Dfs__PolicyKeep *keep)
@@ -458,7 +464,8 @@ static int set_past (ns_fixture_t *fx, uint64_t history, uint64_t lock,
     return ns_code (ns_apply (fx, &op));
 }
 
-/* What the leader does, until there is nothing to do; snapshots that there are then. */
+/* Creates and removes all scheduled snapshots that are due, as the leader does. Returns
+ * the number of snapshots. */
 static size_t follow_rules (ns_fixture_t *fx)
 {
     namespace_boundary_t wanted;
@@ -502,7 +509,8 @@ static void rules_keep_full_hours_and_days (void **state)
         arena_reset (fx->arena);
         assert_true (follow_rules (fx) <= 5);
     }
-    /* 15, 16 and 17 o'clock of the 24th, its beginning, and that of the 23rd */
+    /* 15:00, 16:00 and 17:00 on the 24th, and the snapshots of the 23rd and the
+     * 24th. */
     assert_int_equal (follow_rules (fx), 5);
     assert_ok (set_past (fx, 100 * 3600 * SECOND, 0,
                          &(Dfs__PolicyKeep)DFS__POLICY_KEEP__INIT));
@@ -522,8 +530,8 @@ static int snapshot (ns_fixture_t *fx, const char *name, uint64_t lock)
     return ns_code (ns_apply (fx, &op));
 }
 
-/* Whether history still has it, or only the snapshot; also under a newer one that is
- * not locked. */
+/* An erase spares the data of a locked snapshot, whether or not the history still has
+ * that data, and even if a newer snapshot is not locked. */
 static void a_locked_snapshot_keeps_what_it_has (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -538,7 +546,8 @@ static void a_locked_snapshot_keeps_what_it_has (void **state)
     finish_jobs (fx);
     assert_int_equal (ns_refs (fx, 'A'), 1);
     assert_int_equal (ns_refs (fx, 'B'), 0);
-    /* the directory as well, though it was gone through: but not of other moments */
+    /* The erased directory can be restored from the snapshot, but not from other points
+     * in time. */
     assert_int_equal (restore (fx, "/d", "/then", then), 1);
     assert_string_equal (ns_content (fx, "/then/f"), "A");
     assert_code (restore (fx, "/d", "/other", newer + 1), DFS_EPRUNED);
@@ -553,7 +562,7 @@ static void a_locked_snapshot_keeps_what_it_has (void **state)
     assert_int_equal (restore (fx, "/d/f", "/g", newer), 1);
 }
 
-/* In a tree of which the policy locks nothing. */
+/* A directory with a history lock survives the erase of a parent that has no lock. */
 static void a_locked_directory_stays_whole (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -601,7 +610,7 @@ static void a_lock_binds_everybody (void **state)
     ns_text (&set.path, "/f");
     set_field (&set, policy, 1);
     assert_code (ns_code (ns_apply (fx, &op)), DFS_EPERM);
-    for (int hour = 0; hour < 97; hour++) { /* of running time */
+    for (int hour = 0; hour < 97; hour++) { /* hours of running time */
         fx->time += 3600 * SECOND;
         assert_ok (ns_mkdir (fx, hour % 2 ? "/a" : "/b"));
         assert_ok (ns_rmdir (fx, hour % 2 ? "/a" : "/b"));

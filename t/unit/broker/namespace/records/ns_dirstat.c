@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What lies below each directory, as it is kept, against a plain count of the names
- * that are there; and quotas. NS_SEED and NS_STEPS choose others. */
+/* Compares the stored totals of each directory with a direct count of its tree, and
+ * tests directory quotas. NS_SEED and NS_STEPS set the seed and the length of the
+ * run. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,11 +14,11 @@
 #include "t/unit/broker/namespace/ns_fixture.h"
 #include "t/unit/broker/namespace/ns_random_ops.h"
 
-/* --- a plain count --- */
+/* --- the direct count --- */
 
 typedef struct plain {
     ns_fixture_t *fx;
-    uint64_t seen[20000]; /* files with several names, once each */
+    uint64_t seen[20000]; /* hard-linked files that were counted */
     size_t n_seen;
     unsigned wrong, directories;
 } plain_t;
@@ -45,7 +46,7 @@ static sums_t count_name (plain_t *c, uint64_t dir, uint64_t inode)
         out.n[D_DIRECTORIES]++;
         return out;
     }
-    if (attr->nlink > 1) { /* in one of its directories, which only the record says */
+    if (attr->nlink > 1) { /* counts only in the parent that its record names */
         Dfs__RecInode *rec;
         uint8_t key[KEY_MAX];
         assert_int_equal (table_read (&c->fx->ns->view, T_INODE, key,
@@ -96,7 +97,7 @@ static sums_t count (plain_t *c, uint64_t dir)
     return out;
 }
 
-/* Directories whose row is not what a count gives. */
+/* Returns the number of directories whose stored totals differ from the count. */
 static unsigned wrong (ns_fixture_t *fx, unsigned *directories)
 {
     plain_t *c = calloc (1, sizeof *c);
@@ -111,9 +112,8 @@ static unsigned wrong (ns_fixture_t *fx, unsigned *directories)
 
 /* --- random operations --- */
 
-/* What ns_random_op does not do: files that lose their last name while they are open,
- * and come back, trees and files of the past, ranges, and quotas that are in the way.
- */
+/* Generates operations that ns_random_op lacks: unlinking and relinking open files,
+ * restores, writes, quotas and OpMake. */
 static void more_ops (ns_fixture_t *fx, rng_t *rng, Dfs__Op *op)
 {
     static const char *const dirs[] = {"/a", "/b", "/a/b", "/c/a", "/d"};
@@ -179,7 +179,7 @@ static void step (ns_fixture_t *fx, rng_t *rng, unsigned *done)
 static void end_jobs (ns_fixture_t *fx)
 {
     uint64_t job;
-    fx->time += 3600 * SECOND; /* restores that their client has left */
+    fx->time += 3600 * SECOND; /* clients have abandoned their restores */
     while ((job = namespace_next_job (fx->ns)) != 0)
         ns_step (fx, job, 500);
 }
@@ -236,7 +236,7 @@ static const char *some_path (rng_t *rng, char path[16])
     return path;
 }
 
-/* Files in many directories, some with several names. */
+/* Creates files in many directories, some with hard links. */
 static void grow (ns_fixture_t *fx, rng_t *rng)
 {
     char one[16], two[16];
@@ -247,7 +247,7 @@ static void grow (ns_fixture_t *fx, rng_t *rng)
     }
 }
 
-/* What an older cluster has is counted bit by bit, while it is used. */
+/* After an upgrade, existing trees are counted incrementally while they are in use. */
 static void older_trees_are_counted (void **state)
 {
     unsigned between = 0;
@@ -265,7 +265,7 @@ static void older_trees_are_counted (void **state)
         grow (&fx, &rng);
         assert_ok (ns_put (&fx, "crp", "/z/file", "AB"));
         raise_level (&fx);
-        assert_null (ns_stat (&fx, "/z")->below); /* nobody is told a part of it */
+        assert_null (ns_stat (&fx, "/z")->below); /* partial totals are not reported */
         uint64_t counting = fx.ns->counters[C_COUNTING];
         assert_int_not_equal (counting, 0);
         while (fx.ns->counters[C_COUNTING]) {
@@ -293,7 +293,7 @@ static void gather (const char *text, void *arg)
         sprintf (found + strlen (found), "%s; ", text);
 }
 
-/* A move that forgets the directories above is seen by the count and by fsck. */
+/* Both the count and fsck detect a move that did not update the parent directories. */
 static void a_planted_fault_is_found (void **state)
 {
     ns_fixture_t fx;
@@ -343,24 +343,26 @@ static void nothing_goes_beyond_a_quota (void **state)
     assert_code (ns_put (fx, "c", "/q/two", "ABC"), DFS_EQUOTA);
     assert_ok (ns_put (fx, "c", "/q/two", "A"));
     assert_code (ns_put (fx, "a", "/q/two", "AB"), DFS_EQUOTA);
-    assert_ok (ns_put (fx, "r", "/q/d/one", "CD")); /* what goes makes room */
+    /* the replaced content is subtracted */
+    assert_ok (ns_put (fx, "r", "/q/d/one", "CD"));
     assert_code (ns_put (fx, "r", "/q/d/one", "CDEF"), DFS_EQUOTA);
     assert_ok (ns_put (fx, "c", "/out", "AB"));
     assert_code (ns_cp (fx, "/out", "/q/out"), DFS_EQUOTA);
     assert_code (ns_mv (fx, "/out", "/q/out"), DFS_EQUOTA);
     assert_code (ns_link (fx, "/out", "/q/out"), DFS_EQUOTA);
-    assert_ok (ns_mv (fx, "/out", "/q/two")); /* in the place of another */
+    assert_ok (ns_mv (fx, "/out", "/q/two")); /* replaces another file */
     assert_ok (ns_rm (fx, "/q/two"));
     assert_ok (ns_put (fx, "cp", "/tree/f", "ABC"));
     assert_code (ns_mv (fx, "/tree", "/q/tree"), DFS_EQUOTA);
     assert_ok (set_quota (fx, "/q", 5000, 0));
     assert_ok (ns_mv (fx, "/tree", "/q/tree"));
-    assert_ok (ns_mv (fx, "/q/tree", "/q/d/tree")); /* full, and nothing comes in */
+    assert_ok (ns_mv (fx, "/q/tree", "/q/d/tree")); /* a move within the full quota */
     assert_ok (ns_link (fx, "/q/d/one", "/q/again"));
     assert_int_equal (ns_stat (fx, "/q")->below->bytes, 5000);
 }
 
-/* Set below what is there: that stays, and can only get less. */
+/* A quota below the current usage keeps existing files, and permits only changes that
+ * do not add to the usage. */
 static void a_quota_may_be_set_too_late (void **state)
 {
     ns_fixture_t *fx = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What sessions hold: files without a name that are still open, and locks. */
+/* Tests the state that sessions hold: unlinked files that are still open, and locks. */
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
@@ -18,7 +18,7 @@ static Dfs__Attr *by_inode (ns_fixture_t *fx, uint64_t inode)
     return namespace_stat (fx->ns, &where, 0, fx->arena, &attr, NULL) < 0 ? NULL : attr;
 }
 
-/* A program that has three files open, one of them INODE, removes PATH. */
+/* Unlinks PATH as a client that has three files open, one of which is INODE. */
 static int unlink_open (ns_fixture_t *fx, const char *path, uint64_t inode)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -101,8 +101,8 @@ static void an_open_file_outlives_its_name (void **state)
     assert_int_equal (ns_faults (fx), 0);
     assert_ok (release (fx, f));
     assert_null (by_inode (fx, f));
-    assert_ok (release (fx, f)); /* again: nothing to do */
-    /* Another file under that name goes as always. */
+    assert_ok (release (fx, f)); /* a repeat has no effect */
+    /* A file that is not open is deleted as usual. */
     assert_ok (ns_put (fx, "cp", "/h", "B"));
     uint64_t h = ns_stat (fx, "/h")->inode;
     assert_ok (unlink_open (fx, "/h", f));
@@ -120,7 +120,7 @@ static void an_orphan_goes_with_its_session_or_gets_a_name (void **state)
     assert_ok (ns_put (fx, "cp", "/b", "B"));
     uint64_t a = ns_stat (fx, "/a")->inode, b = ns_stat (fx, "/b")->inode;
     assert_ok (unlink_open (fx, "/a", a));
-    /* A rename over an open file, too. */
+    /* A rename over an open file also keeps that file. */
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpRename rename = DFS__OP_RENAME__INIT;
     assert_ok (ns_put (fx, "cp", "/new", "C"));
@@ -163,7 +163,7 @@ static void locks_keep_others_out (void **state)
     assert_int_equal (refused->lock->length, 100);
     assert_ok (lock_code (fx, f, READ, 1, 0, 100));
     assert_ok (lock_code (fx, f, WRITE, 1, 200, 0));
-    /* The middle is let go: a lock on each side is left. */
+    /* Unlocking the middle leaves a lock on each side. */
     fx->session = 5;
     fx->request = 100;
     assert_ok (lock_code (fx, f, NONE, 1, 120, 10));
@@ -173,7 +173,7 @@ static void locks_keep_others_out (void **state)
     assert_code (lock_code (fx, f, READ, 1, 119, 1), DFS_EINUSE);
     assert_code (lock_code (fx, f, READ, 1, 130, 1), DFS_EINUSE);
     assert_int_equal (ns_faults (fx), 0);
-    /* A session that was silent loses them; what it has open stays. */
+    /* An unresponsive session loses its locks, but keeps its open files. */
     fx->session = 5;
     fx->request = 200;
     assert_ok (ns_put (fx, "cp", "/g", "A"));
@@ -197,7 +197,7 @@ static void locks_keep_others_out (void **state)
     assert_int_equal (namespace_lockers (fx->ns, &at, sessions, 8), 0);
 }
 
-/* Random locks of three owners against a byte for each of 40 places. */
+/* Compares random locks of three owners with an array of 40 bytes for each. */
 static void locks_are_as_in_an_array (void **state)
 {
     enum { OWNERS = 3, PLACES = 40 };
@@ -217,7 +217,7 @@ static void locks_are_as_in_an_array (void **state)
             for (unsigned o = 0; o < OWNERS; o++)
                 free &= type == NONE || o == owner || !held[o][i] ||
                         (held[o][i] == READ && type == READ);
-        /* Two owners are of one session. */
+        /* Two of the owners share a session. */
         fx->session = 10 + owner / 2;
         fx->request = (unsigned)step + 1;
         int code = lock_code (fx, f, type, owner, from, n);

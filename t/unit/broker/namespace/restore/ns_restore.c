@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Restore in place: the restore point, isolation, quotas, permissions and policies. */
+/* Tests restores in place: the choice of the restore point, isolation, quotas,
+ * permissions and policies. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Files of the fake broker as they change: versions, and writes into them. */
+/* Implements file changes in the fake broker: new versions, attributes and ranged
+ * writes. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,7 +62,7 @@ static const uint8_t *keep_inline (fake_t *self, const Dfs__Extent *extent,
             self->inlined[self->n_inlined++] = copy;
             return copy;
         }
-    for (size_t i = 0; i < self->n_files; i++) /* it has them */
+    for (size_t i = 0; i < self->n_files; i++) /* it is stored already */
         for (size_t k = 0; k < self->files[i].n; k++) {
             const fake_extent_t *e = &self->files[i].extents[k];
             if (e->data && memcmp (e->digest, extent->digest.data, 32) == 0)
@@ -88,7 +89,7 @@ void fake_add_extents (fake_t *self, fake_extent_t **to, size_t *n, Dfs__Extent 
     }
 }
 
-/* What BEFORE has in [LO, HI). */
+/* Appends the extents of BEFORE in [LO, HI) to TO. */
 static void keep (fake_file_t *to, const fake_file_t *before, uint64_t lo, uint64_t hi)
 {
     for (size_t i = 0; i < before->n && lo < hi; i++) {
@@ -127,7 +128,7 @@ int fake_setattr (fake_t *self, const Dfs__OpSetattr *op, Dfs__OpResult *result)
 
     if (!file)
         return DFS_ENOENT;
-    if (op->n_xattrs > 0 && op->xattrs[0]->if_present) /* files have none */
+    if (op->n_xattrs > 0 && op->xattrs[0]->if_present) /* the fake stores none */
         return DFS_ENOENT;
     set (file, op);
     fake_attr (file, result->attr);
@@ -199,7 +200,7 @@ int fake_write (fake_t *self, const Dfs__OpWrite *op, Dfs__OpResult *result)
         fake_add_extents (self, &file->extents, &file->n, range->extents,
                           range->n_extents, op->inline_, op->n_inline_);
         uint64_t end = from;
-        for (; n < file->n; n++) { /* they cover their range */
+        for (; n < file->n; n++) { /* the extents must cover the range */
             file->extents[n].offset += range->n_extents ? base : 0;
             assert (file->extents[n].offset == end);
             end += file->extents[n].length;
