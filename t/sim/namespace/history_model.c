@@ -41,12 +41,12 @@ struct kept {
     uint64_t snapshots[SNAPSHOTS]; /* log index of each; 0 if removed */
     size_t n_snapshots;
     uint64_t pruned; /* versions replaced up to this time may be gone */
-    kept_stats_t stats;
+    history_model_stats_t stats;
 };
 
 /* --- the model --- */
 
-static bool is_kept (const kept_t *self, const life_t *life)
+static bool is_kept (const history_model_t *self, const life_t *life)
 {
     if (life->to == 0 || life->ended > self->pruned)
         return true;
@@ -66,7 +66,7 @@ static bool has (const file_t *file, const copykey_t *key)
 
 static bool needs (void *arg, const copykey_t *key)
 {
-    kept_t *self = arg;
+    history_model_t *self = arg;
     bool past = false;
 
     for (size_t i = 0; i < self->n_lives; i++) {
@@ -82,7 +82,7 @@ static bool needs (void *arg, const copykey_t *key)
     return past;
 }
 
-static void begin_life (kept_t *self, size_t client)
+static void begin_life (history_model_t *self, size_t client)
 {
     assert_true (self->n_lives < LIVES);
     self->lives[self->n_lives++] =
@@ -90,7 +90,7 @@ static void begin_life (kept_t *self, size_t client)
 }
 
 /* Returns the latest period of CLIENT's file, or NULL. */
-static life_t *last_life (kept_t *self, size_t client)
+static life_t *last_life (history_model_t *self, size_t client)
 {
     for (size_t i = self->n_lives; i-- > 0;)
         if (self->lives[i].client == client)
@@ -100,7 +100,7 @@ static life_t *last_life (kept_t *self, size_t client)
 
 /* --- the namespace --- */
 
-static const char *path_of (kept_t *self, size_t client)
+static const char *path_of (history_model_t *self, size_t client)
 {
     char *path = arena_alloc (self->fx.arena, 32);
 
@@ -109,7 +109,7 @@ static const char *path_of (kept_t *self, size_t client)
 }
 
 /* Copies the reference counts of all chunks from the namespace to WORLD. */
-static void tell (kept_t *self, world_t *world)
+static void tell (history_model_t *self, world_t *world)
 {
     for (size_t c = 0; c < WORLD_CLIENTS; c++)
         for (size_t i = 0; i < self->client[c].n; i++) {
@@ -125,7 +125,7 @@ static void tell (kept_t *self, world_t *world)
 static void commit (void *arg, world_t *world, size_t client, const copykey_t *keys,
                     size_t n)
 {
-    kept_t *self = arg;
+    history_model_t *self = arg;
     file_t *file = &self->client[client];
     Dfs__OpCommit *what = ns_commit_op (&self->fx, "c", path_of (self, client), "");
     Dfs__Extent *extents = arena_alloc (self->fx.arena, n * sizeof *extents);
@@ -153,7 +153,7 @@ static void commit (void *arg, world_t *world, size_t client, const copykey_t *k
 
 static void end_life (void *arg, world_t *world, size_t client)
 {
-    kept_t *self = arg;
+    history_model_t *self = arg;
     life_t *life = last_life (self, client);
 
     assert_ok (ns_rm (&self->fx, path_of (self, client)));
@@ -162,7 +162,7 @@ static void end_life (void *arg, world_t *world, size_t client)
     tell (self, world);
 }
 
-static void prune (kept_t *self)
+static void prune (history_model_t *self)
 {
     uint64_t up_to = self->fx.time - rng_below (&self->rng, 20) * SECOND;
 
@@ -175,7 +175,7 @@ static void prune (kept_t *self)
 
 /* Creates a snapshot of the present or of a recent log index, which may have been
  * pruned. */
-static void make_snapshot (kept_t *self)
+static void make_snapshot (history_model_t *self)
 {
     uint64_t applied = namespace_applied (self->fx.ns);
     uint64_t back = self->n_lives ? applied - self->lives[0].from : 0;
@@ -196,7 +196,7 @@ static void make_snapshot (kept_t *self)
     self->stats.snapshots += code == 0;
 }
 
-static void remove_snapshot (kept_t *self)
+static void remove_snapshot (history_model_t *self)
 {
     size_t i = self->n_snapshots ? rng_below (&self->rng, self->n_snapshots) : 0;
     char name[32];
@@ -215,7 +215,7 @@ static void remove_snapshot (kept_t *self)
 }
 
 /* Restores a deleted file from a snapshot that contains it. */
-static void restore (kept_t *self)
+static void restore (history_model_t *self)
 {
     const life_t *life =
         self->n_lives ? &self->lives[rng_below (&self->rng, self->n_lives)] : NULL;
@@ -244,7 +244,7 @@ static void restore (kept_t *self)
     self->stats.restored++;
 }
 
-static void step_jobs (kept_t *self, uint32_t records)
+static void step_jobs (history_model_t *self, uint32_t records)
 {
     uint64_t job = namespace_next_job (self->fx.ns);
 
@@ -252,7 +252,7 @@ static void step_jobs (kept_t *self, uint32_t records)
         assert_ok (ns_code (ns_step (&self->fx, job, records)));
 }
 
-void kept_change (kept_t *self, world_t *world)
+void history_model_change (history_model_t *self, world_t *world)
 {
     switch (rng_below (&self->rng, 6)) {
     case 0:
@@ -275,7 +275,7 @@ void kept_change (kept_t *self, world_t *world)
     tell (self, world);
 }
 
-void kept_settle (kept_t *self, world_t *world)
+void history_model_settle (history_model_t *self, world_t *world)
 {
     while (namespace_next_job (self->fx.ns)) {
         step_jobs (self, 10000);
@@ -285,9 +285,9 @@ void kept_settle (kept_t *self, world_t *world)
 
 /* --- setup --- */
 
-kept_t *kept_new (uint64_t seed)
+history_model_t *history_model_new (uint64_t seed)
 {
-    kept_t *self = calloc (1, sizeof *self);
+    history_model_t *self = calloc (1, sizeof *self);
     dfs_error_t err;
 
     rng_seed (&self->rng, seed);
@@ -300,9 +300,9 @@ kept_t *kept_new (uint64_t seed)
     return self;
 }
 
-void kept_destroy (kept_t **self_p)
+void history_model_destroy (history_model_t **self_p)
 {
-    kept_t *self = *self_p;
+    history_model_t *self = *self_p;
 
     if (!self)
         return;
@@ -312,12 +312,12 @@ void kept_destroy (kept_t **self_p)
     *self_p = NULL;
 }
 
-const world_files_t *kept_files (const kept_t *self)
+const world_files_t *history_model_files (const history_model_t *self)
 {
     return &self->files;
 }
 
-const kept_stats_t *kept_stats (const kept_t *self)
+const history_model_stats_t *history_model_stats (const history_model_t *self)
 {
     return &self->stats;
 }

@@ -8,22 +8,22 @@
 
 #include "t/sim/core/world.h"
 
-typedef struct kept kept_t;
+typedef struct kept history_model_t;
 
-kept_t *kept_new (uint64_t seed);
-void kept_destroy (kept_t **self_p);
-const world_files_t *kept_files (const kept_t *self);
+history_model_t *history_model_new (uint64_t seed);
+void history_model_destroy (history_model_t **self_p);
+const world_files_t *history_model_files (const history_model_t *self);
 
 /* Makes a random change: prunes, creates or removes a snapshot, or restores a file. */
-void kept_change (kept_t *self, world_t *world);
+void history_model_change (history_model_t *self, world_t *world);
 /* Runs all pending jobs of the namespace to completion. */
-void kept_settle (kept_t *self, world_t *world);
+void history_model_settle (history_model_t *self, world_t *world);
 
-typedef struct kept_stats {
+typedef struct history_model_stats {
     uint64_t pruned; /* log entries that prune */
     uint64_t snapshots, removed, restored;
     uint64_t needed; /* checks of a chunk that only the history needs */
-} kept_stats_t;
-const kept_stats_t *kept_stats (const kept_t *self);
+} history_model_stats_t;
+const history_model_stats_t *history_model_stats (const history_model_t *self);
 
 #endif

@@ -16,12 +16,12 @@
 
 int namespace_planted;
 
-static void run (uint64_t seed, kept_stats_t *sum)
+static void run (uint64_t seed, history_model_stats_t *sum)
 {
     world_config_t config = reclaim_config (seed);
-    kept_t *kept = kept_new (seed);
+    history_model_t *kept = history_model_new (seed);
 
-    config.files = kept_files (kept);
+    config.files = history_model_files (kept);
     config.clients = 30;
     config.chunks = 8;
     config.shared = 50;
@@ -32,7 +32,7 @@ static void run (uint64_t seed, kept_stats_t *sum)
     world_t *world = world_new (&config);
     for (int i = 0; i < 40; i++) {
         world_run (world, world_now (world) + rng_below (world_rng (world), 3 * SEC));
-        kept_change (kept, world);
+        history_model_change (kept, world);
         if (i % 2)
             reclaim_fault (world, &config);
     }
@@ -42,21 +42,21 @@ static void run (uint64_t seed, kept_stats_t *sum)
     }
     world_policy (world, 2);
     world_finish (world, world_now (world) + 300 * SEC);
-    kept_settle (kept, world);
+    history_model_settle (kept, world);
     reclaim_settle_as (world, 2, true);
-    const kept_stats_t *stats = kept_stats (kept);
+    const history_model_stats_t *stats = history_model_stats (kept);
     sum->pruned += stats->pruned;
     sum->snapshots += stats->snapshots;
     sum->removed += stats->removed;
     sum->restored += stats->restored;
     sum->needed += stats->needed;
     world_destroy (&world);
-    kept_destroy (&kept);
+    history_model_destroy (&kept);
 }
 
 static void test_kept (void **state)
 {
-    kept_stats_t sum = {0};
+    history_model_stats_t sum = {0};
 
     (void)state;
     FOR_SEEDS (20)
