@@ -234,7 +234,7 @@ static bool recover (file_commit_t *self, int code)
 {
     dfs_attr_t attr;
 
-    /* below format level 3, use a plain write */
+    /* Below format level 3, a merge is a plain write. */
     if (code == DFS_EVERSION && self->merge) {
         self->merge = false;
         return true;
@@ -337,7 +337,7 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
     self->committing = true;
     pthread_mutex_unlock (&self->lock);
     int rc = commit_all (commit, err);
-    /* a copy or a merge can safely be repeated */
+    /* A copy or a merge can safely be repeated. */
     if (commit->entry.in_flight && fallback)
         abandon_entry (commit);
     pthread_mutex_lock (&self->lock);

@@ -322,7 +322,7 @@ ssize_t dfs_file_lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f
 
     if (rc < 0)
         return rc;
-    /* the file may be closed as soon as USE was called */
+    /* The file may be closed as soon as USE has been called. */
     bool refcounted = self->inode != 0;
     if (refcounted)
         file_ref (self);

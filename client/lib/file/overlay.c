@@ -26,7 +26,7 @@ static uint64_t end_of (const run_t *run)
 /* The header that precedes the data of a buffer. */
 typedef struct shared {
     _Alignas(16) atomic_uint refs;
-    /* takes the buffer back if it has the cache's size; else NULL */
+    /* The cache that takes the buffer back, or NULL if it is to be freed. */
     buffer_cache_t *spares;
 } shared_t;
 _Static_assert(sizeof (shared_t) + BUFFER_CACHE_PAYLOAD == BUFFER_CACHE_SIZE,

@@ -19,7 +19,7 @@
 #define WINDOW_MAX  (16 * MIB)
 #define WINDOW_WIDE (48 * MIB) /* for a CPU that hashes many chunks in parallel */
 #define PIECE_MAX   (4 * MIB)  /* pieces end at multiples of this, like most chunks */
-/* tolerates out-of-order reads by several threads */
+/* The reads of several threads may arrive this far out of order. */
 #define REORDER_SLACK (4 * MIB)
 #define QUEUED_MAX                                                                     \
     (100 * MS) /* the longest wait for a piece that has no thread yet                  \
@@ -138,7 +138,7 @@ static piece_t *find_piece (const dfs_file_t *file, uint64_t offset)
 static bool wait_for_piece (dfs_file_t *file, piece_t *piece, uint64_t since)
 {
     if (piece->state == LOAD_QUEUED && clock_mono () - since > QUEUED_MAX) {
-        /* the reader fetches the data, so do not fetch it twice */
+        /* The reader fetches the data itself, so the piece is not needed. */
         drop_piece (file, piece);
         return false;
     }
@@ -235,7 +235,7 @@ void read_ahead_advance (dfs_file_t *file, uint64_t offset, size_t len)
     while ((first = TAILQ_FIRST (&self->pieces)) &&
            first->offset + first->len + REORDER_SLACK < self->next)
         drop_piece (file, first);
-    /* a file of dfs_file_open may outlive its handle */
+    /* A file of dfs_file_open gets no read-ahead, because it may outlive its handle. */
     if (self->sequential_reads == 1 || file->inode == 0)
         return;
     uint64_t window = window_size (file), until = self->next + window;

@@ -9,7 +9,7 @@
 #include "client/lib/get/get.h"
 
 #define HELD_MAX 32 /* out-of-order frames of one piece */
-/* the least data that is worth hashing in a batch */
+/* Less data than this is not worth hashing in a batch. */
 #define BATCH_BYTES_MIN (256 * 1024)
 
 void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)

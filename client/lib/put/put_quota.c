@@ -126,7 +126,7 @@ static dfs_error_t *quota_error (plan_t *plan, const char *dest, const budget_t 
     char *directory = quota_directory (plan->dfs, dest, budget->inode);
     const char *name = directory       ? directory
                        : budget->inode ? "a parent directory"
-                                       /* inode 0 stands for the user */
+                                       /* Inode 0 stands for the user. */
                                        : "your user account";
     dfs_error_t *err = calloc (1, sizeof *err);
 

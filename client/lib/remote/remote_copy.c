@@ -137,7 +137,7 @@ static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     body.has_xattrs = body.xattrs = true;
-    /* a reply may cover only some of the paths */
+    /* A reply may cover only some of the paths. */
     while (rc == 0 && request.received < n) {
         body.paths = paths + request.received;
         body.n_paths = n - request.received;

@@ -32,7 +32,7 @@ int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *
         rc = fetch_xattrs (to, dest, &of_dest, err);
     if (rc == 0 && base) {
         rc = fetch_xattrs (base, base_path, &of_base, err);
-        /* a path that did not exist had no attributes */
+        /* A path that did not exist had no attributes. */
         if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)
             rc = 0;
     }
