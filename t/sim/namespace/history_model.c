@@ -31,7 +31,7 @@ typedef struct file {
     size_t n;
 } file_t;
 
-struct kept {
+struct history_model {
     ns_fixture_t fx;
     rng_t rng;
     world_files_t files;

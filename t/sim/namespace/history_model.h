@@ -8,7 +8,7 @@
 
 #include "t/sim/core/world.h"
 
-typedef struct kept history_model_t;
+typedef struct history_model history_model_t;
 
 history_model_t *history_model_new (uint64_t seed);
 void history_model_destroy (history_model_t **self_p);
