@@ -274,6 +274,7 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
     unsigned expired = 0;
     int rc;
 
+    self->placement.missing_retries = self->placement.policy_retries = 0;
     do {
         rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
         if (rc == 0)

@@ -414,7 +414,8 @@ void overlay_join (overlay_t *self, uint64_t chunk_size)
     for (size_t i = 1; i < self->n; i++) {
         run_t *last = &self->runs[n], *run = &self->runs[i];
         if (last->kind != RUN_DATA || run->kind != RUN_DATA ||
-            end_of (last) != run->offset || run->offset % chunk_size == 0) {
+            end_of (last) != run->offset || run->offset % chunk_size == 0 ||
+            last->length + run->length > chunk_size) {
             self->runs[++n] = *run;
             continue;
         }

@@ -74,7 +74,8 @@ bool overlay_read (const overlay_t *self, uint64_t base_size, void *buf,
 /* Applies NEWER on top of SELF, and empties NEWER. Both must have the same APPEND mode,
  * unless SELF is empty. */
 void overlay_merge (overlay_t *self, overlay_t *newer);
-/* Joins adjacent data runs, except at multiples of CHUNK_SIZE. */
+/* Joins adjacent data runs, except at multiples of CHUNK_SIZE. No run grows beyond that
+ * size, even if overlay_merge has shifted appended runs off those multiples. */
 void overlay_join (overlay_t *self, uint64_t chunk_size);
 /* Keeps about MEMORY bytes of the first runs, and moves the others to NEXT, which must
  * be empty. A last run that may still grow also moves. A truncated overlay is not

@@ -159,7 +159,7 @@ static void open_source (reading_t *self, job_t *job, digest_t *digest)
         self->loaded = source_load (&self->source, chunk->length, chunk->offset,
                                     &chunk->put->cancel, &self->err);
         self->code = self->loaded ? 0 : self->err.code;
-    } else if (self->reread && self->source.fd < 0 && !self->source.memory) {
+    } else if (self->reread && self->source.fd < 0 && self->source.own) {
         self->code =
             source_reopen (&self->source, file->task->source.file.path, &self->err);
         self->reopened = self->code == 0;

@@ -106,9 +106,11 @@ static void commit_remotely (dfs_t *remote, const size_t *which,
 {
     const forwarding_t *self = arg;
     put_task_t **tasks = memory_zalloc (n * sizeof *tasks);
+    const char **local_dests = memory_zalloc (n * sizeof *local_dests);
 
     for (size_t i = 0; i < n; i++) {
         tasks[i] = self->tasks[which[i]];
+        local_dests[i] = tasks[i]->dest;
         tasks[i]->dest = paths[i];
         tasks[i]->placement = (put_placement_t){0};
     }
@@ -116,8 +118,9 @@ static void commit_remotely (dfs_t *remote, const size_t *which,
     for (size_t i = 0; i < n; i++) {
         if (tasks[i]->code < 0)
             route_prefix_error (remote, tasks[i]->error);
-        tasks[i]->dest = tasks[i]->item->dest;
+        tasks[i]->dest = local_dests[i];
     }
+    free (local_dests);
     free (tasks);
 }
 
@@ -155,6 +158,7 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
                                 .attributes = requests[i].attributes,
                                 .error = &requests[i].item->error};
         list[i] = &tasks[i];
+        requests[i].item->code = 0;
     }
     int rc = commit_tasks (dfs, list, n, options ? options : &defaults, err);
     for (size_t i = 0; i < n; i++)

@@ -405,6 +405,24 @@ static void test_append_over_nothing (void **state)
     overlay_clear (&sent);
 }
 
+/* A failed append shifts the later runs off the chunk boundaries. Joining them must not
+ * create a run that is too large for one chunk. */
+static void test_joined_runs_fit_into_a_chunk (void **state)
+{
+    overlay_t failed = {.append = true}, later = {.append = true};
+    uint8_t data[4096] = {0};
+
+    (void)state;
+    overlay_write (&failed, data, 1, 0, 1024);
+    overlay_write (&later, data, sizeof data, 0, 1024);
+    overlay_merge (&failed, &later);
+    overlay_join (&failed, 1024);
+    assert_int_equal (overlay_size (&failed, 0), sizeof data + 1);
+    for (size_t i = 0; i < failed.n; i++)
+        assert_in_range (failed.runs[i].length, 1, 1024);
+    overlay_clear (&failed);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +440,7 @@ int main (void)
         cmocka_unit_test (test_slice_of_shared_bytes),
         cmocka_unit_test (test_written_memory_is_used_again),
         cmocka_unit_test (test_append_over_nothing),
+        cmocka_unit_test (test_joined_runs_fit_into_a_chunk),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
