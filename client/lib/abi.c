@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Structs that programs made with release 1 have in their memory: they stay as they
- * are. What is to be added gets a new struct, or comes out of the `reserved` of a newer
- * one (doc/design/0040-the-library.md). */
+/* Checks at compile time that the public structs keep their sizes, because programs
+ * that were built with an earlier release allocate them. A new field needs a new
+ * struct, or space from the `reserved` member of a newer one
+ * (doc/design/0040-the-library.md). */
 #include "client/lib/dfs.h"
 
 #ifdef __x86_64__
@@ -26,7 +27,7 @@ FROZEN (dfs_chunk_info_t, 136);
 FROZEN (dfs_policy_t, 104);
 FROZEN (dfs_reclaim_copy_t, 24);
 FROZEN (dfs_reclaim_chunk_t, 168);
-/* Of release 2: */
+/* These structs date from release 2. */
 FROZEN (dfs_attr_t, 152);
 FROZEN (dfs_restore_options_t, 88);
 #endif

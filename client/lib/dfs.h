@@ -544,10 +544,11 @@ ssize_t dfs_file_read (dfs_file_t *file, void *buf, size_t len, uint64_t offset,
 typedef void (dfs_lend_f) (const struct iovec *parts, int n, void *arg);
 ssize_t dfs_file_lend (dfs_file_t *file, size_t len, uint64_t offset, dfs_lend_f *use,
                        void *arg, dfs_error_t *err);
-/* For who passes a long range on: TAKE gets LEN bytes at OFFSET, part by part and in
- * order, in another thread, and may take its time. All are of one version; DFS_ESTALE:
- * it is gone. What was written here is committed first. Returns how many there were;
- * DFS_ECANCELED: TAKE did not return 0. */
+/* Passes LEN bytes at OFFSET to TAKE, piece by piece and in order. TAKE may block. It
+ * runs in the calling thread for a short range, and otherwise in a thread of the
+ * library. Buffered writes are committed first. All bytes come from one version, and
+ * DFS_ESTALE means that this version is gone. Returns the number of bytes, or
+ * DFS_ECANCELED if TAKE did not return 0. */
 typedef int (dfs_take_f) (const void *data, size_t len, void *arg);
 int64_t dfs_file_pass (dfs_file_t *file, uint64_t len, uint64_t offset,
                        dfs_take_f *take, void *arg, dfs_error_t *err);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* libdfs: calls for programs that present a cluster as a file system. */
+/* libdfs: calls for programs that present a cluster as a file system. The rules of
+ * dfs.h for threads, errors and ownership also apply here. */
 #ifndef DFS_FS_H
 #define DFS_FS_H
 
@@ -9,8 +10,8 @@
 extern "C" {
 #endif
 
-/* As dfs_at_stat of AT. The same request resolves OTHER, without following a final
- * symlink: *OTHER_INODE is its inode, or 0 if that lookup failed. */
+/* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
+ * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. */
 int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
                      uint64_t *other_inode, dfs_error_t *err);
 
@@ -24,11 +25,11 @@ int dfs_file_revalidate (dfs_file_t *file, dfs_error_t *err);
  */
 bool dfs_file_lost_locks (const dfs_file_t *file);
 
-/* Returns the first offset from OFFSET on that is in a HOLE, or in data, as lseek(2)
- * does. DFS_ENOENT: there is none. */
+/* Returns the first offset from OFFSET on that is in a hole if HOLE is true, or else in
+ * data, as lseek(2) does. Returns DFS_ENOENT if there is none. */
 int64_t dfs_file_seek (dfs_file_t *file, uint64_t offset, bool hole, dfs_error_t *err);
 /* Extends FILE with a hole to at least SIZE bytes. It never cuts off bytes that another
- * client has written meanwhile. DFS_EVERSION below format level 3. */
+ * client has written meanwhile. Returns DFS_EVERSION below format level 3. */
 int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
 
 #ifdef __cplusplus

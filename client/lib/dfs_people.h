@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* libdfs: users of a cluster, their programs, and what they may do. */
+/* libdfs: users, groups, program keys and permissions. The rules of dfs.h for threads,
+ * errors and ownership also apply here. */
 #ifndef DFS_PEOPLE_H
 #define DFS_PEOPLE_H
 
@@ -9,128 +10,139 @@
 extern "C" {
 #endif
 
-/* Each includes those before it. */
+/* Each permission includes the preceding ones. */
 enum dfs_right {
     DFS_RIGHT_NONE,
     DFS_RIGHT_READ,
-    DFS_RIGHT_ADD,   /* make new things, and change one's own for a day */
+    DFS_RIGHT_ADD, /* create entries, and change one's own for a day */
     DFS_RIGHT_WRITE,
-    DFS_RIGHT_MANAGE /* share it with others */
+    DFS_RIGHT_MANAGE /* share the directory with others */
 };
 
-/* A key lets one machine in. Made by the library, which may add to its end. */
+/* A key with which one machine authenticates. The library allocates this struct, and
+ * may add members at its end. */
 typedef struct dfs_key {
-    const char *label;  /* the machine; of an invitation: that which used it; or "" */
-    uint64_t made_ns;   /* 0: by a file of the brokers' keys directory */
-    bool invitation;    /* good once, to join */
-    uint64_t ends_ns;   /* of an invitation */
-    uint64_t used_ns;   /* of an invitation; 0: it was not */
+    const char *label; /* the machine that has the key or used the invitation, or "" */
+    uint64_t made_ns;  /* 0: from a file in the brokers' key directory */
+    bool invitation;   /* valid for a single join */
+    uint64_t ends_ns;  /* when an invitation expires */
+    uint64_t used_ns;  /* when an invitation was used; 0: unused */
 } dfs_key_t;
 
-/* Made by the library, which may add to its end. */
+/* A user, a group or a program key. The library allocates this struct, and may add
+ * members at its end. */
 typedef struct dfs_user {
     const char *name;
     uint32_t id;
     bool admin, disabled, removed;
-    bool group;               /* not a user, but these: */
-    const uint32_t *members;  /* their ids */
+    bool group;              /* a group of the users in MEMBERS */
+    const uint32_t *members; /* user IDs */
     size_t n_members;
-    const dfs_key_t *keys; /* told to administrators */
+    const dfs_key_t *keys; /* only administrators receive the keys */
     size_t n_keys;
-    uint32_t owner;      /* a program of that user; 0: it is none. What follows is told to
-                            its owner and to administrators: */
-    const char *dir;     /* it reaches that directory; NULL: not told */
-    enum dfs_right most; /* and may at most that there */
-    const char *access;  /* id of its key of access; NULL: it has a key file */
-    bool mount;          /* it speaks for all users of a machine */
-    dfs_usage_t usage;   /* files that belong to the user, and how much may; told to them
-                            and to administrators */
-    bool gateway;        /* it speaks for others, and may nothing by itself */
+    /* the owner of a program key, or 0; only the owner and administrators receive the
+     * next four members */
+    uint32_t owner;
+    const char *dir;     /* the directory of a program key; NULL: withheld */
+    enum dfs_right most; /* its highest permission there */
+    const char *access;  /* the ID of an access key; NULL: it has a key file */
+    bool mount;          /* it acts for all users of a machine */
+    /* the user's files and quota; only that user and administrators receive them */
+    dfs_usage_t usage;
+    bool gateway; /* acts for other users, and has no permissions of its own */
 } dfs_user_t;
-/* Calls EACH for every user, those that were removed as well, which tells their names
- * in the past; it returns 0 to go on. */
+/* Calls EACH for every user, group and program key. Removed users are included, so that
+ * their names in the history can be resolved. EACH returns 0 to continue. */
 int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,
                dfs_error_t *err);
 
 typedef struct dfs_user_options {
     bool admin;
-    bool here;         /* the key is made here, beside that of DFS: no invitation */
-    bool gateway;      /* it speaks for who comes to it, and may nothing by itself */
-    const char *key;   /* public key that the user has made (40 characters): likewise */
-    uint64_t for_ns;   /* life of the invitation; 0: 3 days */
+    bool here;       /* save a new key in the key directory of DFS; no invitation */
+    bool gateway;    /* acts for other users, and has no permissions of its own */
+    const char *key; /* the user's own public key (40 characters); no invitation */
+    uint64_t for_ns; /* lifetime of the invitation; 0: 3 days */
     uint64_t reserved[8];
 } dfs_user_options_t;
-/* --- who comes in; for administrators --- */
+/* --- managing users; for administrators --- */
 
-/* Makes a user. *INVITATION becomes a line with which one machine can join, once; free
- * it. OPTIONS may be NULL. */
+/* Creates a user. *INVITATION receives a token with which one machine can join once,
+ * and the caller frees it. It is NULL if OPTIONS has HERE or KEY. OPTIONS may be
+ * NULL. */
 int dfs_user_add (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
                   char **invitation, dfs_error_t *err);
-/* The same for another machine of a user that is there. */
+/* Works like dfs_user_add, but adds a machine to an existing user. */
 int dfs_user_invite (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
                      char **invitation, dfs_error_t *err);
-/* Shuts a user out at once, everywhere, or lets them in again. */
+/* Blocks a user on all nodes at once, or restores the access if DISABLE is false. */
 int dfs_user_disable (dfs_t *dfs, const char *name, bool disable, dfs_error_t *err);
-/* The keys go for good; files and the past go on naming the user. */
+/* Removes a user, and revokes the user's keys permanently. Files and the history
+ * continue to show the name. */
 int dfs_user_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
-/* The keys of one MACHINE, as dfs_key_t has its label, let the user in no more; others
- * do. */
+/* Revokes the user's keys for one MACHINE, which is the label in dfs_key_t. The other
+ * keys stay valid. */
 int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
                      dfs_error_t *err);
 
-/* No more than that may belong to a user from now on; 0: no limit, UINT64_MAX: as it
- * was. What is there already stays. */
+/* Limits the total size and the number of the files that a user owns. A value of 0
+ * removes a limit, and UINT64_MAX leaves it unchanged. Existing files remain. */
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err);
 
 /* --- keys for programs --- */
 
 typedef struct dfs_program_options {
-    const char *dir;     /* it reaches that directory alone; NULL: / */
-    enum dfs_right most; /* it may at most that, and never more than its owner. 0: write */
-    const char *owner;   /* administrators: whose it is; NULL: the user of DFS */
-    bool access;         /* for S3: it has an id and a secret */
-    bool mount;          /* administrators: it mounts for all users of a machine, and says
-                            whose files are there */
+    const char *dir;     /* restrict the key to this directory; NULL: / */
+    enum dfs_right most; /* its highest permission, capped by its owner's; 0: write */
+    const char *owner;   /* NULL: the user of DFS; others only for administrators */
+    bool access;         /* create an access key for S3 */
+    /* for a mount that serves all users of a machine and sets the owners of files; only
+     * for administrators */
+    bool mount;
     uint64_t reserved[8];
 } dfs_program_options_t;
-/* An id and a secret, as programs that speak S3 want them. */
+/* An access key, with which an S3 client authenticates. */
 typedef struct dfs_access {
     char id[32], secret[64];
-    char *dir;            /* owned by who called */
-    enum dfs_right right; /* that holds now in all of DIR */
+    char *dir;            /* the caller frees it */
+    enum dfs_right right; /* the current permission throughout DIR */
     uint64_t reserved[8];
 } dfs_access_t;
-/* Makes a key for a program. Without options->access it lies beside that of DFS, and
- * NAME can be the user of dfs_open; with it, *ACCESS has what to type. */
+/* Creates a key for a program. By default, the key file is saved in the key directory
+ * of DFS, and NAME can be the user of dfs_open. With options->access, *ACCESS receives
+ * the ID and the secret instead. */
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                      dfs_access_t *access, dfs_error_t *err);
-/* The key is good no more, at once and everywhere. */
+/* Revokes the key on all nodes at once, and deletes its file from the key directory of
+ * DFS. */
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
-/* For its owner, and for gateways. DFS_ENOENT: there is no key ID, or it is disabled. */
+/* Looks up the access key ID, for its owner, a gateway or an administrator. Returns
+ * DFS_ENOENT if the key does not exist or is disabled. */
 int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access,
                      dfs_error_t *err);
 
-/* --- gateways: they speak for others --- */
+/* --- gateways, which act for other users --- */
 
-/* As dfs_open, and all that is done with the handle is done by somebody else: the
- * program whose key of access has the id AS, or who has logged in, by the token of
- * dfs_login_take. Their rights count, and what they make is theirs. The user of OPTIONS
- * is a gateway (dfs_user_options_t), an administrator, or the program's owner. */
+/* Works like dfs_open, but the handle acts as another identity. AS is the ID of an
+ * access key, or a session token from dfs_login_take. The permissions of that identity
+ * apply, and new files belong to it. The user in OPTIONS must be a gateway (see
+ * dfs_user_options_t), an administrator, or the owner of the access key. */
 dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *err);
 
 typedef struct dfs_login {
     char token[160];
-    char gateway[64]; /* "": the brokers do not know it, and nothing of what follows */
+    char gateway[64]; /* "": unknown to the brokers, and the rest is not set */
     char host[256];
-    uint16_t port;   /* the first of its ports; 0: only its own host knows */
-    bool tls, plain; /* it speaks TLS; it may be reached from elsewhere without */
+    uint16_t port;   /* its first port; 0: known only on its host */
+    bool tls, plain; /* it uses TLS; it accepts other hosts without TLS */
     uint64_t reserved[8];
 } dfs_login_t;
-/* A token with which GATEWAY ("": any) lets in the user of DFS, once, for 5 minutes. */
+/* Creates a token with which the user of DFS can log in at GATEWAY within 5 minutes. If
+ * GATEWAY is NULL or "", the token is for the first gateway in the broker's
+ * configuration. The token is meant for one use, which the gateway must enforce. */
 int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t *err);
-/* GATEWAY trades it for one with which it speaks for that user, for 12 hours.
- * DFS_EPERM: it is not good any more. */
+/* Exchanges the login TOKEN for a session token, with which GATEWAY can act for that
+ * user for 12 hours. Returns DFS_EPERM if TOKEN is invalid or has expired. */
 int dfs_login_take (dfs_t *dfs, const char *gateway, const char *token,
                     dfs_login_t *login, dfs_error_t *err);
 /* Revokes TOKEN, with which DFS was opened (dfs_open_as), for all gateways. */
@@ -141,57 +153,63 @@ int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err);
 int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **value,
                      dfs_error_t *err);
 
-/* --- rights --- */
+/* --- permissions --- */
 
-/* WHO, a user, a group or "everyone", may do that at directory PATH and below it;
- * DFS_RIGHT_NONE takes back what is said here. */
+/* Grants RIGHT on the directory PATH, and on the tree below it, to WHO: a user, a group
+ * or "everyone". DFS_RIGHT_NONE removes the entry for WHO from this directory. */
 int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right right,
                dfs_error_t *err);
-/* What is shared above PATH ends here, or holds again. */
+/* Stops PATH from inheriting the permissions of its ancestors, or lets it inherit them
+ * again if IS_PRIVATE is false. */
 int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err);
 
-/* Something that is said at a directory. Made by the library, which may add to its end.
- */
+/* A permission that is set on a directory. The library allocates this struct, and may
+ * add members at its end. */
 typedef struct dfs_grant {
     const char *who;
     enum dfs_right right;
-    const char *by;   /* "" when that is not known */
+    const char *by; /* the user who granted it; "": unknown */
     uint64_t time_ns;
-    bool counts;      /* for who was asked about */
+    bool counts; /* it applies to the user in the query */
 } dfs_grant_t;
 typedef struct dfs_rights {
-    enum dfs_right right; /* of who was asked about, by all that is said here and above */
-    bool admin;           /* who may do everything */
+    enum dfs_right right; /* the effective permission, including inherited ones */
+    bool admin;           /* the user is an administrator, with all permissions */
     bool is_private;
     uint64_t reserved[8];
 } dfs_rights_t;
-/* Fills *RIGHTS for WHO (NULL: the user of DFS) at PATH, and calls EACH (may be NULL)
- * for what is said at that directory itself; it returns 0 to go on. */
+/* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
+ * NULL) for every permission that is set on the directory itself. EACH returns 0 to
+ * continue. */
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err);
-/* Adds users to a group, which is made if need be, or takes them out of it. Without any
- * left it is gone; so it is when REMOVE comes without members. For administrators. */
+/* Adds users to a group, and creates the group if necessary. If REMOVE is true, removes
+ * them instead. A group is deleted with its last member, or if REMOVE is true and N is
+ * 0. Requires an administrator. */
 int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
                     bool remove, dfs_error_t *err);
 
-/* A change of users, rights, quotas, members, policies or holds. Made by the library,
- * which may add to its end. */
+/* An entry of the audit log: a change of users, permissions, quotas, cluster members,
+ * policies or holds. The library allocates this struct, and may add members at its
+ * end. */
 typedef struct dfs_audited {
     uint64_t version; /* of the change */
     uint64_t time_ns;
-    const char *user; /* who asked; "": a broker did it by itself */
-    const char *what; /* as it would be typed */
+    const char *user; /* the user who requested it; "": a broker, automatically */
+    const char *what; /* the equivalent command */
 } dfs_audited_t;
-/* Calls EACH for those since SINCE_NS (since 1970; 0: all of the last year), the oldest
- * first; it returns 0 to go on. For administrators. */
+/* Calls EACH for the entries since SINCE_NS, oldest first. The time counts from 1970,
+ * and 0 selects the whole last year. EACH returns 0 to continue. Requires an
+ * administrator. */
 int dfs_audit (dfs_t *dfs, uint64_t since_ns,
                int (*each) (const dfs_audited_t *audited, void *arg), void *arg,
                dfs_error_t *err);
 
-/* Trades an invitation for a key of this machine, and writes the cluster.cfg with which
- * it comes in: to CONFIG, or (NULL) to ~/.config/dfs/cluster.cfg. *PATH and *USER, if
- * not NULL, tell where and as whom; free them. */
+/* Exchanges an invitation token for a key of this machine, and writes the cluster.cfg
+ * that uses the key. The file is CONFIG, or ~/.config/dfs/cluster.cfg if CONFIG is
+ * NULL. *PATH and *USER, if not NULL, receive the path of the file and the user name.
+ * The caller frees both. */
 int dfs_join (const char *invitation, const char *config, char **path, char **user,
               dfs_error_t *err);
 

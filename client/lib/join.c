@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Coming in by an invitation: a key of this machine, and the cluster.cfg that uses it. */
+/* Joins a cluster with an invitation: creates a key for this machine, registers the
+ * key, and writes a cluster.cfg that uses it. The key is saved before it is registered,
+ * so a retry after a lost reply uses the same key. The functions run in the calling
+ * thread, and open their own handle. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -27,7 +30,7 @@ static char *join_path (const char *dir, const char *name)
     return path;
 }
 
-/* mkdir -p, for nobody else. */
+/* Works like mkdir -p, and gives only the owner access to new directories. */
 static int make_path (const char *path, dfs_error_t *err)
 {
     char *dir = strdup (path);
@@ -49,8 +52,8 @@ static int make_path (const char *path, dfs_error_t *err)
     return rc;
 }
 
-/* What a client must know of the cluster. Returns owned text. */
-static char *compose (const Dfs__Invitation *invitation)
+/* Returns the text of a client's cluster.cfg, which the caller frees. */
+static char *format_config (const Dfs__Invitation *invitation)
 {
     char *text = NULL, id[33];
     size_t len;
@@ -71,8 +74,8 @@ static char *compose (const Dfs__Invitation *invitation)
     return text;
 }
 
-static int save_brokers (const Dfs__Invitation *invitation, const char *keys_dir,
-                         dfs_error_t *err)
+static int save_broker_keys (const Dfs__Invitation *invitation, const char *keys_dir,
+                             dfs_error_t *err)
 {
     int rc = make_path (keys_dir, err);
 
@@ -82,10 +85,10 @@ static int save_brokers (const Dfs__Invitation *invitation, const char *keys_dir
     return rc;
 }
 
-/* --- trading the invitation --- */
+/* --- redeeming the invitation --- */
 
-static int ask (dfs_t *dfs, const uint8_t invitation[32], const uint8_t key[32],
-                dfs_error_t *err)
+static int register_key (dfs_t *dfs, const uint8_t invitation[32],
+                         const uint8_t key[32], dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpJoin body = DFS__OP_JOIN__INIT;
@@ -106,7 +109,7 @@ static int ask (dfs_t *dfs, const uint8_t invitation[32], const uint8_t key[32],
     return rc;
 }
 
-static void remove_door (const char *dir, const Dfs__Invitation *invitation)
+static void remove_config_dir (const char *dir, const Dfs__Invitation *invitation)
 {
     char *keys_dir = join_path (dir, "keys"), *config = join_path (dir, "cluster.cfg");
 
@@ -120,14 +123,15 @@ static void remove_door (const char *dir, const Dfs__Invitation *invitation)
     free (config);
 }
 
-/* Makes DIR the place from which the user of INVITATION comes in with PAIR, and does. */
-static dfs_t *enter (const Dfs__Invitation *invitation, const char *dir,
-                     const keypair_t *pair, dfs_error_t *err)
+/* Writes a configuration into DIR with which the user of INVITATION authenticates by
+ * PAIR, and opens a handle with it. */
+static dfs_t *configure_and_open (const Dfs__Invitation *invitation, const char *dir,
+                                  const keypair_t *pair, dfs_error_t *err)
 {
     char *keys_dir = join_path (dir, "keys"), *config = join_path (dir, "cluster.cfg");
-    char *text = compose (invitation);
+    char *text = format_config (invitation);
     const dfs_options_t options = {.config = config, .user = invitation->user};
-    int rc = save_brokers (invitation, keys_dir, err);
+    int rc = save_broker_keys (invitation, keys_dir, err);
 
     if (rc == 0)
         rc = keys_save (keys_dir, "user", invitation->user, pair, err);
@@ -140,9 +144,10 @@ static dfs_t *enter (const Dfs__Invitation *invitation, const char *dir,
     return dfs;
 }
 
-/* Connects by the invitation, out of directory DIR, and enters KEY. */
-static int trade (const Dfs__Invitation *invitation, const char *dir,
-                  const uint8_t key[32], dfs_error_t *err)
+/* Connects with the key of the invitation, and registers KEY for the user. DIR holds
+ * the temporary configuration, and is removed afterward. */
+static int redeem_invitation (const Dfs__Invitation *invitation, const char *dir,
+                              const uint8_t key[32], dfs_error_t *err)
 {
     keypair_t pair = {0};
     dfs_t *dfs = NULL;
@@ -153,21 +158,22 @@ static int trade (const Dfs__Invitation *invitation, const char *dir,
         zmq_curve_public (pair.public_text, pair.secret_text) == 0
             ? keys_text_to_raw (pair.public_text, pair.public_key)
             : fail (err, DFS_EINVAL, "the invitation token contains an invalid key");
-    if (rc == 0 && !(dfs = enter (invitation, dir, &pair, err)))
+    if (rc == 0 && !(dfs = configure_and_open (invitation, dir, &pair, err)))
         rc = err->code == DFS_EAUTH ? fail (err, DFS_EAUTH,
                                             "the invitation token is no longer valid: "
                                             "ask an administrator for a new one")
                                     : err->code;
     if (rc == 0)
-        rc = ask (dfs, pair.public_key, key, err);
+        rc = register_key (dfs, pair.public_key, key, err);
     dfs_close (&dfs);
     explicit_bzero (&pair, sizeof pair);
-    remove_door (dir, invitation);
+    remove_config_dir (dir, invitation);
     return rc;
 }
 
-int join_as_remote_user (const Dfs__Invitation *card, const char *config, const char *user,
-                  const keypair_t *pair, char **name, dfs_error_t *err)
+int join_as_remote_user (const Dfs__Invitation *card, const char *config,
+                         const char *user, const keypair_t *pair, char **name,
+                         dfs_error_t *err)
 {
     char *dir = strndup (config, (size_t)(strrchr (config, '/') - config));
     Dfs__Invitation own = *card;
@@ -176,9 +182,9 @@ int join_as_remote_user (const Dfs__Invitation *card, const char *config, const 
     if (asprintf (&own.user, "%s@%s", user, card->guests) < 0)
         abort ();
     int rc = keys_validate_guest (own.user, err);
-    dfs_t *dfs = rc == 0 ? enter (&own, dir, pair, err) : NULL;
+    dfs_t *dfs = rc == 0 ? configure_and_open (&own, dir, pair, err) : NULL;
     if (rc == 0 && !dfs) {
-        remove_door (dir, &own);
+        remove_config_dir (dir, &own);
         rc = err->code == DFS_EAUTH
                  ? fail (err, DFS_EAUTH,
                          "cluster %s rejected user %s: this invitation is only for "
@@ -196,12 +202,12 @@ int join_as_remote_user (const Dfs__Invitation *card, const char *config, const 
     return rc;
 }
 
-/* --- this machine --- */
+/* --- the key and the configuration of this machine --- */
 
-/* The key of a try that did not hear how it ended is taken again: the cluster may know
- * it. */
-static int own_key (const char *keys_dir, const char *user, keypair_t *pair, bool *made,
-                    dfs_error_t *err)
+/* Reuses the key of an earlier attempt whose result is unknown, because the cluster may
+ * have registered that key. Sets *MADE if the key is new. */
+static int load_or_create_key (const char *keys_dir, const char *user, keypair_t *pair,
+                               bool *made, dfs_error_t *err)
 {
     int rc = keys_load_secret (keys_dir, "user", user, pair, err);
 
@@ -213,17 +219,18 @@ static int own_key (const char *keys_dir, const char *user, keypair_t *pair, boo
     return keys_save (keys_dir, "user", user, pair, err);
 }
 
-/* There may be a cluster.cfg of the same cluster: it stays. */
-static int look (const char *path, const Dfs__Invitation *invitation, char **keys_dir,
-                 bool *there, dfs_error_t *err)
+/* Checks that the cluster.cfg at PATH, if it exists, belongs to the cluster of
+ * INVITATION. Such a file is kept. Sets *KEYS_DIR, which the caller frees. */
+static int check_existing_config (const char *path, const Dfs__Invitation *invitation,
+                                  char **keys_dir, bool *exists, dfs_error_t *err)
 {
     char *dir = strdup (path);
 
     assert (dir);
     dir[strrchr (dir, '/') - dir] = 0;
-    *there = access (path, F_OK) == 0;
-    cluster_t *cluster = *there ? cluster_load_client (path, err) : NULL;
-    int rc = *there && !cluster ? err->code : 0;
+    *exists = access (path, F_OK) == 0;
+    cluster_t *cluster = *exists ? cluster_load_client (path, err) : NULL;
+    int rc = *exists && !cluster ? err->code : 0;
     if (cluster && memcmp (cluster->id, invitation->cluster_id.data, 16) != 0)
         rc = fail (err, DFS_EEXIST,
                    "%s already configures cluster '%s', but the invitation is for "
@@ -237,38 +244,39 @@ static int look (const char *path, const Dfs__Invitation *invitation, char **key
 
 static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_t *err)
 {
-    char *keys_dir = NULL, *door = NULL;
+    char *keys_dir = NULL, *temp_dir = NULL;
     keypair_t pair = {0};
-    bool there, made = false;
-    int rc = look (path, invitation, &keys_dir, &there, err);
+    bool exists, made = false;
+    int rc = check_existing_config (path, invitation, &keys_dir, &exists, err);
 
     if (rc == 0)
-        rc = save_brokers (invitation, keys_dir, err);
+        rc = save_broker_keys (invitation, keys_dir, err);
     if (rc == 0)
-        rc = own_key (keys_dir, invitation->user, &pair, &made, err);
+        rc = load_or_create_key (keys_dir, invitation->user, &pair, &made, err);
     if (rc == 0) {
-        door = join_path (keys_dir, "join-XXXXXX");
-        if (!mkdtemp (door))
-            rc = fail_errno (err, "make directory %s", door);
+        temp_dir = join_path (keys_dir, "join-XXXXXX");
+        if (!mkdtemp (temp_dir))
+            rc = fail_errno (err, "make directory %s", temp_dir);
     }
     if (rc == 0)
-        rc = trade (invitation, door, pair.public_key, err);
+        rc = redeem_invitation (invitation, temp_dir, pair.public_key, err);
     if (made && (rc == DFS_EEXIST || rc == DFS_EPERM || rc == DFS_EAUTH))
-        /* it lets nobody in */
+        /* The cluster has refused the key, so it is useless. */
         keys_forget (keys_dir, "user", invitation->user);
-    if (rc == 0 && !there) {
-        char *text = compose (invitation);
+    if (rc == 0 && !exists) {
+        char *text = format_config (invitation);
         rc = io_replace (path, text, strlen (text), 0644, err);
         free (text);
     }
     explicit_bzero (&pair, sizeof pair);
     free (keys_dir);
-    free (door);
+    free (temp_dir);
     return rc;
 }
 
-/* Absolute, so that a directory stands before the name. Returns owned. */
-static char *place (const char *config, dfs_error_t *err)
+/* Returns the path of the configuration file, which the caller frees, or NULL. The path
+ * is absolute, so it always has a directory part. */
+static char *config_path (const char *config, dfs_error_t *err)
 {
     const char *home = getenv ("HOME");
     char *path = NULL, *cwd;
@@ -294,7 +302,7 @@ int dfs_join (const char *text, const char *config, char **path, char **user,
 
     err = err ? err : &local;
     Dfs__Invitation *invitation = invitation_decode (text, err);
-    char *at = invitation ? place (config, err) : NULL;
+    char *at = invitation ? config_path (config, err) : NULL;
     int rc =
         !at ? err->code
         : invitation->guests

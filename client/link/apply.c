@@ -161,7 +161,7 @@ static int change_xattrs (const meta_op_t *self, dfs_error_t *err)
     char *source = link_path_join (from->path, self->change->path);
     char *base_path = base ? link_path_join (base->path, self->change->path) : NULL;
     int rc = remote_copy_xattrs (from->dfs, source, self->apply->to->dfs, self->path,
-                           base ? base->dfs : NULL, base_path, err);
+                                 base ? base->dfs : NULL, base_path, err);
 
     free (source);
     free (base_path);
@@ -260,8 +260,8 @@ static int batch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 
     self->started = rc == 0;
     return rc < 0 ? rc
-                  : remote_copy_files (self->apply->from->dfs, dfs, self->items, self->n,
-                                 &self->options, err);
+                  : remote_copy_files (self->apply->from->dfs, dfs, self->items,
+                                       self->n, &self->options, err);
 }
 
 static void batch_done (void *arg, int code, const dfs_error_t *err)
@@ -319,9 +319,9 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
     batch_t *self = *self_p;
     self->items[self->n++] =
         (remote_copy_item_t){.source = link_path_join (apply->from->path, change->path),
-                       .dest = link_path_join (apply->to->path, dest_of (change)),
-                       .unsure = change->maybe_same,
-                       .there = change->exists && !apply->options->planned};
+                             .dest = link_path_join (apply->to->path, dest_of (change)),
+                             .maybe_same = change->maybe_same,
+                             .exists = change->exists && !apply->options->planned};
     self->bytes += change->size;
     if (self->n == REMOTE_COPY_MAX_FILES || self->bytes >= BATCH_BYTES)
         batch_send (self_p);

@@ -300,7 +300,7 @@ static bool has_inode (const changed_dir_t *dir, uint64_t inode)
 static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 {
     link_dir_t dir = {.path = strdup (rows->path)};
-    bool all = changed->all;
+    bool all = changed->complete;
 
     assert (dir.path);
     if (changed->n_inodes > 1)

@@ -12,13 +12,13 @@
 static int compare_batch (const link_tree_t *from, const link_tree_t *to,
                           link_change_t **changes, size_t n, dfs_error_t *err)
 {
-    const remote_copy_options_t options = {.look = true};
+    const remote_copy_options_t options = {.compare_only = true};
     remote_copy_item_t items[REMOTE_COPY_MAX_FILES] = {{0}};
 
     for (size_t i = 0; i < n; i++) {
         items[i].source = link_path_join (from->path, changes[i]->path);
         items[i].dest = link_path_join (to->path, changes[i]->path);
-        items[i].unsure = true;
+        items[i].maybe_same = true;
     }
     int rc = remote_copy_files (from->dfs, to->dfs, items, n, &options, err);
     for (size_t i = 0; i < n; i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Lines with which others come into a cluster, and coming in by one. Any thread. */
+/* Builds the tokens that invite a user, or the users of another cluster. Any thread may
+ * call this function. */
 #ifndef CLIENT_LIB_ACCESS_INVITATION_H
 #define CLIENT_LIB_ACCESS_INVITATION_H
 
@@ -9,8 +10,9 @@
 #include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
 
-/* *LINE, owned, is INVITATION, which says for whom it is, with what is to be known of CLUSTER. */
-int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
-                 dfs_error_t *err);
+/* Adds the identity and the brokers of CLUSTER to INVITATION, in which the caller has
+ * named the invitee. Encodes the result as *TOKEN, which the caller frees. */
+int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation,
+                           char **token, dfs_error_t *err);
 
 #endif

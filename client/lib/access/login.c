@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tokens by which people come in through a gateway: brokers make them. */
+/* Requests, exchanges and revokes the tokens with which users log in at a gateway. The
+ * brokers issue the tokens. Any thread may call these functions. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +8,8 @@
 #include "client/lib/session/client.h"
 #include "msgs/auth/token.h"
 
-static int ask (dfs_t *dfs, const char *gateway, const char *link, dfs_login_t *login,
-                dfs_error_t *err)
+static int request_token (dfs_t *dfs, const char *gateway, const char *link,
+                          dfs_login_t *login, dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
@@ -24,10 +25,10 @@ static int ask (dfs_t *dfs, const char *gateway, const char *link, dfs_login_t *
         rc = fail (err, DFS_EVERSION,
                    "the broker is too old to support web logins: upgrade the brokers");
     if (rc == 0) {
-        const Dfs__UsersReply *said = reply->users_reply;
-        const Dfs__GatewayAt *at = said->gateway;
-        snprintf (login->token, sizeof login->token, "%s", said->secret);
-        explicit_bzero (said->secret, strlen (said->secret));
+        const Dfs__UsersReply *result = reply->users_reply;
+        const Dfs__GatewayAt *at = result->gateway;
+        snprintf (login->token, sizeof login->token, "%s", result->secret);
+        explicit_bzero (result->secret, strlen (result->secret));
         if (at) {
             snprintf (login->gateway, sizeof login->gateway, "%s", at->name);
             snprintf (login->host, sizeof login->host, "%s", at->host);
@@ -43,13 +44,13 @@ static int ask (dfs_t *dfs, const char *gateway, const char *link, dfs_login_t *
 
 int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t *err)
 {
-    return ask (dfs, gateway ? gateway : "", NULL, login, err);
+    return request_token (dfs, gateway ? gateway : "", NULL, login, err);
 }
 
 int dfs_login_take (dfs_t *dfs, const char *gateway, const char *token,
                     dfs_login_t *login, dfs_error_t *err)
 {
-    return ask (dfs, gateway, token, login, err);
+    return request_token (dfs, gateway, token, login, err);
 }
 
 int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who may do what, and who changed that. */
+/* Sets and queries permissions, edits groups, and reads the audit log. Any thread may
+ * call these functions, and the callbacks run in that thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,14 +70,14 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
     int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_RIGHTS_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    const Dfs__RightsReply *said = rc == 0 ? reply->rights_reply : NULL;
-    if (said)
+    const Dfs__RightsReply *result = rc == 0 ? reply->rights_reply : NULL;
+    if (result)
         *rights = (dfs_rights_t){
-            .right = said->has_right ? (enum dfs_right)said->right : DFS_RIGHT_NONE,
-            .admin = said->admin,
-            .is_private = said->closed};
-    for (size_t i = 0; said && each && rc == 0 && i < said->n_rows; i++) {
-        const Dfs__RightsRow *row = said->rows[i];
+            .right = result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE,
+            .admin = result->admin,
+            .is_private = result->closed};
+    for (size_t i = 0; result && each && rc == 0 && i < result->n_rows; i++) {
+        const Dfs__RightsRow *row = result->rows[i];
         const dfs_grant_t grant = {.who = row->who,
                                    .right = (enum dfs_right)row->right,
                                    .by = row->by ? row->by : "",
@@ -128,11 +129,11 @@ int dfs_audit (dfs_t *dfs, uint64_t since_ns,
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__AuditReply *page = rc == 0 ? reply->audit_reply : NULL;
         for (size_t i = 0; page && rc == 0 && i < page->n_rows; i++) {
-            const dfs_audited_t row = {
-                .version = page->rows[i]->index,
-                .time_ns = page->rows[i]->time_ns,
-                .user = page->rows[i]->user ? page->rows[i]->user : "",
-                .what = page->rows[i]->what};
+            const dfs_audited_t row = {.version = page->rows[i]->index,
+                                       .time_ns = page->rows[i]->time_ns,
+                                       .user = page->rows[i]->user ? page->rows[i]->user
+                                                                   : "",
+                                       .what = page->rows[i]->what};
             rc = each (&row, arg);
             body.has_from = true;
             body.from = row.version;

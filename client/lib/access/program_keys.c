@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Keys for programs: files beside one's own, or an id and a secret for S3. */
+/* Creates, finds and revokes the keys of programs, and reads the settings of gateways.
+ * A program gets either a key file in the key directory of the handle, or an access key
+ * for S3. A new key file is saved before the cluster learns the key. Any thread may
+ * call these functions. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +16,7 @@
 
 enum { ID_LEN = 20 };
 
-/* *UNSURE: it failed, and may be done all the same. */
+/* Sets *UNSURE if the change failed but may still have been applied. */
 static int change (dfs_t *dfs, Dfs__OpKeyEdit *body, bool *unsure, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -42,9 +45,9 @@ static void make_id (char id[ID_LEN + 1])
     id[ID_LEN] = 0;
 }
 
-/* A key file that nobody has yet. */
-static int make_file (const dfs_t *dfs, const char *name, keypair_t *pair,
-                      dfs_error_t *err)
+/* Generates and saves the key pair NAME. Fails if a key of that name exists. */
+static int create_key_file (const dfs_t *dfs, const char *name, keypair_t *pair,
+                            dfs_error_t *err)
 {
     const cluster_t *cluster = dfs->cluster;
     keypair_t old;
@@ -76,7 +79,7 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
     if (rc == 0)
         rc = keys_validate_user (name, err);
     if (rc == 0 && !options->access)
-        rc = make_file (dfs, name, &pair, err);
+        rc = create_key_file (dfs, name, &pair, err);
     if (rc < 0)
         return rc;
     body.name = (char *)(uintptr_t)name;
@@ -109,7 +112,7 @@ int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     body.has_remove = body.remove = true;
     if (rc == 0)
         rc = change (dfs, &body, &unsure, err);
-    if (rc == 0) /* where it was made, if that was here */
+    if (rc == 0) /* delete the key file, if it is on this machine */
         keys_forget (dfs->cluster->keys_dir, "user", name);
     return rc;
 }
@@ -128,13 +131,15 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
                     !reply->users_reply->secret || reply->users_reply->n_paths != 1))
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (rc == 0) {
-        const Dfs__UsersReply *said = reply->users_reply;
+        const Dfs__UsersReply *result = reply->users_reply;
         snprintf (access->id, sizeof access->id, "%s", id);
-        snprintf (access->secret, sizeof access->secret, "%s", said->secret);
-        access->dir = strndup ((const char *)said->paths[0].data, said->paths[0].len);
-        access->right = said->has_right ? (enum dfs_right)said->right : DFS_RIGHT_NONE;
+        snprintf (access->secret, sizeof access->secret, "%s", result->secret);
+        access->dir =
+            strndup ((const char *)result->paths[0].data, result->paths[0].len);
+        access->right =
+            result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE;
         assert (access->dir);
-        explicit_bzero (said->secret, strlen (said->secret));
+        explicit_bzero (result->secret, strlen (result->secret));
     }
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);

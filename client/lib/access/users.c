@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Users, as administrators see them. */
+/* Lists, adds, invites, disables and removes users, and sets their quotas. Any thread
+ * may call these functions, and the callbacks run in that thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,9 +14,9 @@
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
 
-#define INVITATION_LIFE (3ULL * 24 * 3600 * SEC)
+#define INVITATION_LIFETIME (3ULL * 24 * 3600 * SEC)
 
-/* --- who there is --- */
+/* --- listing users --- */
 
 static dfs_key_t key_of (const Dfs__UserKey *from)
 {
@@ -26,7 +27,8 @@ static dfs_key_t key_of (const Dfs__UserKey *from)
                        .used_ns = from->used_ns};
 }
 
-/* The directory of a program in PAGE, whose number among them is *I. Returns owned. */
+/* Returns the directory of the program key FROM, or NULL if PAGE has none for it. *I is
+ * the index of the next path in PAGE, and is advanced. The caller frees the result. */
 static char *dir_of (const Dfs__UsersReply *page, const Dfs__User *from, size_t *i)
 {
     if (!from->has_dir || *i >= page->n_paths)
@@ -48,8 +50,9 @@ static dfs_usage_t usage_of (const Dfs__UsersReply *page, uint32_t user)
     return (dfs_usage_t){0};
 }
 
-static int tell (const Dfs__User *from, const char *dir, const dfs_usage_t *usage,
-                 int (*each) (const dfs_user_t *user, void *arg), void *arg)
+static int report_user (const Dfs__User *from, const char *dir,
+                        const dfs_usage_t *usage,
+                        int (*each) (const dfs_user_t *user, void *arg), void *arg)
 {
     dfs_key_t *keys = calloc (from->n_keys + 1, sizeof *keys);
     size_t n = 0;
@@ -82,8 +85,8 @@ static int tell (const Dfs__User *from, const char *dir, const dfs_usage_t *usag
     return rc;
 }
 
-int users_list_pages (dfs_t *dfs, bool keys, users_page_f *take, void *arg,
-                  dfs_error_t *err)
+int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
+                      dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
     bool more = true;
@@ -99,7 +102,7 @@ int users_list_pages (dfs_t *dfs, bool keys, users_page_f *take, void *arg,
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__UsersReply *page = rc == 0 ? reply->users_reply : NULL;
         if (page)
-            rc = take (page, arg);
+            rc = on_page (page, arg);
         more = page && page->more && page->n_users > 0;
         if (more) {
             body.has_from = true;
@@ -116,7 +119,7 @@ typedef struct listener {
     void *arg;
 } listener_t;
 
-static int tell_page (const Dfs__UsersReply *page, void *arg)
+static int report_page (const Dfs__UsersReply *page, void *arg)
 {
     const listener_t *to = arg;
     size_t n_dirs = 0;
@@ -125,7 +128,7 @@ static int tell_page (const Dfs__UsersReply *page, void *arg)
     for (size_t i = 0; rc == 0 && i < page->n_users; i++) {
         char *dir = dir_of (page, page->users[i], &n_dirs);
         const dfs_usage_t usage = usage_of (page, page->users[i]->id);
-        rc = tell (page->users[i], dir, &usage, to->each, to->arg);
+        rc = report_user (page->users[i], dir, &usage, to->each, to->arg);
         free (dir);
     }
     return rc;
@@ -136,10 +139,10 @@ int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void
 {
     listener_t to = {each, arg};
 
-    return users_list_pages (dfs, false, tell_page, &to, err);
+    return users_list_pages (dfs, false, report_page, &to, err);
 }
 
-/* --- changing them --- */
+/* --- changing users --- */
 
 void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err)
@@ -156,7 +159,8 @@ void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
     }
 }
 
-/* *UNSURE (may be NULL): it failed, and may be done all the same. */
+/* Sets *UNSURE, if UNSURE is not NULL, when the change failed but may still have been
+ * applied. */
 static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -174,9 +178,9 @@ static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *e
     return rc;
 }
 
-/* Who joins finds the brokers where they are for this machine. */
-int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation, char **line,
-                 dfs_error_t *err)
+/* The token contains the broker addresses that this machine uses. */
+int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation,
+                           char **token, dfs_error_t *err)
 {
     size_t n = cluster->n_brokers;
     Dfs__InvitedBroker *brokers = calloc (n + 1, sizeof *brokers);
@@ -205,27 +209,28 @@ int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation
     invitation->brokers = list;
     invitation->n_brokers = n;
     if (rc == 0)
-        *line = invitation_encode (invitation);
+        *token = invitation_encode (invitation);
     free (brokers);
     free (list);
     free (keys);
     return rc;
 }
 
-static int write_line (const cluster_t *cluster, const char *user,
-                       const keypair_t *pair, char **line, dfs_error_t *err)
+static int make_user_token (const cluster_t *cluster, const char *user,
+                            const keypair_t *pair, char **token, dfs_error_t *err)
 {
     Dfs__Invitation invitation = DFS__INVITATION__INIT;
 
     invitation.user = (char *)(uintptr_t)user;
     invitation.secret.data = (uint8_t *)(uintptr_t)pair->secret_key;
     invitation.secret.len = 32;
-    return invitation_make_token (cluster, &invitation, line, err);
+    return invitation_make_token (cluster, &invitation, token, err);
 }
 
-/* The key with which the user comes in, or is invited. */
+/* Produces the key that the cluster will register: the public key in OPTIONS, a new key
+ * that is saved on this machine, or the key of a new invitation *TOKEN. */
 static int make_key (const dfs_t *dfs, const char *name,
-                     const dfs_user_options_t *options, keypair_t *pair, char **line,
+                     const dfs_user_options_t *options, keypair_t *pair, char **token,
                      dfs_error_t *err)
 {
     const cluster_t *cluster = dfs->cluster;
@@ -238,11 +243,11 @@ static int make_key (const dfs_t *dfs, const char *name,
     if (keys_generate (pair) < 0)
         return fail (err, DFS_ESYS, "cannot generate a key pair");
     return options->here ? keys_save (cluster->keys_dir, "user", name, pair, err)
-                         : write_line (cluster, name, pair, line, err);
+                         : make_user_token (cluster, name, pair, token, err);
 }
 
 static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
-                const dfs_user_options_t *options, char **line, dfs_error_t *err)
+                const dfs_user_options_t *options, char **token, dfs_error_t *err)
 {
     static const dfs_user_options_t none = {0};
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
@@ -250,7 +255,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
     bool unsure = false;
     int rc = client_check (dfs, err);
 
-    *line = NULL;
+    *token = NULL;
     if (!options)
         options = &none;
     if (rc == 0)
@@ -264,7 +269,7 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
         rc = fail (err, DFS_EEXIST, "%s already contains a key for user %s",
                    dfs->cluster->keys_dir, name);
     if (rc == 0)
-        rc = make_key (dfs, name, options, &pair, line, err);
+        rc = make_key (dfs, name, options, &pair, token, err);
     if (rc < 0)
         return rc;
     body.name = (char *)(uintptr_t)name;
@@ -273,13 +278,13 @@ static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
     body.key = (ProtobufCBinaryData){32, pair.public_key};
     body.has_admin = body.admin = options->admin;
     body.has_gateway = body.gateway = options->gateway;
-    body.has_for_ns = *line != NULL;
-    body.for_ns = options->for_ns ? options->for_ns : INVITATION_LIFE;
+    body.has_for_ns = *token != NULL;
+    body.for_ns = options->for_ns ? options->for_ns : INVITATION_LIFETIME;
     rc = edit (dfs, &body, &unsure, err);
     explicit_bzero (&pair, sizeof pair);
     if (rc < 0) {
-        free (*line);
-        *line = NULL;
+        free (*token);
+        *token = NULL;
         if (options->here)
             users_discard_key (dfs, name, unsure, err);
     }

@@ -6,14 +6,15 @@
 #include "client/lib/dfs.h"
 #include "msgs/control.pb-c.h"
 
-/* users.c. All users of the cluster, page by page, KEYS: with those that let them in. TAKE
- * ends it by another result than 0, which is returned. */
+/* Calls ON_PAGE for each page of the list of users. If KEYS is true, the pages include
+ * the public keys. A nonzero result of ON_PAGE stops the listing and is returned. */
 typedef int (users_page_f) (const Dfs__UsersReply *page, void *arg);
-int users_list_pages (dfs_t *dfs, bool keys, users_page_f *take, void *arg,
-                  dfs_error_t *err);
+int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
+                      dfs_error_t *err);
 
-/* users.c: a change with the new key of user NAME has failed, as ERR says. The key goes,
- * unless the change is UNSURE, when ERR says that, too. */
+/* Deletes the new key file of NAME after the change that should register it has failed
+ * with ERR. If UNSURE is true, the change may have been applied, so the function keeps
+ * the file and says so in ERR. */
 void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements dfs_backup, which fetches a metadata backup from the broker part by part.
+ * The calling thread writes the file, and syncs it before it reports a version. */
 #include "msgs/backup/backup.h"
 
 #include <errno.h>
@@ -7,15 +9,16 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/session/client.h"
 
-/* Asks for the next part: 1 there is more, 0 that was all. */
+/* Fetches and writes the next part. Returns 1 if more parts follow, 0 if the backup is
+ * up to date, or a negative code. */
 static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__Backup ask;
+    Dfs__Backup request;
 
-    backup_next_request (backup, &ask);
+    backup_next_request (backup, &request);
     env.body_case = DFS__ENVELOPE__BODY_BACKUP;
-    env.backup = &ask;
+    env.backup = &request;
     int rc = client_query (dfs, &env, &reply, err);
     if (rc == 0)
         rc = reply->body_case == DFS__ENVELOPE__BODY_BACKUP_REPLY
@@ -26,7 +29,7 @@ static int step (dfs_t *dfs, backup_t *backup, dfs_error_t *err)
     return rc;
 }
 
-/* What was written is safe; a pipe has nothing to sync. */
+/* Makes the written data durable. A pipe cannot be synced, which is not an error. */
 static int sync_file (int fd, dfs_error_t *err)
 {
     if (fdatasync (fd) == 0 || errno == EINVAL || errno == EROFS)
@@ -38,13 +41,13 @@ int dfs_backup (dfs_t *dfs, int fd, const dfs_backup_options_t *options,
                 uint64_t *version, dfs_error_t *err)
 {
     static const dfs_backup_options_t none = {0};
-    dfs_error_t unwanted;
+    dfs_error_t ignored;
     int rc = client_check (dfs, err);
 
     if (rc < 0)
         return rc;
     if (!err)
-        err = &unwanted;
+        err = &ignored;
     if (!options)
         options = &none;
     backup_t *backup = options->add ? backup_resume (fd, err) : backup_new (fd);

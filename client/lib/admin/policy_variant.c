@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_policy_variant: finds or creates a policy that differs from another only in its
- * replica count. */
+/* Implements dfs_policy_variant, which finds or creates a policy that differs from
+ * another only in its replica count. Any thread may call it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,8 @@
 #include "common/error.h"
 #include "msgs/transport/envelope.h"
 
-static int ask (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply, dfs_error_t *err)
+static int admin_request (dfs_t *dfs, Dfs__Admin *body, Dfs__Envelope **reply,
+                          dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
 
@@ -44,21 +45,21 @@ static int create (dfs_t *dfs, const Dfs__AdminReply *all, const Dfs__Policy *ba
         snprintf (name + len, sizeof name - (size_t)len, ".%u", n);
     policy.name = name;
     policy.replicas = replicas;
-    const uint32_t least = base->min_replicas > 2 ? base->min_replicas : 2;
-    policy.min_replicas = replicas < least ? replicas : least;
+    const uint32_t minimum = base->min_replicas > 2 ? base->min_replicas : 2;
+    policy.min_replicas = replicas < minimum ? replicas : minimum;
     policy.chunk_size = base->chunk_size;
     policy.history_ns = base->history_ns;
     message_set (&policy, variant_of, base->id);
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
     body.policy = &policy;
-    int rc = ask (dfs, &body, &reply, err);
+    int rc = admin_request (dfs, &body, &reply, err);
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;
 }
 
-/* Returns 1 with *VARIANT, 0 after creating it if that is allowed, or a negative code.
- */
+/* Returns 1 and sets *VARIANT if the variant exists. Otherwise, if MAY_CREATE is true,
+ * creates the variant and returns 0. Returns a negative code on failure. */
 static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create,
                  uint32_t *variant, dfs_error_t *err)
 {
@@ -66,7 +67,7 @@ static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create
     Dfs__Envelope *reply = NULL;
 
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    int rc = ask (dfs, &body, &reply, err);
+    int rc = admin_request (dfs, &body, &reply, err);
     const Dfs__AdminReply *all = rc == 0 ? reply->admin_reply : NULL;
     const Dfs__Policy *base = all ? policy_list_find (all, policy) : NULL;
     if (base && base->variant_of)

@@ -1,39 +1,43 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_statfs: room as a file system tells it. */
+/* Implements dfs_statfs, which reports capacity and free space as a file system does.
+ * The space of the workers is divided by the replica count of the path, and then
+ * limited by its quotas. Any thread may call the function. */
 #include <string.h>
 
 #include "client/lib/session/client.h"
 
-static bool takes_new (const dfs_worker_info_t *worker)
+static bool accepts_chunks (const dfs_worker_info_t *worker)
 {
     return strcmp (worker->state, "up") == 0 && strcmp (worker->condition, "ok") == 0;
 }
 
 typedef struct limits {
-    bool bytes;                      /* there is a quota */
-    uint64_t used;                   /* of the nearest */
-    uint64_t left_bytes, left_files; /* least of all */
+    bool has_byte_quota;
+    uint64_t used;                   /* bytes counted by the nearest byte quota */
+    uint64_t left_bytes, left_files; /* the minimum over all quotas */
 } limits_t;
 
-static uint64_t least (uint64_t before, uint64_t limit, uint64_t used)
+static uint64_t min_remaining (uint64_t before, uint64_t limit, uint64_t used)
 {
     uint64_t left = limit > used ? limit - used : 0;
 
     return limit && left < before ? left : before;
 }
 
-static int meet_quota (const dfs_quota_t *quota, void *arg)
+static int apply_quota (const dfs_quota_t *quota, void *arg)
 {
     const dfs_usage_t *usage = &quota->usage;
     limits_t *limits = arg;
 
-    if (usage->quota_bytes && !limits->bytes) {
-        limits->bytes = true;
+    if (usage->quota_bytes && !limits->has_byte_quota) {
+        limits->has_byte_quota = true;
         limits->used = usage->bytes;
     }
-    limits->left_bytes = least (limits->left_bytes, usage->quota_bytes, usage->bytes);
-    limits->left_files = least (limits->left_files, usage->quota_files,
-                                usage->files + usage->directories + usage->others);
+    limits->left_bytes =
+        min_remaining (limits->left_bytes, usage->quota_bytes, usage->bytes);
+    limits->left_files =
+        min_remaining (limits->left_files, usage->quota_files,
+                       usage->files + usage->directories + usage->others);
     return 0;
 }
 
@@ -45,7 +49,7 @@ int dfs_statfs (dfs_t *dfs, dfs_at_t at, dfs_space_t *space, dfs_error_t *err)
     int rc = dfs_at_stat (dfs, at, true, &attr, err);
 
     if (rc == 0)
-        rc = dfs_quotas (dfs, at, meet_quota, &limits, err);
+        rc = dfs_quotas (dfs, at, apply_quota, &limits, err);
     if (rc == 0)
         rc = dfs_status (dfs, &status, err);
     if (rc < 0)
@@ -56,14 +60,14 @@ int dfs_statfs (dfs_t *dfs, dfs_at_t at, dfs_space_t *space, dfs_error_t *err)
         if (strcmp (worker->state, "removed") == 0)
             continue;
         space->bytes += worker->bytes_used + worker->bytes_free;
-        space->bytes_free += takes_new (worker) ? worker->bytes_free : 0;
+        space->bytes_free += accepts_chunks (worker) ? worker->bytes_free : 0;
     }
-    uint64_t copies = attr.replicas ? attr.replicas : 1;
-    space->bytes /= copies;
-    space->bytes_free /= copies;
+    uint64_t replicas = attr.replicas ? attr.replicas : 1;
+    space->bytes /= replicas;
+    space->bytes_free /= replicas;
     if (limits.left_bytes < space->bytes_free)
         space->bytes_free = limits.left_bytes;
-    if (limits.bytes)
+    if (limits.has_byte_quota)
         space->bytes = limits.used + space->bytes_free;
     space->files = status.files + status.directories;
     space->files_free = limits.left_files;

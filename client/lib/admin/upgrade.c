@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The programs of the cluster's nodes, and the level of its format. */
+/* Reports the software versions of the nodes, and reads and raises the format level.
+ * Any thread may call these functions, and the callback runs in that thread. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 #include "msgs/frames/aead.h"
 #include "msgs/level.h"
 
-/* What one node runs, as a copy. */
+/* The software of one node, copied out of the reply. */
 typedef struct program {
     char node[64];
     char version[24];
@@ -37,8 +38,9 @@ static program_t *add (programs_t *self, const char *node, const char *version,
     return to;
 }
 
-/* A broker of release 1 tells nothing of programs: it leads a cluster of level 1. */
-static int take_programs (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+/* A broker of release 1 reports no versions or levels. If it is the leader, the cluster
+ * is at format level 1. */
+static int copy_programs (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
     const Dfs__ClusterStatusReply *reply = env->cluster_status_reply;
     programs_t *self = arg;
@@ -79,7 +81,7 @@ int dfs_programs (dfs_t *dfs, dfs_level_t *level,
         return rc;
     env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
     env.cluster_status = &body;
-    rc = call_ask (&call, &env, 0, take_programs, &programs, err);
+    rc = call_ask (&call, &env, 0, copy_programs, &programs, err);
     call_end (&call);
     if (rc == 0 && level)
         *level = programs.level;
@@ -99,7 +101,7 @@ int dfs_programs (dfs_t *dfs, dfs_level_t *level,
     return rc;
 }
 
-static int take_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int check_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
     (void)arg;
     return env->body_case == DFS__ENVELOPE__BODY_ADMIN_REPLY
@@ -121,7 +123,7 @@ int dfs_upgrade (dfs_t *dfs, uint32_t level, dfs_error_t *err)
     body.level = level;
     env.body_case = DFS__ENVELOPE__BODY_ADMIN;
     env.admin = &body;
-    rc = call_ask (&call, &env, 0, take_reply, NULL, err);
+    rc = call_ask (&call, &env, 0, check_reply, NULL, err);
     call_end (&call);
     return rc;
 }

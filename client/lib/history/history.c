@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What happened to a path, and what was removed from a directory. */
+/* Lists the changes to a path (dfs_history), and the names that were removed from a
+ * directory (dfs_removed). Any thread may call these functions, and the callbacks run
+ * in that thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,8 +21,8 @@ static char *text_of (const ProtobufCBinaryData *bytes)
     return text;
 }
 
-static int tell (const Dfs__HistoryRow *row,
-                 int (*each) (const dfs_event_t *event, void *arg), void *arg)
+static int report_event (const Dfs__HistoryRow *row,
+                         int (*each) (const dfs_event_t *event, void *arg), void *arg)
 {
     char *path = row->has_path ? text_of (&row->path) : NULL;
     dfs_event_t event = {.what = (enum dfs_what)row->what,
@@ -35,9 +37,9 @@ static int tell (const Dfs__HistoryRow *row,
     return rc;
 }
 
-static int history_here (dfs_t *dfs, const char *path, bool by_name, size_t max,
-                         int (*each) (const dfs_event_t *event, void *arg), void *arg,
-                         dfs_error_t *err)
+static int history_local (dfs_t *dfs, const char *path, bool by_name, size_t max,
+                          int (*each) (const dfs_event_t *event, void *arg), void *arg,
+                          dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__History body = DFS__HISTORY__INIT;
@@ -54,7 +56,7 @@ static int history_here (dfs_t *dfs, const char *path, bool by_name, size_t max,
     if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_HISTORY_REPLY)
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     for (size_t i = 0; rc == 0 && i < reply->history_reply->n_rows; i++)
-        rc = tell (reply->history_reply->rows[i], each, arg);
+        rc = report_event (reply->history_reply->rows[i], each, arg);
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;
@@ -67,7 +69,7 @@ int dfs_history (dfs_t *dfs, const char *path, bool by_name, size_t max,
     int rc;
 
     ROUTE (dfs, path, false, rc, err,
-           history_here (dfs, path, by_name, max, each, arg, err));
+           history_local (dfs, path, by_name, max, each, arg, err));
     return rc;
 }
 
@@ -78,8 +80,9 @@ typedef struct page {
     size_t len;
 } page_t;
 
-static int show (const Dfs__Listing *page,
-                 int (*each) (const dfs_removed_t *removed, void *arg), void *arg)
+static int report_removed (const Dfs__Listing *page,
+                           int (*each) (const dfs_removed_t *removed, void *arg),
+                           void *arg)
 {
     int rc = 0;
 
@@ -132,7 +135,7 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
             at->len = page->cursor.len;
             if (at->len > 0)
                 memcpy (at->cursor, page->cursor.data, at->len);
-            rc = show (page, each, arg);
+            rc = report_removed (page, each, arg);
         }
         if (reply)
             dfs__envelope__free_unpacked (reply, NULL);

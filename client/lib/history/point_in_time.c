@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Resolves a point in time to a version, and reports the space that history uses. */
+/* Resolves a point in time to a version, selects the version that a handle reads, and
+ * reports the space that history uses. Any thread may call these functions. */
 #include "client/lib/dfs_past.h"
 #include "client/lib/history/time_spec.h"
 #include "client/lib/session/client.h"

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_restore: sends one step after the other until the restore has ended. */
+/* Implements dfs_restore. The broker restores a tree in steps of a limited size, and
+ * the calling thread requests one step after the other until the restore has ended. The
+ * callback for notes runs in the calling thread. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,18 +15,18 @@
 
 typedef struct step {
     uint64_t version;
-    uint64_t goes_on;
+    uint64_t job;
     uint8_t *report; /* packed and owned, or NULL */
     size_t report_len;
 } step_t;
 
-/* Runs in the handle's thread. */
+/* Runs in the I/O thread. */
 static void use_step (void *arg, const Dfs__OpResult *result)
 {
     step_t *step = arg;
 
     step->version = result->version;
-    step->goes_on = result->goes_on;
+    step->job = result->goes_on;
     if (!result->restore)
         return;
     step->report_len = dfs__restore_report__get_packed_size (result->restore);
@@ -103,10 +105,10 @@ int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *opti
         rc = call_change (&call, &op, use_step, &step, err);
         pass_report (&step, options);
         body.has_job = true;
-        body.job = step.goes_on;
-    } while (rc == 0 && step.goes_on);
+        body.job = step.job;
+    } while (rc == 0 && step.job);
     call_end (&call);
-    if (rc < 0 && step.goes_on & RESTORE_DECIDED)
+    if (rc < 0 && step.job & RESTORE_DECIDED)
         fail (err, rc,
               "stopped waiting (%s); the cluster will complete the restore in the "
               "background",

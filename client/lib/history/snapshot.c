@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Creates, lists and removes snapshots, erases old versions, and reads and sets the
+ * retention of policies. Any thread may call these functions, and the callbacks run in
+ * that thread. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,13 +17,13 @@ static void use_version (void *arg, const Dfs__OpResult *result)
 
 static int change (dfs_t *dfs, const Dfs__Op *op, uint64_t *version, dfs_error_t *err)
 {
-    uint64_t own;
+    uint64_t ignored;
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = call_change (&call, op, use_version, version ? version : &own, err);
+    rc = call_change (&call, op, use_version, version ? version : &ignored, err);
     call_end (&call);
     return rc;
 }
@@ -81,8 +84,9 @@ int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err)
     return change (dfs, &op, NULL, err);
 }
 
-static int tell (const Dfs__SnapshotRow *row,
-                 int (*each) (const dfs_snapshot_t *snapshot, void *arg), void *arg)
+static int report_snapshot (const Dfs__SnapshotRow *row,
+                            int (*each) (const dfs_snapshot_t *snapshot, void *arg),
+                            void *arg)
 {
     const dfs_snapshot_t snapshot = {
         .name = row->name,
@@ -115,7 +119,7 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
             rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
         const Dfs__SnapshotsReply *page = rc == 0 ? reply->snapshots_reply : NULL;
         for (size_t i = 0; page && rc == 0 && i < page->n_rows; i++) {
-            rc = tell (page->rows[i], each, arg);
+            rc = report_snapshot (page->rows[i], each, arg);
             body.has_from = true;
             body.from = page->rows[i]->index;
             memccpy (name, page->rows[i]->name, 0, sizeof name - 1);
@@ -128,7 +132,7 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
     return rc;
 }
 
-/* --- rules --- */
+/* --- retention settings --- */
 
 const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
 {

@@ -78,7 +78,7 @@ static void make_type (uint32_t mode, Dfs__OpMake *make)
         {S_IFBLK, DFS__FILE_TYPE__FILE_SPECIAL, DFS__SPECIAL_KIND__SPECIAL_BLOCK},
     };
 
-    make->type = DFS__FILE_TYPE__FILE_REGULAR; /* without a type: as mknod(2) */
+    make->type = DFS__FILE_TYPE__FILE_REGULAR; /* the default, as in mknod(2) */
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if ((mode & S_IFMT) == types[i].mode) {
             make->type = types[i].type;

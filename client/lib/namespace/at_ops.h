@@ -5,7 +5,8 @@
 
 #include "client/lib/dfs.h"
 
-/* dfs_at_make; one of the same type that is there will do unless EXCLUSIVE. */
+/* Works like dfs_at_make. Unless EXCLUSIVE is true, an existing file of the same type
+ * counts as success. */
 int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
              bool exclusive, dfs_attr_t *after, dfs_error_t *err);
 

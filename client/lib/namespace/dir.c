@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Directories that are read entry by entry: page after page, each behind the last name.
- */
+/* Implements dfs_dir_t, which reads a directory entry by entry. The listing is fetched
+ * in pages, and each page continues after the last name of the previous one. A
+ * dfs_dir_t has no lock, so only one thread may use it at a time. At most one request
+ * is in flight. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,28 +15,28 @@
 
 #define PAGE_ENTRIES 4096
 
-/* For a page. */
-typedef struct question {
-    bool out;
+/* The request for one page. */
+typedef struct page_request {
+    bool in_flight;
     call_t call;
     ask_t ask;
     Dfs__Envelope env;
     Dfs__List body;
-} question_t;
+} page_request_t;
 
 struct dfs_dir {
     dfs_t *dfs;
     dfs_at_t at;
     dfs_dir_options_t options;
-    question_t question;
-    arena_t *arena; /* of the page */
+    page_request_t request;
+    arena_t *arena; /* holds PAGE */
     Dfs__Listing *page;
-    size_t next;    /* of its entries, or in its rows */
-    listing_entry_t row;      /* read last */
-    char *cursor;   /* goes on behind it; NULL: at the start */
-    uint64_t index; /* the moment that is listed; 0: now */
+    size_t next;         /* index in the page's entries, or offset in its rows */
+    listing_entry_t row; /* the row that was read last */
+    char *cursor;        /* the next page starts after it; NULL: at the start */
+    uint64_t index;      /* the version that is listed; 0: the current one */
     bool ended;
-    bool told; /* SELF is known */
+    bool has_self; /* SELF is valid */
     dfs_attr_t self;
     dfs_entry_t entry;
     char path[4096 + 1], target[4096 + 1];
@@ -48,7 +50,7 @@ static char *copy_of (const char *text)
     return copy;
 }
 
-static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
     dfs_dir_t *self = arg;
 
@@ -59,19 +61,20 @@ static int take_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     return 0;
 }
 
-static void word_question (const dfs_dir_t *self, Dfs__List *body)
+static void build_request (const dfs_dir_t *self, Dfs__List *body)
 {
     dfs__list__init (body);
     AT_PUT (*body, path, self->at);
     body->has_recursive = body->has_xattrs = body->has_limit = true;
     body->recursive = self->options.recursive;
-    body->has_keys = body->keys = self->options.keys; /* older brokers know no keys */
+    /* older brokers do not support keys */
+    body->has_keys = body->keys = self->options.keys;
     body->xattrs = self->options.xattrs;
     body->has_xattr = self->options.xattr != NULL;
     if (body->has_xattr)
         body->xattr = at_path ((dfs_at_t){0, self->options.xattr});
     body->has_basic = body->basic = self->options.basic;
-    body->has_self = body->self = !self->told;
+    body->has_self = body->self = !self->has_self;
     body->limit = self->options.page > 0 && self->options.page < PAGE_ENTRIES
                       ? (uint32_t)self->options.page
                       : PAGE_ENTRIES;
@@ -85,34 +88,36 @@ static void word_question (const dfs_dir_t *self, Dfs__List *body)
     body->index = self->index;
 }
 
-static int ask_page (dfs_dir_t *self, dfs_error_t *err)
+static int request_page (dfs_dir_t *self, dfs_error_t *err)
 {
-    question_t *question = &self->question;
-    int rc = call_begin (&question->call, self->dfs, err);
+    page_request_t *request = &self->request;
+    int rc = call_begin (&request->call, self->dfs, err);
 
     if (rc < 0)
         return rc;
-    word_question (self, &question->body);
-    dfs__envelope__init (&question->env);
-    question->env.body_case = DFS__ENVELOPE__BODY_LIST;
-    question->env.list = &question->body;
-    question->ask = (ask_t){.env = &question->env, .use = take_page, .arg = self};
-    question->out = true;
-    call_ask_start (&question->call, &question->ask);
+    build_request (self, &request->body);
+    dfs__envelope__init (&request->env);
+    request->env.body_case = DFS__ENVELOPE__BODY_LIST;
+    request->env.list = &request->body;
+    request->ask = (ask_t){.env = &request->env, .use = on_page, .arg = self};
+    request->in_flight = true;
+    call_ask_start (&request->call, &request->ask);
     return 0;
 }
 
-/* Waits for the page that is asked for already, or for the next. */
+/* Waits for the page that was already requested, or requests the next page and waits
+ * for it. */
 static int await_page (dfs_dir_t *self, dfs_error_t *err)
 {
-    question_t *question = &self->question;
-    int rc = question->out ? client_check (self->dfs, err) : ask_page (self, err);
+    page_request_t *request = &self->request;
+    int rc =
+        request->in_flight ? client_check (self->dfs, err) : request_page (self, err);
 
     if (rc < 0)
         return rc;
-    rc = call_wait (&question->call, &question->ask.op, err);
-    call_end (&question->call);
-    question->out = false;
+    rc = call_wait (&request->call, &request->ask.op, err);
+    call_end (&request->call);
+    request->in_flight = false;
     return rc;
 }
 
@@ -132,7 +137,8 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
     self->cursor = copy_of (self->options.after);
     self->arena = arena_new (MESSAGE_ARENA);
     if (self->options.ahead)
-        ask_page (self, NULL); /* or who reads it does, and is told why not */
+        /* after a failure, the first read retries and reports it */
+        request_page (self, NULL);
     return self;
 }
 
@@ -142,8 +148,8 @@ void dfs_dir_close (dfs_dir_t **self_p)
 
     if (!self)
         return;
-    if (self->question.out && client_check (self->dfs, NULL) == 0) {
-        op_cancel (&self->question.ask.op);
+    if (self->request.in_flight && client_check (self->dfs, NULL) == 0) {
+        op_cancel (&self->request.ask.op);
         await_page (self, NULL);
     }
     arena_destroy (&self->arena);
@@ -155,7 +161,8 @@ void dfs_dir_close (dfs_dir_t **self_p)
     *self_p = NULL;
 }
 
-/* The next page, of the same moment as long as that is kept. */
+/* Fetches the next page from the same version. If the broker no longer has that
+ * version, the listing continues in the current one. */
 static int next_page (dfs_dir_t *self, dfs_error_t *err)
 {
     int rc = await_page (self, err);
@@ -167,9 +174,9 @@ static int next_page (dfs_dir_t *self, dfs_error_t *err)
     if (rc < 0)
         return rc;
     const Dfs__Listing *page = self->page;
-    if (page->self && !self->told) {
+    if (page->self && !self->has_self) {
         attr_take (page->self, &self->self);
-        self->told = true;
+        self->has_self = true;
     }
     self->next = 0;
     self->index = page->index;
@@ -182,8 +189,8 @@ static int next_page (dfs_dir_t *self, dfs_error_t *err)
     return 0;
 }
 
-/* TEXT, with a 0 behind it, into BUF of SIZE. */
-static bool take_text (const ProtobufCBinaryData *text, char *buf, size_t size)
+/* Copies TEXT and a terminating zero into BUF. Returns false if SIZE is too small. */
+static bool copy_text (const ProtobufCBinaryData *text, char *buf, size_t size)
 {
     if (text->len >= size)
         return false;
@@ -192,7 +199,8 @@ static bool take_text (const ProtobufCBinaryData *text, char *buf, size_t size)
     return true;
 }
 
-/* A page has rows where the broker knows them and they were asked for. */
+/* A page has packed rows instead of entries if they were requested and the broker
+ * supports them. */
 static bool page_is_read (const dfs_dir_t *self)
 {
     const Dfs__Listing *page = self->page;
@@ -204,7 +212,7 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 {
     int rc = 0;
 
-    while (self->question.out || !self->page || page_is_read (self)) {
+    while (self->request.in_flight || !self->page || page_is_read (self)) {
         if (self->ended)
             return 0;
         rc = next_page (self, err);
@@ -218,9 +226,9 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
         attr = self->page->entries[self->next++]->attr;
     } else if (!listing_entry_unpack (&self->page->rows, &self->next, &self->row))
         return fail (err, DFS_EPROTO, "the broker sent a truncated directory entry");
-    if (!take_text (path, self->path, sizeof self->path) ||
+    if (!copy_text (path, self->path, sizeof self->path) ||
         (attr->has_target &&
-         !take_text (&attr->target, self->target, sizeof self->target)))
+         !copy_text (&attr->target, self->target, sizeof self->target)))
         return fail (err, DFS_EPROTO, "the path of a directory entry is too long");
     self->entry.path = self->path;
     self->entry.target = attr->has_target ? self->target : NULL;
@@ -231,11 +239,11 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 
 int dfs_dir_stat (dfs_dir_t *self, dfs_attr_t *attr, dfs_error_t *err)
 {
-    int rc = !self->question.out && self->page ? 0 : next_page (self, err);
+    int rc = !self->request.in_flight && self->page ? 0 : next_page (self, err);
 
-    if (rc == 0 && !self->told) { /* older brokers do not tell */
+    if (rc == 0 && !self->has_self) { /* older brokers do not send these attributes */
         rc = dfs_at_stat (self->dfs, self->at, true, &self->self, err);
-        self->told = rc == 0;
+        self->has_self = rc == 0;
     }
     if (rc == 0)
         *attr = self->self;

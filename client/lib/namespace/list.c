@@ -231,7 +231,7 @@ static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 }
 
 int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_with_extra_f *each, void *arg, dfs_error_t *err)
+                     list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     bool shown = false;
     route_call_t route;

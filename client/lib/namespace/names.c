@@ -218,8 +218,9 @@ static const char *unlink_elsewhere (size_t i, void *arg)
 {
     const many_t *all = arg;
 
-    return route_redirects_change (all->op.dfs, all->codes[i], all->paths[i]) ? all->paths[i]
-                                                                     : NULL;
+    return route_redirects_change (all->op.dfs, all->codes[i], all->paths[i])
+               ? all->paths[i]
+               : NULL;
 }
 
 static void unlink_failed (size_t i, const dfs_error_t *err, void *arg)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Objects: names that the brokers find or make by themselves (msgs/path.h). */
+/* Clones and removes S3-style objects, and creates their folders. The brokers map an
+ * object's key to a path, and create the directories that it needs (see msgs/path.h).
+ * Any thread may call these functions. */
 #include "client/lib/session/at.h"
 
 int dfs_object_clone (dfs_t *dfs, dfs_at_t from, uint64_t if_version, const char *path,

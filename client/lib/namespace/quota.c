@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_usage, dfs_quotas, dfs_has_quotas, dfs_quota_set. */
+/* Implements the queries of quota.h, and the public functions for directory usage and
+ * quotas. The queries are Stat requests that also ask for quotas. */
 #include "client/lib/namespace/quota.h"
 
 #include <assert.h>
@@ -9,33 +10,33 @@
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 
-enum { ASKED = 512 /* paths in one question */, DEPTH = 2048 };
+enum { BATCH_PATHS = 512 /* per request */, DEPTH_MAX = 2048 };
 
-/* --- questions --- */
+/* --- queries --- */
 
-typedef struct asked {
+typedef struct batch {
     size_t first, n;
-    quota_result_f told;
+    quota_result_f on_result;
     void *arg;
-} asked_t;
+} batch_t;
 
-static int take (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
+static int on_reply (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
 {
-    const asked_t *asked = arg;
+    const batch_t *batch = arg;
 
     if (env->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
-        env->stat_reply->n_results != asked->n)
+        env->stat_reply->n_results != batch->n)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < asked->n; i++) {
+    for (size_t i = 0; i < batch->n; i++) {
         const Dfs__StatResult *result = env->stat_reply->results[i];
-        asked->told (asked->first + i, result->code,
-                     result->code < 0 ? NULL : result->attr, asked->arg);
+        batch->on_result (batch->first + i, result->code,
+                          result->code < 0 ? NULL : result->attr, batch->arg);
     }
     return 0;
 }
 
-static int ask (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
-                asked_t *asked, dfs_error_t *err)
+static int query_batch (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
+                        batch_t *batch, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Stat body = DFS__STAT__INIT;
@@ -45,36 +46,37 @@ static int ask (dfs_t *dfs, const ProtobufCBinaryData *paths, uint64_t base,
     if (rc < 0)
         return rc;
     body.paths = (ProtobufCBinaryData *)(uintptr_t)paths;
-    body.n_paths = asked->n;
+    body.n_paths = batch->n;
     body.path_bases = &base;
     body.n_path_bases = base != 0;
     body.has_follow = body.has_quotas = true;
     body.follow = body.quotas = true;
     env.body_case = DFS__ENVELOPE__BODY_STAT;
     env.stat = &body;
-    rc = call_ask (&call, &env, 0, take, asked, err);
+    rc = call_ask (&call, &env, 0, on_reply, batch, err);
     call_end (&call);
     return rc;
 }
 
-int quota_query (dfs_t *dfs, const char *const *paths, size_t n, quota_result_f told,
-               void *arg, dfs_error_t *err)
+int quota_query (dfs_t *dfs, const char *const *paths, size_t n,
+                 quota_result_f on_result, void *arg, dfs_error_t *err)
 {
     int rc = 0;
 
-    for (size_t first = 0; rc == 0 && first < n; first += ASKED) {
-        ProtobufCBinaryData list[ASKED];
-        asked_t asked = {first, n - first < ASKED ? n - first : ASKED, told, arg};
-        for (size_t i = 0; i < asked.n; i++)
+    for (size_t first = 0; rc == 0 && first < n; first += BATCH_PATHS) {
+        ProtobufCBinaryData list[BATCH_PATHS];
+        batch_t batch = {first, n - first < BATCH_PATHS ? n - first : BATCH_PATHS,
+                         on_result, arg};
+        for (size_t i = 0; i < batch.n; i++)
             list[i] = at_path ((dfs_at_t){0, paths[first + i]});
-        rc = ask (dfs, list, 0, &asked, err);
+        rc = query_batch (dfs, list, 0, &batch, err);
     }
     return rc;
 }
 
 typedef struct search {
     uint64_t inode;
-    size_t found; /* number of the path, and 1 more */
+    size_t found; /* index of the matching path plus 1; 0: none */
 } search_t;
 
 static void compare (size_t i, int code, const Dfs__Attr *attr, void *arg)
@@ -87,29 +89,30 @@ static void compare (size_t i, int code, const Dfs__Attr *attr, void *arg)
 
 char *quota_directory (dfs_t *dfs, const char *path, uint64_t inode)
 {
-    char **above = calloc (DEPTH, sizeof *above), *found = NULL;
+    char **ancestors = calloc (DEPTH_MAX, sizeof *ancestors), *found = NULL;
     search_t search = {.inode = inode};
     size_t n = 0;
 
-    assert (above);
-    above[n++] = strdup ("/");
-    for (const char *p = path + strspn (path, "/"); *p && n < DEPTH;) {
+    assert (ancestors);
+    ancestors[n++] = strdup ("/");
+    for (const char *p = path + strspn (path, "/"); *p && n < DEPTH_MAX;) {
         p += strcspn (p, "/");
-        above[n++] = strndup (path, (size_t)(p - path));
+        ancestors[n++] = strndup (path, (size_t)(p - path));
         p += strspn (p, "/");
     }
-    if (quota_query (dfs, (const char *const *)above, n, compare, &search, NULL) == 0 &&
+    if (quota_query (dfs, (const char *const *)ancestors, n, compare, &search, NULL) ==
+            0 &&
         search.found)
-        found = strdup (above[search.found - 1]);
+        found = strdup (ancestors[search.found - 1]);
     while (n > 0)
-        free (above[--n]);
-    free (above);
+        free (ancestors[--n]);
+    free (ancestors);
     return found;
 }
 
-/* --- for programs --- */
+/* --- the public API --- */
 
-static void take_usage (const Dfs__Below *from, dfs_usage_t *to)
+static void copy_usage (const Dfs__Below *from, dfs_usage_t *to)
 {
     memset (to, 0, sizeof *to);
     to->bytes = from->bytes;
@@ -136,22 +139,22 @@ static void use_below (size_t i, int code, const Dfs__Attr *attr, void *arg)
     usage->directory = attr && attr->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     usage->known = attr && attr->below;
     if (usage->known)
-        take_usage (attr->below, usage->out);
+        copy_usage (attr->below, usage->out);
 }
 
-static int ask_one (dfs_t *dfs, dfs_at_t at, quota_result_f told, void *arg,
-                    dfs_error_t *err)
+static int query_one (dfs_t *dfs, dfs_at_t at, quota_result_f on_result, void *arg,
+                      dfs_error_t *err)
 {
     const ProtobufCBinaryData path = at_path (at);
-    asked_t asked = {.n = 1, .told = told, .arg = arg};
+    batch_t batch = {.n = 1, .on_result = on_result, .arg = arg};
 
-    return ask (dfs, &path, at.inode, &asked, err);
+    return query_batch (dfs, &path, at.inode, &batch, err);
 }
 
-static int usage_here (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
+static int usage_local (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
 {
     usage_t usage = {.out = out};
-    int rc = ask_one (dfs, at, use_below, &usage, err);
+    int rc = query_one (dfs, at, use_below, &usage, err);
 
     if (rc == 0 && usage.code < 0)
         rc = fail (err, usage.code, "%s", dfs_error_text (usage.code));
@@ -168,8 +171,8 @@ int dfs_usage (dfs_t *dfs, dfs_at_t at, dfs_usage_t *out, dfs_error_t *err)
     int rc;
 
     if (at.inode)
-        return usage_here (dfs, at, out, err);
-    ROUTE (dfs, at.path, true, rc, err, usage_here (dfs, at, out, err));
+        return usage_local (dfs, at, out, err);
+    ROUTE (dfs, at.path, true, rc, err, usage_local (dfs, at, out, err));
     return rc;
 }
 
@@ -192,7 +195,7 @@ static void use_quotas (size_t i, int code, const Dfs__Attr *attr, void *arg)
     for (; quotas->n < attr->n_quotas; quotas->n++) {
         const Dfs__Quota *from = attr->quotas[quotas->n];
         quotas->list[quotas->n].inode = from->inode;
-        take_usage (from->below, &quotas->list[quotas->n].usage);
+        copy_usage (from->below, &quotas->list[quotas->n].usage);
     }
 }
 
@@ -201,7 +204,7 @@ int dfs_quotas (dfs_t *dfs, dfs_at_t at,
                 dfs_error_t *err)
 {
     quotas_t quotas = {.n = 0};
-    int rc = ask_one (dfs, at, use_quotas, &quotas, err);
+    int rc = query_one (dfs, at, use_quotas, &quotas, err);
 
     if (rc == 0 && quotas.code < 0)
         rc = fail (err, quotas.code, "%s", dfs_error_text (quotas.code));

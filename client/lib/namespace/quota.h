@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Questions about quotas: many paths at once. */
+/* Queries the quotas that apply to many paths at once. Any thread may call these
+ * functions. */
 #ifndef CLIENT_LIB_NAMESPACE_QUOTA_H
 #define CLIENT_LIB_NAMESPACE_QUOTA_H
 
 #include "client/lib/session/client.h"
 
-/* Is told of path I: CODE, and ATTR with its quotas, borrowed, or NULL. In the I/O
- * thread. */
+/* Receives the result for path I, in the I/O thread. ATTR includes the quotas and is
+ * borrowed. It is NULL if the lookup failed. */
 typedef void (*quota_result_f) (size_t i, int code, const Dfs__Attr *attr, void *arg);
-int quota_query (dfs_t *dfs, const char *const *paths, size_t n, quota_result_f told,
-               void *arg, dfs_error_t *err);
-/* The directory with number INODE, which is PATH or above it; owned, NULL when it is
- * not found, as where a symlink leads there. */
+int quota_query (dfs_t *dfs, const char *const *paths, size_t n,
+                 quota_result_f on_result, void *arg, dfs_error_t *err);
+/* Returns the path of the directory INODE, which is PATH or one of its ancestors. The
+ * caller frees the result. Returns NULL if the directory is not found, for example
+ * because PATH reaches it through a symlink. */
 char *quota_directory (dfs_t *dfs, const char *path, uint64_t inode);
 
 #endif

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_stat: many paths in a question, several questions at a time. */
+/* Implements dfs_stat and its batch forms. One operation in the I/O thread sends the
+ * paths in batches, and keeps several batches in flight. The calling thread then
+ * repeats the paths that belong to other clusters. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,9 +13,9 @@
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
 
-#define STAT_BATCH  512 /* paths in one question */
-#define STAT_BYTES  (512 * 1024)
-#define STAT_FLIGHT 4
+#define STAT_BATCH     512 /* paths in one request */
+#define STAT_BYTES     (512 * 1024)
+#define STAT_IN_FLIGHT 4
 
 void dfs_stat_clear (dfs_stat_t *st)
 {
@@ -26,12 +28,12 @@ void dfs_stat_clear (dfs_stat_t *st)
 typedef struct stats {
     op_t op;
     const char *const *paths;
-    size_t n, next, done, flight;
+    size_t n, next, done, in_flight;
     bool follow;
     dfs_stat_t *st;
-    list_extra_t *extra; /* hashes; NULL: nobody wants them */
+    list_extra_t *extra; /* may be NULL */
     int *codes;
-    dfs_error_t err; /* of the first that failed */
+    dfs_error_t err; /* the first failure */
 } stats_t;
 
 typedef struct stat_batch {
@@ -45,7 +47,7 @@ static void stat_end (stats_t *stats, int code, const char *text)
     op_end (&stats->op, code, text, NULL, 0);
 }
 
-static void take_stats (stat_batch_t *batch, const Dfs__StatReply *reply)
+static void store_results (stat_batch_t *batch, const Dfs__StatReply *reply)
 {
     stats_t *stats = batch->stats;
 
@@ -69,7 +71,7 @@ static void take_stats (stat_batch_t *batch, const Dfs__StatReply *reply)
     }
 }
 
-static void stat_ask (stats_t *stats);
+static void stat_send_batches (stats_t *stats);
 
 static void stat_done (void *arg, int code, const Dfs__Envelope *reply,
                        const dfs_error_t *err)
@@ -78,7 +80,7 @@ static void stat_done (void *arg, int code, const Dfs__Envelope *reply,
     stats_t *stats = batch->stats;
 
     op_progress (&stats->op);
-    stats->flight--;
+    stats->in_flight--;
     stats->done += batch->n;
     if (code == 0 && (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
                       reply->stat_reply->n_results != batch->n))
@@ -86,16 +88,17 @@ static void stat_done (void *arg, int code, const Dfs__Envelope *reply,
     else if (code < 0)
         stat_end (stats, code, err->text);
     else {
-        take_stats (batch, reply->stat_reply);
+        store_results (batch, reply->stat_reply);
         if (stats->done == stats->n)
             stat_end (stats, 0, NULL);
         else
-            stat_ask (stats);
+            stat_send_batches (stats);
     }
     free (batch);
 }
 
-/* One question about as many as it holds; false when it cannot be asked. */
+/* Sends as many of the remaining paths as fit into one request. Returns false if the
+ * request is too large. */
 static bool stat_send (stats_t *stats)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -119,7 +122,7 @@ static bool stat_send (stats_t *stats)
     env.body_case = DFS__ENVELOPE__BODY_STAT;
     env.stat = &body;
     stats->next += n;
-    stats->flight++;
+    stats->in_flight++;
     if (requests_send (stats->op.dfs->requests, &stats->op, &env, 0, stat_done,
                        batch) != 0)
         return true;
@@ -127,9 +130,9 @@ static bool stat_send (stats_t *stats)
     return false;
 }
 
-static void stat_ask (stats_t *stats)
+static void stat_send_batches (stats_t *stats)
 {
-    while (stats->next < stats->n && stats->flight < STAT_FLIGHT)
+    while (stats->next < stats->n && stats->in_flight < STAT_IN_FLIGHT)
         if (!stat_send (stats)) {
             stat_end (stats, DFS_ENAMETOOLONG, "path is too long");
             return;
@@ -138,7 +141,7 @@ static void stat_ask (stats_t *stats)
 
 static void stat_begin (op_t *op)
 {
-    stat_ask ((stats_t *)op);
+    stat_send_batches ((stats_t *)op);
 }
 
 static void stat_abort (op_t *op, int code, const char *text)
@@ -146,8 +149,8 @@ static void stat_abort (op_t *op, int code, const char *text)
     stat_end ((stats_t *)op, code, text);
 }
 
-/* In the cluster of the handle. */
-static int stat_here (dfs_t *dfs, stats_t *stats, dfs_error_t *err)
+/* Looks up the paths in the cluster of DFS only. */
+static int stat_local (dfs_t *dfs, stats_t *stats, dfs_error_t *err)
 {
     static const op_kind_t kind = {.begin = stat_begin, .abort = stat_abort};
     call_t call;
@@ -166,18 +169,18 @@ static int stat_here (dfs_t *dfs, stats_t *stats, dfs_error_t *err)
 }
 
 int stat_many_local (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-               dfs_stat_t *st, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, int *codes, dfs_error_t *err)
 {
     stats_t stats = {
         .paths = paths, .n = n, .follow = follow, .st = st, .codes = codes};
-    int rc = stat_here (dfs, &stats, err);
+    int rc = stat_local (dfs, &stats, err);
 
     return rc < 0 ? rc : call_first_failure (codes, n, stats.err.text, err);
 }
 
-/* --- of several clusters --- */
+/* --- paths in other clusters --- */
 
-static const char *stat_elsewhere (size_t i, void *arg)
+static const char *stat_remote_path (size_t i, void *arg)
 {
     const stats_t *stats = arg;
 
@@ -192,8 +195,8 @@ static void stat_failed (size_t i, const dfs_error_t *err, void *arg)
     stats->err = *err;
 }
 
-static void stat_there (dfs_t *dfs, const size_t *which, const char *const *paths,
-                        size_t n, void *arg)
+static void stat_remote (dfs_t *dfs, const size_t *which, const char *const *paths,
+                         size_t n, void *arg)
 {
     stats_t *stats = arg;
     dfs_stat_t *st = calloc (n, sizeof *st);
@@ -218,7 +221,7 @@ static void stat_there (dfs_t *dfs, const size_t *which, const char *const *path
 }
 
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     stats_t stats = {.paths = paths,
                      .n = n,
@@ -227,17 +230,17 @@ int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow
                      .extra = extra,
                      .codes = codes};
     const route_items_t items = {.n = n,
-                                 .path = stat_elsewhere,
+                                 .path = stat_remote_path,
                                  .failed = stat_failed,
-                                 .run = stat_there,
+                                 .run = stat_remote,
                                  .arg = &stats,
                                  .reads = true};
-    int rc = stat_here (dfs, &stats, err);
+    int rc = stat_local (dfs, &stats, err);
 
     if (rc < 0)
         return rc;
     if (stats.err.code < 0) {
-        if (stats.err.code == DFS_EELSEWHERE) /* that may be no failure */
+        if (stats.err.code == DFS_EELSEWHERE) /* the other cluster may succeed */
             stats.err = (dfs_error_t){0};
         route_items (dfs, &items);
     }

@@ -5,8 +5,8 @@
 
 #include "client/lib/dfs.h"
 
-/* dfs_stat_many, but never in another cluster. */
+/* Works like dfs_stat_many, but never continues in another cluster. */
 int stat_many_local (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-               dfs_stat_t *st, int *codes, dfs_error_t *err);
+                     dfs_stat_t *st, int *codes, dfs_error_t *err);
 
 #endif

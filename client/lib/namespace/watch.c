@@ -1,21 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What others change, as the broker tells it: an operation that lasts as long as the
- * program wants to know. */
+/* Implements dfs_watch, which reports the changes of other clients. One operation
+ * subscribes to the broker's change events, and runs until the application stops it.
+ * The I/O thread queues the changed inodes, and the calling thread passes them to the
+ * callback. After an overflow or a lost connection, the callback is told that anything
+ * may have changed. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session/at.h"
 
-#define INODES_MAX 65536 /* that the program has not been told of */
+#define INODES_MAX 65536 /* queued for the application */
 #define FOREVER    (UINT64_C (1) << 62)
 
 typedef struct watch {
     op_t op;
-    bool asked; /* and not answered: that is asked again by itself */
-    bool live;  /* the broker tells */
-    /* under the lock of the handle, for the program */
-    bool news, news_live;
+    bool subscribing; /* the request is in flight, and is resent automatically */
+    bool live;        /* the broker is sending events */
+    /* The lock of the handle guards the remaining members, which hold the next event
+     * for the application. */
+    bool pending, pending_live;
     bool all; /* anything may have changed */
     uint64_t *inodes;
     size_t n;
@@ -23,8 +27,8 @@ typedef struct watch {
 
 /* --- in the I/O thread --- */
 
-/* N 0: anything may have changed. */
-static void tell (watch_t *self, const uint64_t *inodes, size_t n)
+/* Queues N changed INODES for the application. If N is 0, anything may have changed. */
+static void queue_event (watch_t *self, const uint64_t *inodes, size_t n)
 {
     pthread_mutex_lock (&self->op.dfs->lock);
     self->all = self->all || n == 0 || n > INODES_MAX - self->n;
@@ -32,28 +36,28 @@ static void tell (watch_t *self, const uint64_t *inodes, size_t n)
         memcpy (self->inodes + self->n, inodes, n * sizeof *inodes);
         self->n += n;
     }
-    self->news = true;
-    self->news_live = self->live;
+    self->pending = true;
+    self->pending_live = self->live;
     pthread_cond_signal (&self->op.call->wake);
     pthread_mutex_unlock (&self->op.dfs->lock);
 }
 
-static void take_answer (void *arg, int code, const Dfs__Envelope *reply,
-                         const dfs_error_t *err)
+static void on_subscribed (void *arg, int code, const Dfs__Envelope *reply,
+                           const dfs_error_t *err)
 {
     watch_t *self = arg;
 
     (void)reply;
-    self->asked = false;
+    self->subscribing = false;
     if (code < 0) {
         op_end (&self->op, code, err->text, NULL, 0);
         return;
     }
     self->live = true;
-    tell (self, NULL, 0);
+    queue_event (self, NULL, 0);
 }
 
-static void ask (op_t *op)
+static void subscribe (op_t *op)
 {
     watch_t *self = (watch_t *)op;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -61,16 +65,16 @@ static void ask (op_t *op)
 
     env.body_case = DFS__ENVELOPE__BODY_WATCH;
     env.watch = &body;
-    self->asked = true;
+    self->subscribing = true;
     self->live = false;
-    requests_send (op->dfs->requests, op, &env, 0, take_answer, self);
+    requests_send (op->dfs->requests, op, &env, 0, on_subscribed, self);
 }
 
 static void watch_reconnected (op_t *op, bool new_session)
 {
     (void)new_session;
-    if (!((watch_t *)op)->asked)
-        ask (op);
+    if (!((watch_t *)op)->subscribing)
+        subscribe (op);
 }
 
 static void watch_turn (op_t *op, uint64_t now)
@@ -81,7 +85,7 @@ static void watch_turn (op_t *op, uint64_t now)
     if (!self->live || conn_up (op->dfs->conn))
         return;
     self->live = false;
-    tell (self, NULL, 0);
+    queue_event (self, NULL, 0);
 }
 
 static void watch_message (op_t *op, const Dfs__Envelope *env)
@@ -89,7 +93,8 @@ static void watch_message (op_t *op, const Dfs__Envelope *env)
     const Dfs__Touched *touched = env->touched;
 
     if (env->body_case == DFS__ENVELOPE__BODY_TOUCHED && ((watch_t *)op)->live)
-        tell ((watch_t *)op, touched->inodes, touched->all ? 0 : touched->n_inodes);
+        queue_event ((watch_t *)op, touched->inodes,
+                     touched->all ? 0 : touched->n_inodes);
 }
 
 static void watch_abort (op_t *op, int code, const char *text)
@@ -98,17 +103,18 @@ static void watch_abort (op_t *op, int code, const char *text)
     op_end (op, code, text, NULL, 0);
 }
 
-/* --- in the program's thread --- */
+/* --- in the calling thread --- */
 
-/* With the lock of the handle, which is let go meanwhile. */
-static int tell_program (watch_t *self, dfs_changed_f *changed, void *arg,
-                         uint64_t *inodes)
+/* Passes the queued event to CHANGED. The caller holds the lock of the handle, which is
+ * released during the callback. */
+static int deliver_event (watch_t *self, dfs_changed_f *changed, void *arg,
+                          uint64_t *inodes)
 {
     size_t n = self->all ? 0 : self->n;
-    bool live = self->news_live;
+    bool live = self->pending_live;
 
     memcpy (inodes, self->inodes, n * sizeof *inodes);
-    self->news = self->all = false;
+    self->pending = self->all = false;
     self->n = 0;
     pthread_mutex_unlock (&self->op.dfs->lock);
     int rc = changed (inodes, n, live, arg);
@@ -116,8 +122,8 @@ static int tell_program (watch_t *self, dfs_changed_f *changed, void *arg,
     return rc;
 }
 
-static int watch_on (watch_t *self, call_t *call, dfs_changed_f *changed, void *arg,
-                     uint64_t *inodes)
+static int deliver_events (watch_t *self, call_t *call, dfs_changed_f *changed,
+                           void *arg, uint64_t *inodes)
 {
     dfs_t *dfs = call->dfs;
     bool canceled = false;
@@ -125,8 +131,8 @@ static int watch_on (watch_t *self, call_t *call, dfs_changed_f *changed, void *
 
     pthread_mutex_lock (&dfs->lock);
     while (!self->op.ended) {
-        if (self->news && rc == 0)
-            rc = tell_program (self, changed, arg, inodes);
+        if (self->pending && rc == 0)
+            rc = deliver_event (self, changed, arg, inodes);
         else if ((rc != 0 || call->interrupted) && !canceled) {
             canceled = true;
             pthread_mutex_unlock (&dfs->lock);
@@ -141,7 +147,7 @@ static int watch_on (watch_t *self, call_t *call, dfs_changed_f *changed, void *
 
 int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
 {
-    static const op_kind_t kind = {.begin = ask,
+    static const op_kind_t kind = {.begin = subscribe,
                                    .turn = watch_turn,
                                    .abort = watch_abort,
                                    .message = watch_message,
@@ -156,7 +162,7 @@ int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
     self.inodes = malloc (INODES_MAX * sizeof *inodes);
     assert (inodes && self.inodes);
     op_start (&self.op, &kind, dfs, &call);
-    rc = watch_on (&self, &call, changed, arg, inodes);
+    rc = deliver_events (&self, &call, changed, arg, inodes);
     if (rc == 0)
         rc = fail (err, self.op.code, "%s", self.op.err.text);
     free (self.inodes);

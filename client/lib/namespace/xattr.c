@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Extended attributes. */
+/* Reads, lists, sets and removes extended attributes. A read fetches all attributes of
+ * the file in one lookup, and the I/O thread copies out the requested ones. Any thread
+ * may call these functions. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,76 +10,76 @@
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 
-typedef struct wanted {
-    const char *name; /* NULL: the names of all */
+typedef struct output {
+    const char *name; /* NULL: list all names */
     char *buf;
     size_t size;
     ssize_t len;
-} wanted_t;
+} output_t;
 
-/* Adds LEN bytes, as far as there is room. */
-static void add (wanted_t *wanted, const void *data, size_t len)
+/* Appends as many of the LEN bytes as fit, and counts all of them. */
+static void append (output_t *output, const void *data, size_t len)
 {
-    size_t at = (size_t)wanted->len, room = wanted->size > at ? wanted->size - at : 0;
+    size_t at = (size_t)output->len, space = output->size > at ? output->size - at : 0;
 
-    if (room > 0 && len > 0)
-        memcpy (wanted->buf + at, data, len < room ? len : room);
-    wanted->len += (ssize_t)len;
+    if (space > 0 && len > 0)
+        memcpy (output->buf + at, data, len < space ? len : space);
+    output->len += (ssize_t)len;
 }
 
 static int use_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 {
-    wanted_t *wanted = arg;
+    output_t *output = arg;
 
     for (size_t i = 0; i < attr->n_xattrs; i++) {
         const ProtobufCBinaryData *name = &attr->xattrs[i]->name;
-        if (!wanted->name) {
-            add (wanted, name->data, name->len);
-            add (wanted, "", 1);
-        } else if (strlen (wanted->name) == name->len &&
-                   memcmp (wanted->name, name->data, name->len) == 0) {
-            add (wanted, attr->xattrs[i]->value.data, attr->xattrs[i]->value.len);
+        if (!output->name) {
+            append (output, name->data, name->len);
+            append (output, "", 1);
+        } else if (strlen (output->name) == name->len &&
+                   memcmp (output->name, name->data, name->len) == 0) {
+            append (output, attr->xattrs[i]->value.data, attr->xattrs[i]->value.len);
             return 0;
         }
     }
-    return wanted->name
-               ? fail (err, DFS_ENOATTR, "no extended attribute named %s", wanted->name)
+    return output->name
+               ? fail (err, DFS_ENOATTR, "no extended attribute named %s", output->name)
                : 0;
 }
 
 ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
                        size_t size, dfs_error_t *err)
 {
-    wanted_t wanted = {name, value, size, 0};
-    int rc = at_lookup (dfs, at, false, true, use_xattrs, &wanted, err);
+    output_t output = {name, value, size, 0};
+    int rc = at_lookup (dfs, at, false, true, use_xattrs, &output, err);
 
-    return rc < 0 ? rc : wanted.len;
+    return rc < 0 ? rc : output.len;
 }
 
 ssize_t dfs_xattr_list (dfs_t *dfs, dfs_at_t at, char *names, size_t size,
                         dfs_error_t *err)
 {
-    wanted_t wanted = {NULL, names, size, 0};
-    int rc = at_lookup (dfs, at, false, true, use_xattrs, &wanted, err);
+    output_t output = {NULL, names, size, 0};
+    int rc = at_lookup (dfs, at, false, true, use_xattrs, &output, err);
 
-    return rc < 0 ? rc : wanted.len;
+    return rc < 0 ? rc : output.len;
 }
 
-typedef struct several {
+typedef struct query {
     dfs_xattr_t *xattrs;
     size_t n;
     dfs_attr_t *attr;
-} several_t;
+} query_t;
 
-static int use_several (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 {
-    const several_t *several = arg;
+    const query_t *query = arg;
 
     (void)err;
-    if (several->attr)
-        attr_take (attr, several->attr);
-    for (size_t i = 0; i < several->n; i++) {
-        dfs_xattr_t *to = &several->xattrs[i];
+    if (query->attr)
+        attr_take (attr, query->attr);
+    for (size_t i = 0; i < query->n; i++) {
+        dfs_xattr_t *to = &query->xattrs[i];
         const Dfs__Xattr *from = NULL;
         for (size_t k = 0; k < attr->n_xattrs && !from; k++)
             if (attr->xattrs[k]->name.len == strlen (to->name) &&
@@ -98,13 +100,13 @@ static int use_several (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 int dfs_xattr_many (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
                     dfs_attr_t *attr, dfs_error_t *err)
 {
-    several_t several = {xattrs, n, attr};
+    query_t query = {xattrs, n, attr};
 
     for (size_t i = 0; i < n; i++) {
         xattrs[i].value = NULL;
         xattrs[i].size = 0;
     }
-    return at_lookup (dfs, at, false, true, use_several, &several, err);
+    return at_lookup (dfs, at, false, true, copy_xattrs, &query, err);
 }
 
 int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
@@ -127,7 +129,7 @@ int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
     op.op_case = DFS__OP__OP_SETATTR;
     op.setattr = &body;
     int rc = at_change (dfs, &op, at, NULL, err);
-    /* What is missing, the file or its attribute? */
+    /* DFS_ENOENT can mean that the file or the attribute is missing. */
     if (rc == DFS_ENOENT && xattr.if_present &&
         dfs_at_stat (dfs, at, false, &attr, NULL) == 0)
         rc = fail (err, DFS_ENOATTR, "no extended attribute named %s", name);

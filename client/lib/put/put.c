@@ -46,7 +46,7 @@ static void flush_jobs (put_t *put)
     if (!put->batched || (more && !put->aborting))
         return;
     job_batch_limit_delay (&put->dfs->puts->reads, put->dfs->pool,
-                     loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? LAST_NS : 0);
+                           loop_transfers (put->dfs, TRANSFER_PUT) > 1 ? LAST_NS : 0);
     put->batched = false;
 }
 

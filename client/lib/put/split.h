@@ -40,7 +40,8 @@ typedef struct source {
     int fd;                /* -1: closed, or none */
     const uint8_t *memory; /* not NULL: the bytes themselves, borrowed */
     const source_sharing_t *sharing; /* of MEMORY; NULL if it must be copied */
-    stream_pipe_t *feed; /* not NULL: a stream that the program writes to, for stream_pipe_read */
+    stream_pipe_t
+        *feed; /* not NULL: a stream that the program writes to, for stream_pipe_read */
     const source_known_t *known; /* not NULL: only source_load reads it; borrowed */
     bool own;                    /* ours to close */
     bool stream;                 /* comes once, in order; its size is not known */
@@ -59,7 +60,8 @@ typedef struct source {
  * (/proc) is a stream. */
 int source_open (source_t *self, const char *path, int fd, dfs_error_t *err);
 /* DATA, or what comes out of FEED when that is not NULL. */
-void source_bytes (source_t *self, const void *data, uint64_t size, stream_pipe_t *feed);
+void source_bytes (source_t *self, const void *data, uint64_t size,
+                   stream_pipe_t *feed);
 void source_contents (source_t *self, const source_known_t *known, uint64_t size);
 /* Reads LEN bytes at OFFSET of known contents: SELF is memory with just these then.
  * Returns them, owned, or NULL. */

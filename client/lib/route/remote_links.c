@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Resolves a path with one lookup for each component. The cache is a fixed array whose
+ * entries are replaced in turn. */
 #include "client/lib/route/remote_links.h"
 
 #include <assert.h>
@@ -11,19 +13,19 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define KEEP      (60 * SEC)
-#define LEADS_MAX 256 /* that are remembered */
-#define LINKS_MAX 40  /* symlinks on a path */
+#define CACHE_TTL    (60 * SEC)
+#define CACHE_MAX    256 /* entries */
+#define SYMLINKS_MAX 40  /* in one path */
 
-/* PREFIX led to the path THERE of cluster NAME. */
-typedef struct lead {
-    char *prefix, *name, *there;
-    uint64_t until;
-} lead_t;
+/* The remote link PREFIX leads to REMOTE_PATH in the cluster NAME. */
+typedef struct cache_entry {
+    char *prefix, *name, *remote_path;
+    uint64_t expires;
+} cache_entry_t;
 
-struct leads {
+struct remote_links {
     pthread_mutex_t lock;
-    lead_t all[LEADS_MAX];
+    cache_entry_t all[CACHE_MAX];
     size_t n, next;
 };
 
@@ -36,12 +38,12 @@ remote_links_t *remote_links_new (void)
     return self;
 }
 
-static void lead_clear (lead_t *lead)
+static void entry_clear (cache_entry_t *entry)
 {
-    free (lead->prefix);
-    free (lead->name);
-    free (lead->there);
-    *lead = (lead_t){0};
+    free (entry->prefix);
+    free (entry->name);
+    free (entry->remote_path);
+    *entry = (cache_entry_t){0};
 }
 
 void remote_links_destroy (remote_links_t **self_p)
@@ -52,7 +54,7 @@ void remote_links_destroy (remote_links_t **self_p)
         return;
     *self_p = NULL;
     for (size_t i = 0; i < self->n; i++)
-        lead_clear (&self->all[i]);
+        entry_clear (&self->all[i]);
     pthread_mutex_destroy (&self->lock);
     free (self);
 }
@@ -65,8 +67,9 @@ static char *copy_of (const char *text)
     return copy;
 }
 
-/* "/docs/" and "/a": "/docs/a"; "/" and "": "/". */
-static char *joined (const char *top, const char *rest)
+/* Joins "/docs/" and "/a" to "/docs/a", and "/" and "" to "/". The caller frees the
+ * result. */
+static char *join_path (const char *top, const char *rest)
 {
     size_t len = strlen (top);
     char *path = NULL;
@@ -79,7 +82,7 @@ static char *joined (const char *top, const char *rest)
 }
 
 void remote_links_cache (remote_links_t *self, const char *prefix, const char *name,
-                     const char *there)
+                         const char *remote_path)
 {
     size_t i = 0;
 
@@ -87,39 +90,41 @@ void remote_links_cache (remote_links_t *self, const char *prefix, const char *n
     while (i < self->n && strcmp (self->all[i].prefix, prefix) != 0)
         i++;
     if (i == self->n)
-        i = self->n < LEADS_MAX ? self->n++ : self->next++ % LEADS_MAX;
-    lead_clear (&self->all[i]);
-    self->all[i] = (lead_t){copy_of (prefix), copy_of (name), copy_of (there),
-                            clock_mono () + KEEP};
+        i = self->n < CACHE_MAX ? self->n++ : self->next++ % CACHE_MAX;
+    entry_clear (&self->all[i]);
+    self->all[i] = (cache_entry_t){copy_of (prefix), copy_of (name),
+                                   copy_of (remote_path), clock_mono () + CACHE_TTL};
     pthread_mutex_unlock (&self->lock);
 }
 
-bool remote_links_find_cached (remote_links_t *self, const char *path, char **name, char **there)
+bool remote_links_find_cached (remote_links_t *self, const char *path, char **name,
+                               char **remote_path)
 {
     uint64_t now = clock_mono ();
-    const lead_t *best = NULL;
+    const cache_entry_t *best = NULL;
     size_t longest = 0;
 
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n; i++) {
-        const lead_t *lead = &self->all[i];
-        size_t len = strlen (lead->prefix);
-        if (lead->until > now && len > longest && strncmp (path, lead->prefix, len) == 0 &&
-            path[len] == '/' && path[len + strspn (path + len, "/")]) {
-            best = lead;
+        const cache_entry_t *entry = &self->all[i];
+        size_t len = strlen (entry->prefix);
+        if (entry->expires > now && len > longest &&
+            strncmp (path, entry->prefix, len) == 0 && path[len] == '/' &&
+            path[len + strspn (path + len, "/")]) {
+            best = entry;
             longest = len;
         }
     }
     if (best) {
         *name = copy_of (best->name);
-        *there = joined (best->there, path + longest);
+        *remote_path = join_path (best->remote_path, path + longest);
     }
     pthread_mutex_unlock (&self->lock);
     return best != NULL;
 }
 
 typedef struct symlink {
-    char *target; /* owned; NULL: it is none */
+    char *target; /* owned; NULL: not a symlink */
     bool elsewhere;
 } symlink_t;
 
@@ -136,7 +141,8 @@ static int use_symlink (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
     return 0;
 }
 
-/* Appends the components of TEXT to PATH, which has room. */
+/* Appends the components of TEXT to PATH, and resolves "." and "..". The buffer must be
+ * large enough. */
 static void append (char *path, const char *text)
 {
     for (const char *p = text + strspn (text, "/"); *p; p += strspn (p, "/")) {
@@ -152,8 +158,9 @@ static void append (char *path, const char *text)
     }
 }
 
-/* What PREFIX, a symlink to TARGET, and REST behind it name. */
-static char *expanded (const char *prefix, const char *target, const char *rest)
+/* Returns the path that results from replacing the symlink PREFIX with its TARGET, and
+ * appending REST. The caller frees it. */
+static char *expand_symlink (const char *prefix, const char *target, const char *rest)
 {
     char *path = malloc (strlen (prefix) + strlen (target) + strlen (rest) + 4);
 
@@ -168,10 +175,10 @@ static char *expanded (const char *prefix, const char *target, const char *rest)
     return path;
 }
 
-/* Goes down PATH until a symlink leads to another cluster: 1, and *NAME and *THERE are
- * owned. 0: none does. LAST: the last name counts as well. */
-static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last, unsigned links, char **name,
-                   char **there, dfs_error_t *err)
+/* Implements remote_links_resolve. LINKS counts the local symlinks that were followed
+ * so far. */
+static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last,
+                   unsigned links, char **name, char **remote_path, dfs_error_t *err)
 {
     for (const char *p = path + strspn (path, "/"); *p; p += strspn (p, "/")) {
         symlink_t found = {0};
@@ -180,21 +187,21 @@ static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last
             return 0;
         char *prefix = strndup (path, (size_t)(p - path));
         assert (prefix);
-        int rc = at_lookup (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink, &found,
-                          err);
+        int rc = at_lookup (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink,
+                            &found, err);
         char *colon = rc == 0 && found.elsewhere ? strchr (found.target, ':') : NULL;
         if (colon) {
             *colon = 0;
             *name = copy_of (found.target);
-            *there = joined (colon + 1, p);
+            *remote_path = join_path (colon + 1, p);
             remote_links_cache (self, prefix, *name, colon + 1);
             rc = 1;
-        } else if (rc == 0 && found.target && links == LINKS_MAX)
+        } else if (rc == 0 && found.target && links == SYMLINKS_MAX)
             rc = fail (err, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP));
         else if (rc == 0 && found.target) {
-            char *whole = expanded (prefix, found.target, p);
-            rc = follow (self, dfs, whole, last, links + 1, name, there, err);
-            free (whole);
+            char *expanded = expand_symlink (prefix, found.target, p);
+            rc = follow (self, dfs, expanded, last, links + 1, name, remote_path, err);
+            free (expanded);
         }
         bool ends = rc != 0 || found.target;
         free (found.target);
@@ -205,8 +212,8 @@ static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last
     return 0;
 }
 
-int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
-                  dfs_error_t *err)
+int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last,
+                          char **name, char **remote_path, dfs_error_t *err)
 {
-    return follow (self, dfs, path, last, 0, name, there, err);
+    return follow (self, dfs, path, last, 0, name, remote_path, err);
 }

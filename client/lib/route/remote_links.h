@@ -1,26 +1,29 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Symlinks that lead to other clusters, and what they led to within the last minute. Any
- * thread. */
+/* Resolves remote links, which are symlinks that lead to another cluster, and caches
+ * their targets for one minute. Any thread may call these functions. */
 #ifndef CLIENT_LIB_ROUTE_REMOTE_LINKS_H
 #define CLIENT_LIB_ROUTE_REMOTE_LINKS_H
 
 #include "client/lib/dfs.h"
 
-typedef struct leads remote_links_t;
+typedef struct remote_links remote_links_t;
 
 remote_links_t *remote_links_new (void);
 void remote_links_destroy (remote_links_t **self_p);
 
-/* Asks for one name of PATH after the other until a symlink leads to another cluster: 1, and
- * *NAME (the cluster, as DFS's calls it) and *THERE (the path there) are owned. 0: none does.
- * LAST: the last name counts as well. */
-int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last, char **name, char **there,
-                  dfs_error_t *err);
-/* What is below PREFIX is at THERE of cluster NAME, for a minute. */
+/* Looks up the components of PATH in order, until one is a remote link. The final
+ * component counts only if LAST is true. Returns 1 if there is such a link, 0 if there
+ * is none, or a negative code. After 1, *NAME is the local name of the other cluster,
+ * and *REMOTE_PATH is the path in it. The caller frees both. */
+int remote_links_resolve (remote_links_t *self, dfs_t *dfs, const char *path, bool last,
+                          char **name, char **remote_path, dfs_error_t *err);
+/* Records for one minute that the tree below PREFIX is at REMOTE_PATH in the cluster
+ * NAME. */
 void remote_links_cache (remote_links_t *self, const char *prefix, const char *name,
-                     const char *there);
-/* The same from memory. Only for what is below such a symlink: a call with its own path may
- * be about the symlink. */
-bool remote_links_find_cached (remote_links_t *self, const char *path, char **name, char **there);
+                         const char *remote_path);
+/* Works like remote_links_resolve, but uses only the cache. Only a path below a link
+ * matches, because a call with the link's own path may refer to the link itself. */
+bool remote_links_find_cached (remote_links_t *self, const char *path, char **name,
+                               char **remote_path);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Opens the handles of other clusters on demand, and keeps them until the first handle
+ * is closed. If a cluster is unreachable, a read falls back to a mirror once. */
 #include "client/lib/route/routes.h"
 
 #include <assert.h>
@@ -13,30 +15,31 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#define SILENT    (10 * SEC) /* a cluster that did not answer is not asked for so long */
-#define STEPS_MAX 16         /* clusters, and changes under a call */
-#define FAR_MAX   8          /* clusters that lead to each other */
-#define FAR_TAG   0xffffff0000000000ULL /* no cluster has so many inodes */
+/* before an unreachable cluster is tried again */
+#define UNREACHABLE_DELAY (10 * SEC)
+#define STEPS_MAX         16 /* redirects and retries of one call */
+#define DEPTH_MAX         8  /* clusters in one chain of remote links */
+#define INODE_TAG_MASK    0xffffff0000000000ULL /* no cluster has that many inodes */
 
-typedef struct neighbour {
+typedef struct remote_cluster {
     char *name;
-    dfs_t *dfs; /* NULL: it was never reached */
-    uint64_t silent_until;
+    dfs_t *dfs; /* NULL: not connected yet */
+    uint64_t unreachable_until;
     dfs_error_t why;
 } remote_cluster_t;
 
 struct routes {
     route_open_f *open;
     route_close_f *close;
-    remote_links_t *leads;
-    unsigned far; /* the number of clusters between the program's handle and this one */
-    uint64_t tag; /* see route_inode_tag */
-    atomic_bool confined; /* dfs_confine */
-    pthread_mutex_t opening; /* one cluster after the other is connected to */
-    pthread_mutex_t lock;    /* of what follows */
+    remote_links_t *links;
+    unsigned depth; /* the number of links from the application's handle to this one */
+    uint64_t tag;   /* see route_inode_tag */
+    atomic_bool confined;    /* dfs_confine */
+    pthread_mutex_t opening; /* serializes the connection attempts */
+    pthread_mutex_t lock;    /* guards ALL and N */
     remote_cluster_t *all;
     size_t n;
-    route_mirror_hooks_t trees;
+    route_mirror_hooks_t hooks;
 };
 
 routes_t *routes_new (route_open_f *open, route_close_f *close)
@@ -46,7 +49,7 @@ routes_t *routes_new (route_open_f *open, route_close_f *close)
     assert (self);
     self->open = open;
     self->close = close;
-    self->leads = remote_links_new ();
+    self->links = remote_links_new ();
     pthread_mutex_init (&self->opening, NULL);
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -63,7 +66,7 @@ void routes_destroy (routes_t **self_p)
         self->close (&self->all[i].dfs);
         free (self->all[i].name);
     }
-    remote_links_destroy (&self->leads);
+    remote_links_destroy (&self->links);
     pthread_mutex_destroy (&self->opening);
     pthread_mutex_destroy (&self->lock);
     free (self->all);
@@ -83,17 +86,17 @@ uint64_t route_inode_tag (const dfs_t *dfs)
     return dfs->routes->tag;
 }
 
-void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *trees)
+void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *hooks)
 {
-    dfs->routes->trees = *trees;
+    dfs->routes->hooks = *hooks;
 }
 
 int route_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
 {
     int rc = client_check (dfs, err);
 
-    return rc == 0 && dfs->routes->trees.make
-               ? dfs->routes->trees.make (dfs, path, mode, err)
+    return rc == 0 && dfs->routes->hooks.place_dir
+               ? dfs->routes->hooks.place_dir (dfs, path, mode, err)
                : rc;
 }
 
@@ -107,8 +110,9 @@ static char *copy_of (const char *text)
 
 /* --- other clusters --- */
 
-/* With the lock. */
-static remote_cluster_t *neighbour (routes_t *self, const char *name)
+/* Returns the entry for the cluster NAME, and creates it if necessary. The caller holds
+ * the lock. */
+static remote_cluster_t *remote_cluster (routes_t *self, const char *name)
 {
     for (size_t i = 0; i < self->n; i++)
         if (strcmp (self->all[i].name, name) == 0)
@@ -119,24 +123,25 @@ static remote_cluster_t *neighbour (routes_t *self, const char *name)
     return &self->all[self->n++];
 }
 
-static bool is_silence (int code)
+static bool is_unreachable (int code)
 {
     return code == DFS_EUNAVAIL || code == DFS_ETIMEOUT;
 }
 
-static void note_silence (routes_t *self, const char *name, const dfs_error_t *why)
+static void mark_unreachable (routes_t *self, const char *name, const dfs_error_t *why)
 {
     pthread_mutex_lock (&self->lock);
-    remote_cluster_t *it = neighbour (self, name);
-    it->silent_until = clock_mono () + SILENT;
-    it->why = *why;
+    remote_cluster_t *remote = remote_cluster (self, name);
+    remote->unreachable_until = clock_mono () + UNREACHABLE_DELAY;
+    remote->why = *why;
     pthread_mutex_unlock (&self->lock);
 }
 
-/* Connects to cluster NAME; NULL on failure. */
+/* Opens a new handle for the cluster NAME. Returns NULL on failure. */
 static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
-    char *config = cluster_known (dfs->cluster->path, name), *user = cluster_user (config);
+    char *config = cluster_known (dfs->cluster->path, name),
+         *user = cluster_user (config);
     const dfs_options_t options = {.config = config,
                                    .user = user,
                                    .timeout_ms = dfs->timeout_ms,
@@ -147,7 +152,7 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
                                    .trace_arg = dfs->trace_arg};
     dfs_t *there = NULL;
 
-    if (dfs->routes->far == FAR_MAX)
+    if (dfs->routes->depth == DEPTH_MAX)
         fail (err, DFS_ELOOP,
               "too many levels of remote links between clusters: the links may form a "
               "loop");
@@ -159,113 +164,121 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
     else
         there = dfs->routes->open (&options, err);
     if (there) {
-        there->routes->far = dfs->routes->far + 1;
-        there->routes->tag = (rng_secret_u64 () | 1ULL << 63) & FAR_TAG;
+        there->routes->depth = dfs->routes->depth + 1;
+        there->routes->tag = (rng_secret_u64 () | 1ULL << 63) & INODE_TAG_MASK;
     }
     free (user);
     free (config);
     return there;
 }
 
-/* The handle for NAME, which DFS keeps; NULL on failure. */
-static dfs_t *reach (dfs_t *dfs, const char *name, dfs_error_t *err)
+/* Returns the handle for the cluster NAME, which DFS owns, or NULL on failure. If the
+ * cluster was unreachable recently, the function fails at once with the earlier
+ * error. */
+static dfs_t *remote_handle (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     routes_t *self = dfs->routes;
 
     pthread_mutex_lock (&self->opening);
     pthread_mutex_lock (&self->lock);
-    const remote_cluster_t *it = neighbour (self, name);
-    dfs_t *there = it->dfs;
-    bool silent = it->silent_until > clock_mono ();
-    if (silent)
-        *err = it->why;
+    const remote_cluster_t *remote = remote_cluster (self, name);
+    dfs_t *there = remote->dfs;
+    bool unreachable = remote->unreachable_until > clock_mono ();
+    if (unreachable)
+        *err = remote->why;
     pthread_mutex_unlock (&self->lock);
-    if (!silent && !there) {
+    if (!unreachable && !there) {
         there = connect_to (dfs, name, err);
-        if (!there && is_silence (err->code))
-            note_silence (self, name, err);
+        if (!there && is_unreachable (err->code))
+            mark_unreachable (self, name, err);
         pthread_mutex_lock (&self->lock);
-        neighbour (self, name)->dfs = there;
+        remote_cluster (self, name)->dfs = there;
         pthread_mutex_unlock (&self->lock);
     }
     pthread_mutex_unlock (&self->opening);
-    return silent ? NULL : there;
+    return unreachable ? NULL : there;
 }
 
-/* --- a call with one path --- */
+/* --- calls with one path --- */
 
-static void move (route_call_t *self, dfs_t *dfs, char *path, char *name)
+static void set_target (route_call_t *self, dfs_t *dfs, char *path, char *name)
 {
-    free (self->own);
+    free (self->owned_path);
     free (self->name);
     self->dfs = dfs;
-    self->path = self->own = path;
+    self->path = self->owned_path = path;
     self->name = name;
 }
 
-/* A copy of PATH in the cluster NAME, which is silent, is read instead: here, or else in
- * another cluster. */
-static bool take_copy (route_call_t *self, const char *name, const char *path)
+/* Redirects a read of PATH in the unreachable cluster NAME to a mirror, which is in the
+ * application's cluster or in a third one. Returns false if that is not possible. */
+static bool fall_back_to_mirror (route_call_t *self, const char *name, const char *path)
 {
-    route_find_mirror_f *find = self->home->routes->trees.copy;
-    char *copy = self->reads && find ? find (self->home, name, path) : NULL;
+    route_find_mirror_f *find = self->origin->routes->hooks.find_mirror;
+    char *copy = self->reads && find ? find (self->origin, name, path) : NULL;
     dfs_error_t err;
 
     if (!copy)
         return false;
     self->reads = false;
     if (*copy == '/') {
-        move (self, self->home, copy, NULL);
+        set_target (self, self->origin, copy, NULL);
         return true;
     }
     char *there = strchr (copy, ':');
     *there++ = 0;
-    dfs_t *dfs = reach (self->home, copy, &err);
+    dfs_t *dfs = remote_handle (self->origin, copy, &err);
     if (dfs)
-        move (self, dfs, copy_of (there), copy_of (copy));
+        set_target (self, dfs, copy_of (there), copy_of (copy));
     free (copy);
     return dfs != NULL;
 }
 
-/* PATH of cluster NAME (both taken), as DFS calls that, is where the call goes now. */
-static bool go_to (route_call_t *self, char *name, char *path, dfs_error_t *err)
+/* Redirects the call to PATH in the cluster that the current handle knows as NAME.
+ * Takes ownership of both strings. Returns false if neither that cluster nor a mirror
+ * is available. */
+static bool redirect (route_call_t *self, char *name, char *path, dfs_error_t *err)
 {
-    dfs_t *there = reach (self->dfs, name, err);
+    dfs_t *there = remote_handle (self->dfs, name, err);
 
     if (there) {
-        bool first = self->dfs == self->home;
-        move (self, there, path, first ? name : NULL);
-        if (!first) /* others call clusters what they like */
+        bool first = self->dfs == self->origin;
+        set_target (self, there, path, first ? name : NULL);
+        if (!first) /* other clusters use their own names for clusters */
             free (name);
         return true;
     }
-    bool copied = self->dfs == self->home && is_silence (err->code) &&
-                  take_copy (self, name, path);
+    bool use_mirror = self->dfs == self->origin && is_unreachable (err->code) &&
+                      fall_back_to_mirror (self, name, path);
     free (name);
     free (path);
-    return copied;
+    return use_mirror;
 }
 
-/* Others' programs, and the past, are of one cluster. */
-static bool may_leave (const dfs_t *dfs)
+/* A confined handle stays in its cluster. So does a handle that acts for another user
+ * or reads the history, because credentials and versions are valid in only one
+ * cluster. */
+static bool may_redirect (const dfs_t *dfs)
 {
-    return !atomic_load (&dfs->routes->confined) && !dfs->as && atomic_load (&dfs->at) == 0;
+    return !atomic_load (&dfs->routes->confined) && !dfs->as &&
+           atomic_load (&dfs->at) == 0;
 }
 
-/* From then on PATH is read there as well, so that the program sees what it has
- * changed. A tree's own directory is not the home's: who removes a copy means the copy.
- */
+/* A write to a mirror fails with DFS_EROFS. The mirror is then cached like a remote
+ * link to its primary, so later reads also go there and the application sees its own
+ * changes. The mirror's top directory is not redirected, because removing it must
+ * remove the mirror and not the primary. */
 bool route_redirects_write (dfs_t *dfs, int code, const char *path)
 {
     char *top, *name, *there;
 
-    if (code != DFS_EROFS || !may_leave (dfs))
+    if (code != DFS_EROFS || !may_redirect (dfs))
         return code == DFS_EELSEWHERE;
-    if (!remote_links_find_cached (dfs->routes->leads, path, &name, &there)) {
-        if (!dfs->routes->trees.home || !client_facts (dfs).leads ||
-            !dfs->routes->trees.home (dfs, path, &top, &name, &there))
+    if (!remote_links_find_cached (dfs->routes->links, path, &name, &there)) {
+        if (!dfs->routes->hooks.find_primary || !client_facts (dfs).leads ||
+            !dfs->routes->hooks.find_primary (dfs, path, &top, &name, &there))
             return false;
-        remote_links_cache (dfs->routes->leads, top, name, there);
+        remote_links_cache (dfs->routes->links, top, name, there);
         free (top);
     }
     free (name);
@@ -273,7 +286,7 @@ bool route_redirects_write (dfs_t *dfs, int code, const char *path)
     return true;
 }
 
-/* A copy is some seconds behind its home. */
+/* A mirror lags a few seconds behind its primary. */
 bool route_redirects_change (dfs_t *dfs, int code, const char *path)
 {
     return route_redirects_write (dfs, code == DFS_ENOENT ? DFS_EROFS : code, path);
@@ -284,27 +297,29 @@ void route_begin (route_call_t *self, dfs_t *dfs, const char *path, bool reads)
     char *name, *there;
     dfs_error_t err = {0};
 
-    *self = (route_call_t){.home = dfs, .dfs = dfs, .path = path, .reads = reads};
-    if (client_check (dfs, NULL) == 0 && may_leave (dfs) &&
-        remote_links_find_cached (dfs->routes->leads, path, &name, &there))
-        go_to (self, name, there, &err); /* else the cluster says why */
+    *self = (route_call_t){.origin = dfs, .dfs = dfs, .path = path, .reads = reads};
+    if (client_check (dfs, NULL) == 0 && may_redirect (dfs) &&
+        remote_links_find_cached (dfs->routes->links, path, &name, &there))
+        /* on failure, the first attempt finds the error again */
+        redirect (self, name, there, &err);
 }
 
 void route_prefix_error (const dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_error_t why = *err;
 
-    if (dfs->routes->far && why.code < 0)
+    if (dfs->routes->depth && why.code < 0)
         fail (err, why.code, "in cluster %.60s: %.400s", dfs->cluster->name,
               *why.text ? why.text : dfs_error_text (why.code));
 }
 
-static int find_lead (dfs_t *dfs, const char *path, bool last, char **name,
+static int find_link (dfs_t *dfs, const char *path, bool last, char **name,
                       char **there, dfs_error_t *err)
 {
-    return remote_links_find_cached (dfs->routes->leads, path, name, there)
+    return remote_links_find_cached (dfs->routes->links, path, name, there)
                ? 1
-               : remote_links_resolve (dfs->routes->leads, dfs, path, last, name, there, err);
+               : remote_links_resolve (dfs->routes->links, dfs, path, last, name, there,
+                                       err);
 }
 
 bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
@@ -313,22 +328,23 @@ bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
     dfs_error_t why = {0};
     bool again = false;
 
-    if (may_leave (self->home) &&
+    if (may_redirect (self->origin) &&
         (self->reads ? *rc == DFS_EELSEWHERE
                      : route_redirects_change (self->dfs, *rc, self->path))) {
         int found = ++self->steps > STEPS_MAX
                         ? fail (&why, DFS_ELOOP, "%s", dfs_error_text (DFS_ELOOP))
-                        : find_lead (self->dfs, self->path, true, &name, &there, &why);
-        /* 0: it leads there no more. */
-        again = found == 0 || (found > 0 && go_to (self, name, there, &why));
+                        : find_link (self->dfs, self->path, true, &name, &there, &why);
+        /* If FOUND is 0, the link is gone, and the call is repeated in the same
+         * cluster. */
+        again = found == 0 || (found > 0 && redirect (self, name, there, &why));
         if (!again)
             *rc = fail (err, why.code, "%s", why.text);
-    } else if (is_silence (*rc) && self->name) {
+    } else if (is_unreachable (*rc) && self->name) {
         fail (&why, *rc, "%s", err ? err->text : dfs_error_text (*rc));
-        note_silence (self->home->routes, self->name, &why);
-        char *silent = copy_of (self->name), *path = copy_of (self->path);
-        again = take_copy (self, silent, path);
-        free (silent);
+        mark_unreachable (self->origin->routes, self->name, &why);
+        char *cluster = copy_of (self->name), *path = copy_of (self->path);
+        again = fall_back_to_mirror (self, cluster, path);
+        free (cluster);
         free (path);
     }
     if (again && err)
@@ -342,24 +358,24 @@ bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
 
 void route_end (route_call_t *self)
 {
-    move (self, NULL, NULL, NULL);
+    set_target (self, NULL, NULL, NULL);
 }
 
-/* --- calls with several --- */
+/* --- calls with several paths --- */
 
 int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *found[2],
                 dfs_error_t *err)
 {
     char *names[2] = {NULL, NULL};
     dfs_error_t local;
-    int rc = may_leave (dfs) ? 0 : DFS_EELSEWHERE;
+    int rc = may_redirect (dfs) ? 0 : DFS_EELSEWHERE;
 
-    if (rc < 0) /* ERR says so already */
+    if (rc < 0) /* ERR already has this error */
         return rc;
     if (!err)
         err = &local;
     for (int i = 0; i < 2 && rc >= 0; i++)
-        rc = find_lead (dfs, paths[i], false, &names[i], &found[i], err);
+        rc = find_link (dfs, paths[i], false, &names[i], &found[i], err);
     if (rc >= 0 && (!names[0] || !names[1] || strcmp (names[0], names[1]) != 0))
         rc = fail (err, DFS_EELSEWHERE,
                    "the source and destination are in different clusters: use "
@@ -371,7 +387,7 @@ int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *fou
                    : names[1] ? found[1]
                               : "/");
     if (rc >= 0) {
-        *there = reach (dfs, names[0], err);
+        *there = remote_handle (dfs, names[0], err);
         rc = *there ? 0 : err->code;
     }
     for (int i = 0; i < 2; i++) {
@@ -384,9 +400,10 @@ int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *fou
     return rc;
 }
 
-/* Those of N routes that go to the same cluster as the first that was not made. */
-static size_t gather (route_call_t *routes, const size_t *numbers, size_t n, dfs_t **dfs,
-                      size_t *which, const char **paths)
+/* Collects those of the N ROUTES that go to the same cluster as the first remaining
+ * one, and marks them as done. Returns their number. */
+static size_t next_group (route_call_t *routes, const size_t *numbers, size_t n,
+                          dfs_t **dfs, size_t *which, const char **paths)
 {
     size_t found = 0;
 
@@ -405,10 +422,10 @@ static size_t gather (route_call_t *routes, const size_t *numbers, size_t n, dfs
 size_t route_items (dfs_t *dfs, const route_items_t *items)
 {
     route_call_t *routes = NULL;
-    size_t *numbers = NULL, n = 0, some;
+    size_t *numbers = NULL, n = 0, group_size;
     dfs_t *there;
 
-    for (size_t i = 0; may_leave (dfs) && i < items->n; i++) {
+    for (size_t i = 0; may_redirect (dfs) && i < items->n; i++) {
         const char *path = items->path (i, items->arg);
         dfs_error_t err = {0};
         int rc = DFS_EELSEWHERE;
@@ -428,8 +445,8 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
     size_t *which = calloc (n + 1, sizeof *which);
     const char **paths = calloc (n + 1, sizeof *paths);
     assert (which && paths);
-    while ((some = gather (routes, numbers, n, &there, which, paths)) > 0)
-        items->run (there, which, paths, some, items->arg);
+    while ((group_size = next_group (routes, numbers, n, &there, which, paths)) > 0)
+        items->run (there, which, paths, group_size, items->arg);
     for (size_t i = 0; i < n; i++)
         route_end (&routes[i]);
     free (which);
@@ -439,7 +456,7 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
     return n;
 }
 
-/* --- for programs --- */
+/* --- the public API --- */
 
 void dfs_confine (dfs_t *dfs)
 {
@@ -453,5 +470,7 @@ int dfs_where (dfs_t *dfs, const char *path, char **cluster, char **there,
     int rc = at_check (dfs, err);
 
     *cluster = *there = NULL;
-    return rc < 0 ? rc : remote_links_resolve (dfs->routes->leads, dfs, path, true, cluster, there, err);
+    return rc < 0 ? rc
+                  : remote_links_resolve (dfs->routes->links, dfs, path, true, cluster,
+                                          there, err);
 }

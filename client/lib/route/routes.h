@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names that lead to other clusters. A call by path that is answered with
- * DFS_EELSEWHERE is made once more where the path leads, by a handle for that cluster
- * which the first one keeps; for a minute such paths are asked for there at once. Any
- * thread. */
+/* Routes calls to other clusters. If a call by path fails with DFS_EELSEWHERE, the path
+ * contains a remote link, and the call is repeated in the cluster that the link leads
+ * to. The first handle owns the handles of the other clusters. For the next minute,
+ * calls below the same link go to the other cluster directly. Any thread may call these
+ * functions. */
 #ifndef CLIENT_LIB_ROUTE_ROUTES_H
 #define CLIENT_LIB_ROUTE_ROUTES_H
 
@@ -18,79 +19,88 @@ typedef void (route_close_f) (dfs_t **dfs_p);
 routes_t *routes_new (route_open_f *open, route_close_f *close);
 /* Closes the handles of other clusters. */
 void routes_destroy (routes_t **self_p);
-/* dfs_interrupt, for calls that went on to other clusters. */
+/* Passes dfs_interrupt on to the calls that have continued in other clusters. */
 void routes_interrupt (routes_t *self, pthread_t thread);
 
 /* Returns the bits to flip in the inode numbers that DFS reports, so that those of
  * another cluster differ from the local ones. It is 0 for the program's own handle. */
 uint64_t route_inode_tag (const dfs_t *dfs);
 
-/* --- a call with one path --- */
+/* --- calls with one path --- */
 
-typedef struct detour {
-    dfs_t *home;      /* the program's handle */
-    dfs_t *dfs;       /* the call is made by this one … */
-    const char *path; /* … with this path */
-    char *own;        /* PATH, unless it is the program's */
-    char *name;       /* of DFS's cluster, as HOME calls it; NULL: it does not */
-    bool reads;       /* where that one is silent a copy will do */
+typedef struct route_call {
+    dfs_t *origin;    /* the application's handle */
+    dfs_t *dfs;       /* the handle for the next attempt */
+    const char *path; /* the path for the next attempt */
+    char *owned_path; /* PATH, or NULL if the application owns PATH */
+    char *name;       /* ORIGIN's name for the cluster of DFS, or NULL */
+    bool reads;       /* the call may fall back to a mirror */
     unsigned steps;
 } route_call_t;
 
-/* ERR came of a call to DFS, another cluster: it says so. */
+/* Prefixes the text of ERR with the name of the cluster, if DFS is the handle of
+ * another cluster. */
 void route_prefix_error (const dfs_t *dfs, dfs_error_t *err);
 void route_begin (route_call_t *self, dfs_t *dfs, const char *path, bool reads);
-/* *RC is what came of the call. True: it is to be made again, as SELF says now. False:
- * SELF has ended, and *RC and ERR are the result. */
+/* Takes the result *RC of an attempt. Returns true if the caller must repeat the call
+ * with the handle and the path in SELF. Otherwise SELF has ended, and *RC and ERR hold
+ * the final result. */
 bool route_retry (route_call_t *self, int *rc, dfs_error_t *err);
-/* Instead, when the program has seen a part of the result. Twice does no harm. */
+/* Ends SELF without a retry. Use this function instead of route_retry if the
+ * application has already seen a part of the result. A second call is harmless. */
 void route_end (route_call_t *self);
 
-/* Makes CALL until it has found its cluster: an expression with the variables HANDLE
- * and WHERE in it, whose value becomes RC, and which fills ERR. */
+/* Evaluates CALL until it has reached the right cluster, and stores its value in RC.
+ * CALL is an expression that uses the variables HANDLE and WHERE, which the macro
+ * changes, and that fills ERR. */
 #define ROUTE(handle, where, reading, rc, err, call)                                   \
     do {                                                                               \
-        route_call_t route_;                                                               \
+        route_call_t route_;                                                           \
         route_begin (&route_, handle, where, reading);                                 \
         do {                                                                           \
             (handle) = route_.dfs;                                                     \
             (where) = route_.path;                                                     \
             (rc) = (call);                                                             \
-        } while (route_retry (&route_, &(rc), err));                                      \
+        } while (route_retry (&route_, &(rc), err));                                   \
     } while (0)
 
-/* --- calls with several --- */
+/* --- calls with several paths --- */
 
-/* Both paths are in the same other cluster: *THERE, and what they are called there,
- * owned. DFS_EELSEWHERE when they are not in the same. */
+/* Resolves two paths that must lead to the same other cluster. Sets *THERE to its
+ * handle, and FOUND to the paths in it, which the caller frees. Returns DFS_EELSEWHERE
+ * if the paths lead to different clusters. */
 int route_pair (dfs_t *dfs, const char *const paths[2], dfs_t **there, char *found[2],
                 dfs_error_t *err);
 
-/* Items of a call, some of which are elsewhere. */
+/* The items of a batch call, some of which belong to other clusters. */
 typedef struct route_items {
     size_t n;
-    /* The path of item I when that is elsewhere, else NULL. */
+    /* Returns the path of item I if the item belongs to another cluster, or else
+     * NULL. */
     const char *(*path) (size_t i, void *arg);
-    /* It cannot be reached. */
+    /* Reports that the cluster of item I cannot be reached. */
     void (*failed) (size_t i, const dfs_error_t *err, void *arg);
-    /* Does the N items whose numbers are in WHICH by DFS, where PATHS are theirs. */
+    /* Runs the N items whose indexes are in WHICH on DFS. PATHS are their paths in that
+     * cluster. */
     void (*run) (dfs_t *dfs, const size_t *which, const char *const *paths, size_t n,
                  void *arg);
     void *arg;
     bool reads;
 } route_items_t;
 
-/* Each item is tried once. Returns how many there were. */
+/* Runs the items that belong to other clusters, grouped by cluster, and tries each item
+ * once. Returns the number of such items. */
 size_t route_items (dfs_t *dfs, const route_items_t *items);
 
-/* --- trees that follow their homes in other clusters --- */
+/* --- mirrors --- */
 
 int route_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
 
-/* CODE, which came of a change of PATH, means that it is to be made in another cluster.
- */
+/* Returns true if a write to PATH that failed with CODE must be repeated in another
+ * cluster. */
 bool route_redirects_write (dfs_t *dfs, int code, const char *path);
-/* Likewise of names: what is not here yet may be there. */
+/* Works like route_redirects_write, for a change of the namespace. DFS_ENOENT in a
+ * mirror also counts, because the name may already exist in the primary. */
 bool route_redirects_change (dfs_t *dfs, int code, const char *path);
 
 #endif

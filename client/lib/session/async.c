@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements dfs_start and the related functions. Each asynchronous call runs in a
+ * thread of a pool, which the handle creates on first use. Any thread may call these
+ * functions, and the lock of the async_t guards the state of all its calls. */
 #include "client/lib/session/async.h"
 
 #include <assert.h>
@@ -22,34 +25,34 @@ struct dfs_op {
     dfs_done_f *done;
     enum op_state state;
     bool canceled;
-    bool alone;       /* nobody hears how it ends */
-    pthread_t thread; /* that it runs in */
+    bool detached;    /* no caller collects the result */
+    pthread_t thread; /* the thread that runs the call */
     int code;
     dfs_error_t err;
 };
 
 struct async {
     dfs_t *dfs;
-    mailbox_t *ended; /* those with DONE, for dfs_poll */
+    mailbox_t *ended; /* ended calls with a DONE callback, for dfs_poll */
     thread_pool_t *threads;
     pthread_mutex_t lock;
-    pthread_cond_t wake; /* one has ended that dfs_wait is for */
-    size_t told; /* those with DONE that dfs_poll has not told of */
+    pthread_cond_t wake; /* a call that dfs_wait collects has ended */
+    size_t unpolled;     /* calls whose DONE callback dfs_poll has not run yet */
 };
 
-/* --- threads --- */
+/* --- pool threads --- */
 
 static void run_op (void *task, void *arg)
 {
     async_t *self = arg;
     dfs_op_t *op = task;
-    call_t outer; /* so that an interruption lasts until the end */
+    call_t outer; /* keeps an interruption in effect until RUN returns */
 
     pthread_mutex_lock (&self->lock);
     op->state = OP_RUNNING;
     op->thread = pthread_self ();
     if (call_begin (&outer, self->dfs, &op->err) < 0)
-        abort (); /* nobody forks in here */
+        abort (); /* a pool thread never runs in a forked child */
     if (op->canceled)
         dfs_interrupt (self->dfs, op->thread);
     pthread_mutex_unlock (&self->lock);
@@ -58,12 +61,12 @@ static void run_op (void *task, void *arg)
         fail (&op->err, code, "%s", dfs_error_text (code));
     pthread_mutex_lock (&self->lock);
     op->code = code;
-    op->state = OP_LEAVING; /* nobody interrupts this thread because of it any more */
+    op->state = OP_LEAVING; /* dfs_cancel no longer interrupts this thread */
     pthread_mutex_unlock (&self->lock);
     call_end (&outer);
     pthread_mutex_lock (&self->lock);
     op->state = OP_ENDED;
-    if (op->alone)
+    if (op->detached)
         free (op);
     else if (op->done)
         mailbox_push (self->ended, op);
@@ -105,10 +108,10 @@ void async_destroy (async_t **self_p)
     *self_p = NULL;
 }
 
-/* --- what programs see --- */
+/* --- the public API --- */
 
 static dfs_op_t *start (dfs_t *dfs, dfs_call_f *run, void *arg, dfs_done_f *done,
-                        bool alone, dfs_error_t *err)
+                        bool detached, dfs_error_t *err)
 {
     if (client_check (dfs, err) < 0)
         return NULL;
@@ -120,7 +123,7 @@ static dfs_op_t *start (dfs_t *dfs, dfs_call_f *run, void *arg, dfs_done_f *done
     op->run = run;
     op->arg = arg;
     op->done = done;
-    op->alone = alone;
+    op->detached = detached;
     pthread_mutex_lock (&self->lock);
     if (!thread_pool_submit (self->threads, op)) {
         pthread_mutex_unlock (&self->lock);
@@ -128,7 +131,7 @@ static dfs_op_t *start (dfs_t *dfs, dfs_call_f *run, void *arg, dfs_done_f *done
         fail (err, DFS_ESYS, "cannot start a thread");
         return NULL;
     }
-    self->told += done != NULL;
+    self->unpolled += done != NULL;
     pthread_mutex_unlock (&self->lock);
     return op;
 }
@@ -182,7 +185,7 @@ size_t dfs_poll (dfs_t *dfs, int timeout_ms)
     async_t *self = async_of (dfs);
 
     pthread_mutex_lock (&self->lock);
-    size_t left = self->told;
+    size_t left = self->unpolled;
     pthread_mutex_unlock (&self->lock);
     if (left == 0)
         return 0;
@@ -191,7 +194,7 @@ size_t dfs_poll (dfs_t *dfs, int timeout_ms)
         op->done (op->arg, op->code, &op->err);
         free (op);
         pthread_mutex_lock (&self->lock);
-        left = --self->told;
+        left = --self->unpolled;
         pthread_mutex_unlock (&self->lock);
     }
     return left;

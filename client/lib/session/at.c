@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Names by inode. */
+/* Implements the lookups and changes of at.h, and dfs_at_stat and dfs_at_stat_two on
+ * top of them. */
 #include <string.h>
 
 #include "client/lib/session/at.h"
@@ -32,10 +33,10 @@ int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     return rc < 0 ? rc : call_begin (call, dfs, err);
 }
 
-/* --- questions --- */
+/* --- lookups --- */
 
 int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
-             void *arg, dfs_error_t *err)
+               void *arg, dfs_error_t *err)
 {
     call_t call;
     int rc = at_begin (&call, dfs, err);
@@ -75,36 +76,37 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 
 /* --- changes --- */
 
-typedef struct after {
+typedef struct result_attr {
     dfs_attr_t attr;
     bool known;
-} after_t;
+} result_attr_t;
 
-static void take_after (void *arg, const Dfs__OpResult *result)
+static void save_result_attr (void *arg, const Dfs__OpResult *result)
 {
-    after_t *after = arg;
+    result_attr_t *result_attr = arg;
 
-    after->known = result->attr != NULL;
-    if (after->known)
-        attr_take (result->attr, &after->attr);
+    result_attr->known = result->attr != NULL;
+    if (result_attr->known)
+        attr_take (result->attr, &result_attr->attr);
 }
 
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                dfs_error_t *err)
 {
-    after_t after = {.known = false};
+    result_attr_t result_attr = {.known = false};
     call_t call;
     int rc = at_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = call_change (&call, op, attr ? take_after : NULL, &after, err);
+    rc = call_change (&call, op, attr ? save_result_attr : NULL, &result_attr, err);
     call_end (&call);
     if (rc < 0 || !attr)
         return rc;
-    /* When the first answer got lost, the second does not have them. */
-    if (!after.known)
+    /* If the first reply was lost, the reply to the repeated request has no
+     * attributes. */
+    if (!result_attr.known)
         return dfs_at_stat (dfs, at, false, attr, err);
-    *attr = after.attr;
+    *attr = result_attr.attr;
     return 0;
 }

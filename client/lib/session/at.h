@@ -1,25 +1,28 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What calls by inode share. Any thread. */
+/* Helpers for the calls that take a dfs_at_t, which is a path relative to an inode. Any
+ * thread may call these functions. */
 #ifndef CLIENT_LIB_SESSION_AT_H
 #define CLIENT_LIB_SESSION_AT_H
 
 #include "client/lib/session/client.h"
 
-/* Borrows AT's path. */
+/* Returns the path of AT, without copying it. */
 ProtobufCBinaryData at_path (dfs_at_t at);
-/* Into FIELD and its base of the message BODY. */
+/* Stores AT in FIELD and FIELD_base of the message BODY. */
 #define AT_PUT(body, field, at)                                                        \
     ((body).field = at_path (at), (body).has_##field##_base = (at).inode != 0,         \
      (body).field##_base = (at).inode)
-/* As client_check; DFS_EVERSION when the brokers know no paths by inode. */
+/* Works like client_check, and also returns DFS_EVERSION if the brokers do not support
+ * paths relative to an inode. */
 int at_check (dfs_t *dfs, dfs_error_t *err);
-/* As call_begin; checks the same. */
+/* Works like call_begin, after the checks of at_check. */
 int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err);
-/* Asks for the attributes; USE is called in the I/O thread. */
+/* Looks up the attributes of AT, and calls USE with them in the I/O thread. */
 typedef int (at_lookup_f) (void *arg, const Dfs__Attr *attr, dfs_error_t *err);
 int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
-             void *arg, dfs_error_t *err);
-/* Makes the change OP; ATTR, if not NULL, gets what is at AT afterwards. */
+               void *arg, dfs_error_t *err);
+/* Applies the change OP. If ATTR is not NULL, it receives the attributes of AT after
+ * the change. */
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                dfs_error_t *err);
 

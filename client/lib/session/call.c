@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Calls of the program: what its threads do while their operations are under way. The
- * program's own functions (log, progress, trace) are called here and nowhere else. */
+/* The application's side of a call: a thread starts an operation and waits for the I/O
+ * thread to finish it. The application's log, progress and trace callbacks run only
+ * here, in a calling thread and without the lock of the handle. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -16,9 +17,11 @@
 #include "common/rng.h"
 #include "common/thread/thread.h"
 
-#define LINES 1024 /* that nobody has taken; then the oldest go */
+#define LOG_LINES_MAX                                                                  \
+    1024 /* undelivered lines; beyond that, the oldest are dropped                     \
+          */
 
-/* A line for the program's log, on its way to a thread that waits. */
+/* A log line that waits for a calling thread to deliver it. */
 typedef struct log_line {
     struct log_line *next;
     int level;
@@ -31,7 +34,7 @@ struct call_table {
     conn_facts_t facts;
     log_line_t *lines, **last_line;
     size_t n_lines;
-    bool telling; /* a thread is in the program's log function */
+    bool logging; /* a thread is in the application's log callback */
 };
 
 struct call_table *call_table_new (void)
@@ -58,7 +61,8 @@ void call_table_destroy (struct call_table **self_p)
 
 /* --- the log --- */
 
-/* With the lock: a thread that waits tells what there is. */
+/* Wakes one waiting thread, which then delivers the log lines. The caller holds the
+ * lock. */
 static void wake_one (dfs_t *dfs)
 {
     call_t *call;
@@ -81,7 +85,7 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     vsnprintf (text, sizeof text, fmt, args);
     va_end (args);
     size_t len = strlen (text) + 1;
-    log_line_t *line = malloc (sizeof *line + len), *lost = NULL;
+    log_line_t *line = malloc (sizeof *line + len), *dropped = NULL;
     assert (line);
     line->next = NULL;
     line->level = level;
@@ -89,24 +93,25 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     pthread_mutex_lock (&dfs->lock);
     *dfs->calls->last_line = line;
     dfs->calls->last_line = &line->next;
-    if (++dfs->calls->n_lines > LINES) {
-        lost = dfs->calls->lines;
-        dfs->calls->lines = lost->next;
+    if (++dfs->calls->n_lines > LOG_LINES_MAX) {
+        dropped = dfs->calls->lines;
+        dfs->calls->lines = dropped->next;
         dfs->calls->n_lines--;
     }
-    if (level < LOG_DEBUG) /* details come with the next call that begins or ends */
+    if (level < LOG_DEBUG) /* debug lines wait for a call to deliver them */
         wake_one (dfs);
     pthread_mutex_unlock (&dfs->lock);
-    free (lost);
+    free (dropped);
 }
 
-/* With the lock held, which is let go while the program is told. One thread at a time
- * tells, so that lines stay in order. */
-static void tell_lines (dfs_t *dfs)
+/* Delivers the queued lines to the application. The caller holds the lock, which is
+ * released during the callback. Only one thread delivers at a time, so the lines stay
+ * in order. */
+static void flush_log (dfs_t *dfs)
 {
-    if (dfs->calls->telling)
+    if (dfs->calls->logging)
         return;
-    dfs->calls->telling = true;
+    dfs->calls->logging = true;
     while (dfs->calls->lines) {
         log_line_t *line = dfs->calls->lines;
         dfs->calls->lines = line->next;
@@ -118,7 +123,7 @@ static void tell_lines (dfs_t *dfs)
         free (line);
         pthread_mutex_lock (&dfs->lock);
     }
-    dfs->calls->telling = false;
+    dfs->calls->logging = false;
 }
 
 /* --- calls --- */
@@ -147,7 +152,7 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
         trace_begin (call->hops);
     }
     pthread_mutex_lock (&dfs->lock);
-    /* A call within a call: who ended the outer one means this one as well. */
+    /* A nested call inherits the interruption of the call around it. */
     TAILQ_FOREACH (other, &dfs->calls->active, link)
     if (other->interrupted && pthread_equal (other->thread, call->thread))
         call->interrupted = true;
@@ -162,7 +167,7 @@ void call_end (call_t *call)
 
     pthread_mutex_lock (&dfs->lock);
     TAILQ_REMOVE (&dfs->calls->active, call, link);
-    tell_lines (dfs);
+    flush_log (dfs);
     pthread_mutex_unlock (&dfs->lock);
     pthread_cond_destroy (&call->wake);
     if (call->hops) {
@@ -206,9 +211,9 @@ bool client_interrupted (dfs_t *dfs)
 
 /* --- operations --- */
 
-/* With the lock held, which is let go meanwhile. Returns whether the program wants to
- * go on. */
-static bool tell_progress (op_t *op)
+/* Runs the progress callback, and returns false if it asks to cancel. The caller holds
+ * the lock, which is released during the callback. */
+static bool report_progress (op_t *op)
 {
     dfs_progress_t shown = op->shown;
 
@@ -227,10 +232,10 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
     pthread_mutex_lock (&dfs->lock);
     for (;;) {
         bool cancel = call->interrupted;
-        if (dfs->calls->lines && !dfs->calls->telling)
-            tell_lines (dfs);
+        if (dfs->calls->lines && !dfs->calls->logging)
+            flush_log (dfs);
         else if (op->news)
-            cancel = !tell_progress (op) || cancel;
+            cancel = !report_progress (op) || cancel;
         else if (op->ended)
             break;
         else if (!cancel || canceled) {
@@ -249,8 +254,9 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
     return op->code < 0 ? fail (err, op->code, "%s", op->err.text) : 0;
 }
 
-/* Its first operation tells the number of CALL. Returns whether it is interrupted. */
-static bool call_use (call_t *call)
+/* Notes that CALL starts an operation, and logs the number of the call for its first
+ * one. Returns true if the call was interrupted. */
+static bool call_mark_used (call_t *call)
 {
     pthread_mutex_lock (&call->dfs->lock);
     bool interrupted = call->interrupted, first = !call->used;
@@ -263,7 +269,7 @@ static bool call_use (call_t *call)
 
 int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err)
 {
-    if (call_use (call))
+    if (call_mark_used (call))
         return fail (err, DFS_ECANCELED, "canceled");
     op_start (op, kind, call->dfs, call);
     return call_wait (call, op, err);
@@ -277,7 +283,7 @@ int call_first_failure (const int *codes, size_t n, const char *text, dfs_error_
     return 0;
 }
 
-/* --- one question --- */
+/* --- a single query --- */
 
 static void ask_done (void *arg, int code, const Dfs__Envelope *reply,
                       const dfs_error_t *err)
@@ -321,12 +327,12 @@ int call_ask (call_t *call, Dfs__Envelope *env, uint64_t retry_ns, ask_use_f *us
 
 void call_ask_start (call_t *call, ask_t *ask)
 {
-    call_use (call); /* call_wait ends it if it is interrupted */
+    call_mark_used (call); /* call_wait cancels an interrupted call */
     op_start (&ask->op, &ask_kind, call->dfs, call);
 }
 
-/* The reply is gone when the next message comes. */
-static int keep (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+/* Copies the reply, whose memory the next message will reuse. */
+static int copy_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 {
     Dfs__Envelope **kept = arg;
     size_t len = dfs__envelope__get_packed_size (reply);
@@ -341,75 +347,77 @@ static int keep (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 }
 
 int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
-                   dfs_error_t *err)
+                  dfs_error_t *err)
 {
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = call_ask (&call, env, 0, keep, reply, err);
+    rc = call_ask (&call, env, 0, copy_reply, reply, err);
     call_end (&call);
     return rc;
 }
 
-/* --- one change --- */
+/* --- a single change --- */
 
-typedef struct one {
+typedef struct change_op {
     op_t op;
     change_t change;
     const Dfs__Op *what;
     change_use_f *use;
     void *arg;
-} one_t;
+} change_op_t;
 
-static one_t *one_of (change_t *change)
+static change_op_t *change_op_of (change_t *change)
 {
-    return (one_t *)((char *)change - offsetof (one_t, change));
+    return (change_op_t *)((char *)change - offsetof (change_op_t, change));
 }
 
-static void one_build (change_t *change, arena_t *arena, Dfs__Op *op)
+static void change_op_build (change_t *change, arena_t *arena, Dfs__Op *op)
 {
     (void)arena;
-    *op = *one_of (change)->what;
+    *op = *change_op_of (change)->what;
 }
 
-static void one_done (change_t *change, int code, const Dfs__OpResult *result,
-                      const dfs_error_t *err)
+static void change_op_done (change_t *change, int code, const Dfs__OpResult *result,
+                            const dfs_error_t *err)
 {
-    one_t *one = one_of (change);
+    change_op_t *single = change_op_of (change);
 
-    if (result && one->use)
-        one->use (one->arg, result);
-    one->op.call->unsure = code == DFS_EEXPIRED && !result;
-    op_end (&one->op, code, err->text, NULL, 0);
+    if (result && single->use)
+        single->use (single->arg, result);
+    single->op.call->unsure = code == DFS_EEXPIRED && !result;
+    op_end (&single->op, code, err->text, NULL, 0);
 }
 
-static void one_begin (op_t *op)
+static void change_op_begin (op_t *op)
 {
-    changes_add (op->dfs->changes, op, &((one_t *)op)->change);
+    changes_add (op->dfs->changes, op, &((change_op_t *)op)->change);
 }
 
-static void one_abort (op_t *op, int code, const char *text)
+static void change_op_abort (op_t *op, int code, const char *text)
 {
-    op->call->unsure = ((one_t *)op)->change.sent;
-    changes_drop (op->dfs->changes, &((one_t *)op)->change);
+    op->call->unsure = ((change_op_t *)op)->change.sent;
+    changes_drop (op->dfs->changes, &((change_op_t *)op)->change);
     op_end (op, code, text, NULL, 0);
 }
 
 int call_change (call_t *call, const Dfs__Op *what, change_use_f *use, void *arg,
                  dfs_error_t *err)
 {
-    static const op_kind_t kind = {.begin = one_begin, .abort = one_abort};
-    one_t one = {.change = {.build = one_build, .done = one_done, .attr = use != NULL},
-                 .what = what,
-                 .use = use,
-                 .arg = arg};
+    static const op_kind_t kind = {.begin = change_op_begin, .abort = change_op_abort};
+    change_op_t single = {.change = {.build = change_op_build,
+                                     .done = change_op_done,
+                                     .attr = use != NULL},
+                          .what = what,
+                          .use = use,
+                          .arg = arg};
 
-    return call_run (call, &one.op, &kind, err);
+    return call_run (call, &single.op, &kind, err);
 }
 
-/* --- facts --- */
+/* --- properties of the cluster --- */
 
 conn_facts_t client_facts (dfs_t *dfs)
 {

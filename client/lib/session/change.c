@@ -302,7 +302,7 @@ uint64_t changes_flush (changes_t *self, uint64_t now)
             break;
         uint64_t until =
             coalesce_deadline (&self->gather, self->n_wait, self->n_live - self->n_wait,
-                          TAILQ_FIRST (&self->wait)->since, now);
+                               TAILQ_FIRST (&self->wait)->since, now);
         if (until > 0) {
             next = until;
             break;

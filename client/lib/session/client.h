@@ -93,15 +93,15 @@ struct dfs {
     pool_t *pool;         /* made when first needed */
     slice_pool_t *slices; /* same */
 
-    struct loop *loop;        /* session/loop.c */
-    struct call_table *calls; /* session/call.c */
-    struct async *async;      /* session/async.c; made when first needed */
-    struct looks *looks;      /* session/lookup_batch.c */
-    struct routes *routes;    /* route/routes.c */
-    struct put_engine *puts;  /* put/put.h */
-    struct get_engine *gets;  /* get/get.h */
-    struct file_table *files; /* file/file.h */
-    struct lock_table *locks; /* file/lock.c */
+    struct loop *loop;          /* session/loop.c */
+    struct call_table *calls;   /* session/call.c */
+    struct async *async;        /* session/async.c; made when first needed */
+    struct lookup_batch *looks; /* session/lookup_batch.c */
+    struct routes *routes;      /* route/routes.c */
+    struct put_engine *puts;    /* put/put.h */
+    struct get_engine *gets;    /* get/get.h */
+    struct file_table *files;   /* file/file.h */
+    struct lock_table *locks;   /* file/lock.c */
 };
 
 struct call_table *call_table_new (void);
@@ -142,7 +142,7 @@ void call_ask_start (call_t *call, ask_t *ask);
 /* Sends ENV in a call of its own, and waits. *REPLY is a copy, which the caller frees
  * with dfs__envelope__free_unpacked. */
 int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,
-                   dfs_error_t *err);
+                  dfs_error_t *err);
 
 /* Makes the change WHAT and waits. USE, if not NULL, is called in the I/O thread with
  * the result, which has the attributes afterwards and is borrowed. */

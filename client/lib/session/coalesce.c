@@ -1,33 +1,35 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Estimates the number of concurrent requests from their peak in the current and the
+ * previous period. */
 #include "client/lib/session/coalesce.h"
 
 #include "common/units.h"
 
-#define LATELY   8         /* answers */
-#define ENOUGH   32        /* more make a message hardly cheaper for each */
-#define WAIT_MAX (20 * MS) /* and no longer than half of what an answer takes */
-#define FEW      4         /* less than that do not wait for each other */
+#define PERIOD_REPLIES   8  /* replies in one period */
+#define BATCH_TARGET_MAX 32 /* larger batches hardly lower the cost per request */
+#define WAIT_MAX         (20 * MS) /* also limited to half of the latency */
+#define CONCURRENCY_MIN  4         /* fewer concurrent requests never wait */
 
-uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t under_way, uint64_t since,
-                       uint64_t now)
+uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t in_flight,
+                            uint64_t since, uint64_t now)
 {
-    size_t all = n + under_way;
-    uint64_t wait = self->took / 2 < WAIT_MAX ? self->took / 2 : WAIT_MAX;
+    size_t all = n + in_flight;
+    uint64_t wait = self->latency / 2 < WAIT_MAX ? self->latency / 2 : WAIT_MAX;
 
-    if (all > self->most)
-        self->most = all;
-    size_t most = self->most > self->before ? self->most : self->before;
-    size_t wanted = most < FEW ? 1 : most - most / 4;
-    wanted = wanted < ENOUGH ? wanted : ENOUGH;
+    if (all > self->peak)
+        self->peak = all;
+    size_t peak = self->peak > self->previous_peak ? self->peak : self->previous_peak;
+    size_t wanted = peak < CONCURRENCY_MIN ? 1 : peak - peak / 4;
+    wanted = wanted < BATCH_TARGET_MAX ? wanted : BATCH_TARGET_MAX;
     return n >= wanted || now >= since + wait ? 0 : since + wait;
 }
 
 void coalesce_record_reply (coalesce_t *self, uint64_t ns)
 {
-    self->took = self->took > 0 ? (7 * self->took + ns) / 8 : ns;
-    if (++self->answers < LATELY)
+    self->latency = self->latency > 0 ? (7 * self->latency + ns) / 8 : ns;
+    if (++self->replies < PERIOD_REPLIES)
         return;
-    self->before = self->most;
-    self->most = 0;
-    self->answers = 0;
+    self->previous_peak = self->peak;
+    self->peak = 0;
+    self->replies = 0;
 }

@@ -1,26 +1,29 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* When a message to the brokers goes out. What many threads want at the same time costs
- * hardly more than what one of them wants, if it comes in one message; and those who
- * were answered together ask again nearly together. So what waits, waits a little for
- * three quarters of those who ask at the same time. One who asks alone, or two or
- * three, never wait. Plain data. */
+/* Decides when to send a batch of requests to the broker. Many requests in one message
+ * cost little more than one, and threads that got their replies together send their
+ * next requests at nearly the same time. Queued requests therefore wait briefly, until
+ * three quarters of the recent peak of concurrent requests are queued. With fewer than
+ * four concurrent requests, none waits.
+ *
+ * The state is plain data that starts as zeros, and belongs to one thread. */
 #ifndef CLIENT_LIB_SESSION_COALESCE_H
 #define CLIENT_LIB_SESSION_COALESCE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-typedef struct gather {
-    size_t most, before; /* at the same time: lately, and in the time before that */
-    unsigned answers;    /* lately */
-    uint64_t took;       /* ns from a message to its answer, on average */
+typedef struct coalesce {
+    size_t peak, previous_peak; /* concurrent requests in this period and the last */
+    unsigned replies;           /* in this period */
+    uint64_t latency;           /* moving average of the time to a reply, in ns */
 } coalesce_t;
 
-/* N wait, the first of them since SINCE, and UNDER_WAY have been sent. Returns 0 when
- * they are to go NOW, else until when they wait for others. */
-uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t under_way, uint64_t since,
-                       uint64_t now);
-/* The answer to a message came after NS. */
+/* N requests are queued, the oldest since SINCE, and IN_FLIGHT more have been sent.
+ * Returns 0 if the queued requests should be sent now, or else the time until which
+ * they should wait for others. */
+uint64_t coalesce_deadline (coalesce_t *self, size_t n, size_t in_flight,
+                            uint64_t since, uint64_t now);
+/* Records that the reply to a message arrived after NS nanoseconds. */
 void coalesce_record_reply (coalesce_t *self, uint64_t ns);
 
 #endif

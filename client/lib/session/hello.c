@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Builds and sends the Hello message. */
 #include "client/lib/session/hello.h"
 
 #include "config.h"
@@ -6,25 +7,25 @@
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
 
-int hello_send (void *sock, const hello_t *who, uint64_t resume)
+int hello_send (void *sock, const hello_t *hello, uint64_t resume)
 {
     Dfs__Hello body = DFS__HELLO__INIT;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     body.version_min = body.version_max = ENVELOPE_VERSION;
-    body.cluster_id.data = (uint8_t *)(uintptr_t)who->cluster->id;
-    body.cluster_id.len = sizeof who->cluster->id;
+    body.cluster_id.data = (uint8_t *)(uintptr_t)hello->cluster->id;
+    body.cluster_id.len = sizeof hello->cluster->id;
     body.role = DFS__ROLE__ROLE_CLIENT;
-    body.name = (char *)(uintptr_t)who->user;
+    body.name = (char *)(uintptr_t)hello->user;
     body.software = (char[]){"libdfs " PACKAGE_VERSION};
     body.has_level = true;
     body.level = LEVEL_MAX;
-    if (who->id->secure) {
+    if (hello->id->secure) {
         body.has_key = true;
-        body.key.data = (uint8_t *)(uintptr_t)who->id->keys.public_key;
+        body.key.data = (uint8_t *)(uintptr_t)hello->id->keys.public_key;
         body.key.len = 32;
     }
-    body.has_stale = body.stale = who->stale;
-    body.as = (char *)(uintptr_t)who->as;
+    body.has_stale = body.stale = hello->stale;
+    body.as = (char *)(uintptr_t)hello->as;
     body.has_resume = resume != 0;
     body.resume = resume;
     env.body_case = DFS__ENVELOPE__BODY_HELLO;

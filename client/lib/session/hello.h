@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The first message of a connection to a broker: who comes, and what they know. */
+/* Sends Hello, the first message on a connection to a broker. It identifies the user,
+ * and states the protocol version and the format level that the library supports. Only
+ * the thread that owns the socket may call the function. */
 #ifndef CLIENT_LIB_SESSION_HELLO_H
 #define CLIENT_LIB_SESSION_HELLO_H
 
 #include "msgs/config/cluster.h"
 #include "msgs/transport/sock.h"
 
-typedef struct hello { /* borrows everything */
+typedef struct hello { /* all pointers are borrowed */
     const cluster_t *cluster;
     const sock_identity_t *id;
     const char *user;
-    const char *as; /* what shows for whom USER speaks; NULL: for nobody */
-    bool stale;     /* reads that may be old do */
+    const char *as; /* the credential of dfs_open_as, or NULL */
+    bool stale;     /* the client accepts stale reads */
 } hello_t;
 
-/* Asks for session RESUME again; 0: for a new one. DFS_EAGAIN: SOCK takes nothing yet. */
-int hello_send (void *sock, const hello_t *who, uint64_t resume);
+/* Asks to resume the session RESUME, or to start a new session if RESUME is 0. Returns
+ * DFS_EAGAIN if SOCK cannot accept a message yet. */
+int hello_send (void *sock, const hello_t *hello, uint64_t resume);
 
 #endif

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements a hold as a nameless reader snapshot, which is renewed before it
+ * expires. */
 #include "client/lib/session/history_hold.h"
 
 #include "client/lib/session/client.h"
 #include "common/clock.h"
 #include "common/units.h"
 
-#define AGAIN (20 * 60 * SEC) /* a broker keeps it for an hour */
-#define SOON  (60 * SEC)      /* where that failed */
+#define RENEW_INTERVAL (20 * 60 * SEC) /* a broker keeps a hold for an hour */
+#define RETRY_INTERVAL (60 * SEC)      /* after a failed request */
 
 static void build (change_t *change, arena_t *arena, Dfs__Op *op)
 {
@@ -24,8 +26,9 @@ static void build (change_t *change, arena_t *arena, Dfs__Op *op)
     op->snapshot = body;
 }
 
-/* What is gone, or older brokers do not keep, is read for as long as history has it. Any
- * other reason passes: no broker leads, or too many read. */
+/* If the version is already pruned, or the brokers are too old for holds, the hold ends
+ * and the reader depends on the normal retention. Other failures are temporary, such as
+ * a missing leader or too many readers, so the request is retried. */
 static void done (change_t *change, int code, const Dfs__OpResult *result,
                   const dfs_error_t *err)
 {
@@ -35,7 +38,7 @@ static void done (change_t *change, int code, const Dfs__OpResult *result,
     if (code == DFS_EPRUNED || code == DFS_EVERSION)
         self->due = 0;
     else if (code < 0)
-        self->due = clock_mono () + SOON;
+        self->due = clock_mono () + RETRY_INTERVAL;
     else if (result)
         self->at = result->version;
 }
@@ -45,14 +48,14 @@ void history_hold_begin (history_hold_t *self, dfs_t *dfs, uint64_t at, uint64_t
     history_hold_end (self);
     self->op.dfs = dfs;
     self->at = at;
-    self->due = dfs->stale ? 0 : due; /* then there may be no majority */
+    self->due = dfs->stale ? 0 : due; /* a stale reader may lack a quorum */
 }
 
 void history_hold_tick (history_hold_t *self, uint64_t now)
 {
     if (!self->due || now < self->due || self->change.id)
         return;
-    self->due = now + AGAIN;
+    self->due = now + RENEW_INTERVAL;
     self->change.build = build;
     self->change.done = done;
     changes_add (self->op.dfs->changes, &self->op, &self->change);

@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Who reads for long keeps the moment that they read: else history may let go of it
- * midway. The I/O thread's. */
+/* Keeps the version that a long read uses from being pruned from the history in the
+ * middle of the read. A hold belongs to the I/O thread. */
 #ifndef CLIENT_LIB_SESSION_HISTORY_HOLD_H
 #define CLIENT_LIB_SESSION_HISTORY_HOLD_H
 
 #include "client/lib/session/change.h"
 #include "client/lib/session/op.h"
 
-typedef struct hold {
+typedef struct history_hold {
     change_t change;
-    op_t op;     /* stands for it: nobody waits */
-    uint64_t at; /* version that is kept; 0: that of now, when it is first asked for */
-    uint64_t due; /* ask (again) then; 0: nothing is kept */
+    op_t op;      /* a placeholder for CHANGE; no call waits for it */
+    uint64_t at;  /* the held version; 0: the current one at the first request */
+    uint64_t due; /* the time of the next request; 0: no hold */
 } history_hold_t;
 
-/* AT is kept from DUE on, if it is still read then. */
+/* Starts to hold version AT at the time DUE, if the read is still running then. */
 void history_hold_begin (history_hold_t *self, dfs_t *dfs, uint64_t at, uint64_t due);
-/* It is still being read. */
+/* Requests or renews the hold if that is due. The reader calls this function
+ * regularly. */
 void history_hold_tick (history_hold_t *self, uint64_t now);
-/* It is not any more; what is kept goes by itself. */
+/* Stops renewing the hold, which then expires on the broker. */
 void history_hold_end (history_hold_t *self);
 
 #endif

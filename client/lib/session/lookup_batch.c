@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Queues the lookups, and sends consecutive lookups of the same kind as one bundle,
+ * which is one Stat or Open message. */
 #include "client/lib/session/lookup_batch.h"
 
 #include <assert.h>
@@ -9,41 +11,41 @@
 #include "common/clock.h"
 #include "msgs/path.h"
 
-#define TOGETHER 64 /* in one message */
-#define MESSAGES 2  /* under way, but for those that are full */
+#define LOOKUPS_MAX  64 /* in one message */
+#define MESSAGES_MAX 2  /* in flight; full messages may exceed the limit */
 
 typedef struct bundle bundle_t;
 
-typedef struct look {
+typedef struct lookup {
     op_t op;
     dfs_at_t at;
     bool follow, xattrs;
-    at_lookup_f *stat; /* one of these uses the answer */
+    at_lookup_f *stat; /* either STAT or OPEN receives the result */
     lookup_open_f *open;
     void *arg;
-    const uint64_t *generation; /* of an open; NULL: the current one */
-    const dfs_at_t *other;      /* of a stat: a second path, or NULL … */
-    uint64_t *other_inode;      /* … and its result */
+    const uint64_t *generation; /* for an open; NULL: the current generation */
+    const dfs_at_t *other;      /* for a stat: a second path, or NULL */
+    uint64_t *other_inode;      /* receives the inode of OTHER */
     size_t result;              /* index of its first result in the reply */
     uint64_t since;
-    TAILQ_ENTRY (look) link; /* while it waits */
-    bundle_t *bundle;        /* that it went with; NULL: it waits */
-    size_t place;            /* in that */
-} look_t;
+    TAILQ_ENTRY (lookup) link; /* while the lookup is queued */
+    bundle_t *bundle;          /* the bundle it was sent in; NULL: queued */
+    size_t slot;               /* its index in the bundle */
+} lookup_t;
 
-/* Lives until it is answered, or nobody wants that any more. */
+/* A bundle lives until its reply arrives, or until all its lookups are aborted. */
 struct bundle {
-    op_t op; /* the message's own: who asks may give up before the others */
+    op_t op; /* separate from the lookups, because any of them may abort first */
     uint64_t sent_at;
     bool open_files;
     size_t n, left;
-    look_t *looks[TOGETHER]; /* NULL: given up */
+    lookup_t *lookups[LOOKUPS_MAX]; /* NULL: aborted */
 };
 
-struct looks {
-    TAILQ_HEAD (look_queue, look) wait;
+struct lookup_batch {
+    TAILQ_HEAD (lookup_queue, lookup) wait;
     size_t n_wait, n_sent, messages;
-    coalesce_t gather;
+    coalesce_t coalesce;
 };
 
 lookup_batch_t *lookup_batch_new (void)
@@ -68,44 +70,44 @@ static void bundle_free (bundle_t *bundle)
     free (bundle);
 }
 
-/* --- answers --- */
+/* --- replies --- */
 
-static void answer_stat (look_t *look, Dfs__StatResult *const *results)
+static void finish_stat (lookup_t *lookup, Dfs__StatResult *const *results)
 {
     const Dfs__StatResult *result = results[0];
     dfs_error_t err = {0};
 
-    if (look->other)
-        *look->other_inode = results[1]->attr ? results[1]->attr->inode : 0;
+    if (lookup->other)
+        *lookup->other_inode = results[1]->attr ? results[1]->attr->inode : 0;
     int rc = result->code < 0 || !result->attr
                  ? fail (&err, result->code < 0 ? result->code : DFS_EPROTO, "%.400s",
                          result->text ? result->text : dfs_error_text (result->code))
-                 : look->stat (look->arg, result->attr, &err);
+                 : lookup->stat (lookup->arg, result->attr, &err);
 
-    op_end (&look->op, rc, err.text, NULL, 0);
+    op_end (&lookup->op, rc, err.text, NULL, 0);
 }
 
-static void answer_open (look_t *look, const Dfs__OpenResult *result)
+static void finish_open (lookup_t *lookup, const Dfs__OpenResult *result)
 {
     dfs_error_t err = {0};
     int rc = result->code < 0
                  ? fail (&err, result->code, "%.400s",
                          result->text ? result->text : dfs_error_text (result->code))
-                 : look->open (look->arg, result, &err);
+                 : lookup->open (lookup->arg, result, &err);
 
-    op_end (&look->op, rc, err.text, NULL, 0);
+    op_end (&lookup->op, rc, err.text, NULL, 0);
 }
 
-/* The answer was full. */
-static void ask_again (lookup_batch_t *self, look_t *look)
+/* Queues LOOKUP again, because its result did not fit into the reply. */
+static void requeue (lookup_batch_t *self, lookup_t *lookup)
 {
-    look->bundle = NULL;
-    TAILQ_INSERT_TAIL (&self->wait, look, link);
+    lookup->bundle = NULL;
+    TAILQ_INSERT_TAIL (&self->wait, lookup, link);
     self->n_wait++;
 }
 
-/* How many of its questions REPLY answers. */
-static size_t count_answers (const bundle_t *bundle, const Dfs__Envelope *reply)
+/* Returns the number of results in REPLY, or 0 if it has the wrong type. */
+static size_t count_results (const bundle_t *bundle, const Dfs__Envelope *reply)
 {
     if (bundle->open_files && reply->body_case == DFS__ENVELOPE__BODY_OPENED)
         return reply->opened->n_results;
@@ -114,98 +116,101 @@ static size_t count_answers (const bundle_t *bundle, const Dfs__Envelope *reply)
     return 0;
 }
 
-static void take_answer (void *arg, int code, const Dfs__Envelope *reply,
-                         const dfs_error_t *err)
+static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
+                      const dfs_error_t *err)
 {
     bundle_t *bundle = arg;
     lookup_batch_t *self = bundle->op.dfs->looks;
     const char *text = code < 0 ? err->text : "unexpected reply type from broker";
-    size_t there = code == 0 ? count_answers (bundle, reply) : 0;
+    size_t n_results = code == 0 ? count_results (bundle, reply) : 0;
 
-    if (code == 0 && there == 0)
+    if (code == 0 && n_results == 0)
         code = DFS_EPROTO;
-    coalesce_record_reply (&self->gather, clock_mono () - bundle->sent_at);
+    coalesce_record_reply (&self->coalesce, clock_mono () - bundle->sent_at);
     for (size_t i = 0; i < bundle->n; i++) {
-        look_t *look = bundle->looks[i];
-        if (!look)
+        lookup_t *lookup = bundle->lookups[i];
+        if (!lookup)
             continue;
         self->n_sent--;
         if (code < 0)
-            op_end (&look->op, code, text, NULL, 0);
-        else if (look->result + (look->other != NULL) >= there)
-            ask_again (self, look);
+            op_end (&lookup->op, code, text, NULL, 0);
+        else if (lookup->result + (lookup->other != NULL) >= n_results)
+            requeue (self, lookup);
         else if (bundle->open_files)
-            answer_open (look, reply->opened->results[look->result]);
+            finish_open (lookup, reply->opened->results[lookup->result]);
         else
-            answer_stat (look, &reply->stat_reply->results[look->result]);
+            finish_stat (lookup, &reply->stat_reply->results[lookup->result]);
     }
     bundle_free (bundle);
 }
 
-/* --- questions --- */
+/* --- requests --- */
 
-/* Its answer may be long, or somebody wants to know how long it takes. */
-static bool goes_alone (const look_t *look)
+/* A reply with extended attributes may be long, and a traced lookup needs its own
+ * timing. */
+static bool needs_own_message (const lookup_t *lookup)
 {
-    return look->xattrs || op_hops (&look->op);
+    return lookup->xattrs || op_hops (&lookup->op);
 }
 
-static bool goes_with (const look_t *look, const look_t *first)
+static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
 {
-    return !goes_alone (look) && !goes_alone (first) && look->follow == first->follow &&
-           !look->open == !first->open && !look->generation == !first->generation;
+    return !needs_own_message (lookup) && !needs_own_message (first) &&
+           lookup->follow == first->follow && !lookup->open == !first->open &&
+           !lookup->generation == !first->generation;
 }
 
-/* Takes the first that wait, as far as they ask for the same. */
-static bundle_t *take (lookup_batch_t *self, dfs_t *dfs)
+/* Moves lookups from the head of the queue into a new bundle, while they can share a
+ * message. */
+static bundle_t *bundle_new (lookup_batch_t *self, dfs_t *dfs)
 {
     bundle_t *bundle = calloc (1, sizeof *bundle);
-    look_t *look;
+    lookup_t *lookup;
 
     assert (bundle);
     bundle->op.dfs = dfs;
-    while (bundle->n < TOGETHER && (look = TAILQ_FIRST (&self->wait)) &&
-           (bundle->n == 0 || goes_with (look, bundle->looks[0]))) {
-        TAILQ_REMOVE (&self->wait, look, link);
+    while (bundle->n < LOOKUPS_MAX && (lookup = TAILQ_FIRST (&self->wait)) &&
+           (bundle->n == 0 || can_share_message (lookup, bundle->lookups[0]))) {
+        TAILQ_REMOVE (&self->wait, lookup, link);
         self->n_wait--;
         self->n_sent++;
-        look->bundle = bundle;
-        look->place = bundle->n;
-        bundle->looks[bundle->n++] = look;
+        lookup->bundle = bundle;
+        lookup->slot = bundle->n;
+        bundle->lookups[bundle->n++] = lookup;
     }
-    bundle->open_files = bundle->looks[0]->open != NULL;
+    bundle->open_files = bundle->lookups[0]->open != NULL;
     bundle->left = bundle->n;
     self->messages++;
     return bundle;
 }
 
-static void send_some (dfs_t *dfs, uint64_t now)
+static void send_bundle (dfs_t *dfs, uint64_t now)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Stat stat = DFS__STAT__INIT;
     Dfs__Open open = DFS__OPEN__INIT;
-    ProtobufCBinaryData paths[2 * TOGETHER];
-    uint64_t bases[2 * TOGETHER], generations[TOGETHER];
+    ProtobufCBinaryData paths[2 * LOOKUPS_MAX];
+    uint64_t bases[2 * LOOKUPS_MAX], generations[LOOKUPS_MAX];
     size_t n = 0;
-    bool based = false; /* brokers of release 1 know paths from the root alone */
-    bundle_t *bundle = take (dfs->looks, dfs);
-    const look_t *first = bundle->looks[0];
+    bool has_bases = false; /* brokers of release 1 accept only paths from the root */
+    bundle_t *bundle = bundle_new (dfs->looks, dfs);
+    const lookup_t *first = bundle->lookups[0];
 
     for (size_t i = 0; i < bundle->n; i++) {
-        look_t *look = bundle->looks[i];
-        const dfs_at_t *ats[] = {&look->at, look->other};
-        look->result = n;
-        generations[i] = look->generation ? *look->generation : 0;
+        lookup_t *lookup = bundle->lookups[i];
+        const dfs_at_t *ats[] = {&lookup->at, lookup->other};
+        lookup->result = n;
+        generations[i] = lookup->generation ? *lookup->generation : 0;
         for (size_t k = 0; k < 2 && ats[k]; k++, n++) {
             paths[n] = at_path (*ats[k]);
             bases[n] = ats[k]->inode;
-            based |= bases[n] != 0;
+            has_bases |= bases[n] != 0;
         }
     }
     stat.paths = open.paths = paths;
     stat.n_paths = open.n_paths = n;
     stat.path_bases = open.path_bases = bases;
-    stat.n_path_bases = open.n_path_bases = based ? n : 0;
+    stat.n_path_bases = open.n_path_bases = has_bases ? n : 0;
     open.generations = generations;
     open.n_generations = first->generation ? n : 0;
     stat.has_follow = true;
@@ -218,11 +223,12 @@ static void send_some (dfs_t *dfs, uint64_t now)
         env.body_case = DFS__ENVELOPE__BODY_STAT;
         env.stat = &stat;
     }
-    /* Under the number of the first, who may be gone before the others are answered. */
+    /* The message carries the call number of the first lookup. A shared bundle then
+     * forgets that call, which may end before the reply arrives. */
     bundle->op.progress_at = bundle->sent_at = now;
     bundle->op.call = first->op.call;
     uint64_t seq =
-        requests_send (dfs->requests, &bundle->op, &env, 0, take_answer, bundle);
+        requests_send (dfs->requests, &bundle->op, &env, 0, on_reply, bundle);
     if (bundle->n > 1)
         bundle->op.call = NULL;
     assert (seq != 0); /* 128 paths of at most 4 KiB */
@@ -233,49 +239,50 @@ uint64_t lookup_batch_flush (dfs_t *dfs, uint64_t now)
     lookup_batch_t *self = dfs->looks;
 
     while (self->n_wait > 0 &&
-           (self->messages < MESSAGES || self->n_wait >= TOGETHER)) {
-        uint64_t until = coalesce_deadline (&self->gather, self->n_wait, self->n_sent,
-                                       TAILQ_FIRST (&self->wait)->since, now);
+           (self->messages < MESSAGES_MAX || self->n_wait >= LOOKUPS_MAX)) {
+        uint64_t until = coalesce_deadline (&self->coalesce, self->n_wait, self->n_sent,
+                                            TAILQ_FIRST (&self->wait)->since, now);
         if (until > 0)
             return until;
-        send_some (dfs, now);
+        send_bundle (dfs, now);
     }
     return UINT64_MAX;
 }
 
-/* --- as operations --- */
+/* --- lookups as operations --- */
 
-static void look_begin (op_t *op)
+static void lookup_begin (op_t *op)
 {
-    look_t *look = (look_t *)op;
+    lookup_t *lookup = (lookup_t *)op;
     lookup_batch_t *self = op->dfs->looks;
 
-    look->since = op->progress_at;
-    TAILQ_INSERT_TAIL (&self->wait, look, link);
+    lookup->since = op->progress_at;
+    TAILQ_INSERT_TAIL (&self->wait, lookup, link);
     self->n_wait++;
 }
 
-/* When the brokers do others' work first, that is no standstill of this. */
-static void look_turn (op_t *op, uint64_t now)
+/* Passes the progress of the bundle on to the lookup, so that the lookup does not time
+ * out while the broker serves other requests first. */
+static void lookup_turn (op_t *op, uint64_t now)
 {
-    const look_t *look = (look_t *)op;
+    const lookup_t *lookup = (lookup_t *)op;
 
     (void)now;
-    if (look->bundle && look->bundle->op.progress_at > op->progress_at)
-        op->progress_at = look->bundle->op.progress_at;
+    if (lookup->bundle && lookup->bundle->op.progress_at > op->progress_at)
+        op->progress_at = lookup->bundle->op.progress_at;
 }
 
-static void look_abort (op_t *op, int code, const char *text)
+static void lookup_abort (op_t *op, int code, const char *text)
 {
-    look_t *look = (look_t *)op;
+    lookup_t *lookup = (lookup_t *)op;
     lookup_batch_t *self = op->dfs->looks;
-    bundle_t *bundle = look->bundle;
+    bundle_t *bundle = lookup->bundle;
 
     if (!bundle) {
-        TAILQ_REMOVE (&self->wait, look, link);
+        TAILQ_REMOVE (&self->wait, lookup, link);
         self->n_wait--;
     } else {
-        bundle->looks[look->place] = NULL;
+        bundle->lookups[lookup->slot] = NULL;
         self->n_sent--;
         if (--bundle->left == 0) {
             requests_forget (op->dfs->requests, bundle);
@@ -285,40 +292,40 @@ static void look_abort (op_t *op, int code, const char *text)
     op_end (op, code, text, NULL, 0);
 }
 
-static int ask (call_t *call, look_t *look, dfs_error_t *err)
+static int run_lookup (call_t *call, lookup_t *lookup, dfs_error_t *err)
 {
     static const op_kind_t kind = {
-        .begin = look_begin, .turn = look_turn, .abort = look_abort};
+        .begin = lookup_begin, .turn = lookup_turn, .abort = lookup_abort};
 
-    if (at_path (look->at).len > PATH_MAX_LEN ||
-        (look->other && at_path (*look->other).len > PATH_MAX_LEN))
+    if (at_path (lookup->at).len > PATH_MAX_LEN ||
+        (lookup->other && at_path (*lookup->other).len > PATH_MAX_LEN))
         return fail (err, DFS_ENAMETOOLONG, "path is too long");
-    return call_run (call, &look->op, &kind, err);
+    return call_run (call, &lookup->op, &kind, err);
 }
 
-int lookup_batch_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
-                void *arg, dfs_error_t *err)
+int lookup_batch_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs,
+                       at_lookup_f *use, void *arg, dfs_error_t *err)
 {
-    look_t look = {
+    lookup_t lookup = {
         .at = at, .follow = follow, .xattrs = xattrs, .stat = use, .arg = arg};
 
-    return ask (call, &look, err);
+    return run_lookup (call, &lookup, err);
 }
 
 int lookup_batch_stat_two (call_t *call, dfs_at_t at, at_lookup_f *use, void *arg,
-                    dfs_at_t other, uint64_t *other_inode, dfs_error_t *err)
+                           dfs_at_t other, uint64_t *other_inode, dfs_error_t *err)
 {
-    look_t look = {
+    lookup_t lookup = {
         .at = at, .stat = use, .arg = arg, .other = &other, .other_inode = other_inode};
 
     *other_inode = 0;
-    return ask (call, &look, err);
+    return run_lookup (call, &lookup, err);
 }
 
-int lookup_batch_open (call_t *call, dfs_at_t at, const uint64_t *generation, lookup_open_f *use,
-                void *arg, dfs_error_t *err)
+int lookup_batch_open (call_t *call, dfs_at_t at, const uint64_t *generation,
+                       lookup_open_f *use, void *arg, dfs_error_t *err)
 {
-    look_t look = {.at = at, .generation = generation, .open = use, .arg = arg};
+    lookup_t lookup = {.at = at, .generation = generation, .open = use, .arg = arg};
 
-    return ask (call, &look, err);
+    return run_lookup (call, &lookup, err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The I/O thread of a handle: owns the connection, streams and uplinks, and turns as
- * long as an operation is under way; then it sleeps until the next one comes. */
+/* The event loop of a handle's I/O thread. This thread owns the broker connection, the
+ * streams and the uplinks. The loop turns while an operation is running, or after
+ * client_hold. Otherwise the thread sleeps until the next operation arrives. */
 #include <assert.h>
 #include <poll.h>
 #include <stdio.h>
@@ -19,11 +20,11 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define DRAIN        64
-#define POLL_ITEMS   1024
-#define TICK         (100 * MS) /* the longest sleep: progress, late pieces */
+#define MESSAGES_PER_TURN 64
+#define POLL_ITEMS        1024
+#define TICK              (100 * MS) /* the longest sleep between turns */
 
-static void went_down (dfs_t *dfs)
+static void on_disconnect (dfs_t *dfs)
 {
     dfs_error_t why;
 
@@ -31,30 +32,30 @@ static void went_down (dfs_t *dfs)
     client_log (dfs, LOG_INFO, "disconnected why=\"%s\"", why.text);
 }
 
-/* --- what comes in --- */
+/* --- incoming events --- */
 
-static void came_up (dfs_t *dfs)
+static void on_connect (dfs_t *dfs)
 {
     const conn_facts_t *facts = conn_facts (dfs->conn);
-    bool other = dfs->session != facts->session;
+    bool new_session = dfs->session != facts->session;
     op_t *op;
 
     client_log (dfs, LOG_DEBUG, "connected session=%016llx",
                 (unsigned long long)facts->session);
-    if (other)
+    if (new_session)
         dfs->hooks->session_lost (dfs);
     dfs->session = facts->session;
     client_set_facts (dfs, facts);
     TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->reconnected && !op->aborting)
-        op->kind->reconnected (op, other);
+        op->kind->reconnected (op, new_session);
     changes_resend (dfs->changes);
     requests_resend (dfs->requests);
 }
 
-/* What a worker says about a chunk: it does not know of which call, so the last one
- * that wants to know gets it. */
-static void take_steps (dfs_t *dfs, const Dfs__Traced *body)
+/* Records a worker's trace of a chunk. The worker does not know which call the chunk
+ * belongs to, so the newest traced operation gets the steps. */
+static void record_trace_steps (dfs_t *dfs, const Dfs__Traced *body)
 {
     static const char *const names[] = {"?",       "receive", "store",
                                         "forward", "wait",    "send"};
@@ -87,7 +88,7 @@ static void dispatch (dfs_t *dfs, const Dfs__Envelope *env, uint64_t now)
         return;
     }
     if (env->body_case == DFS__ENVELOPE__BODY_TRACED_STEPS) {
-        take_steps (dfs, env->traced_steps);
+        record_trace_steps (dfs, env->traced_steps);
         return;
     }
     if (changes_answer (dfs->changes, env, now) ||
@@ -98,14 +99,15 @@ static void dispatch (dfs_t *dfs, const Dfs__Envelope *env, uint64_t now)
         op->kind->message (op, env);
 }
 
-/* False when the broker refused us for good. */
+/* Handles the waiting messages from the broker. Returns false if the broker has refused
+ * the connection permanently. */
 static bool drain_control (dfs_t *dfs, uint64_t now)
 {
-    for (int i = 0; i < DRAIN; i++) {
-        enum conn_news news;
+    for (int i = 0; i < MESSAGES_PER_TURN; i++) {
+        enum conn_news event;
         Dfs__Envelope *env;
         arena_reset (dfs->loop->arena);
-        int rc = conn_recv (dfs->conn, dfs->loop->arena, &env, &news);
+        int rc = conn_recv (dfs->conn, dfs->loop->arena, &env, &event);
         if (rc == 0)
             return true;
         if (rc < 0) {
@@ -114,12 +116,12 @@ static bool drain_control (dfs_t *dfs, uint64_t now)
                 return true;
             continue;
         }
-        if (news == CONN_FAILED)
+        if (event == CONN_FAILED)
             return false;
-        if (news == CONN_UP)
-            came_up (dfs);
-        if (news == CONN_DOWN)
-            went_down (dfs);
+        if (event == CONN_UP)
+            on_connect (dfs);
+        if (event == CONN_DOWN)
+            on_disconnect (dfs);
         if (env)
             dispatch (dfs, env, now);
     }
@@ -152,7 +154,8 @@ static void sleep_until (dfs_t *dfs, uint64_t deadline)
     zmq_pollitem_t items[POLL_ITEMS];
     int n = conn_poll (dfs->conn, items), slices = -1;
 
-    items[n++] = (zmq_pollitem_t){.fd = mailbox_fd (dfs->loop->mail), .events = ZMQ_POLLIN};
+    items[n++] =
+        (zmq_pollitem_t){.fd = mailbox_fd (dfs->loop->mail), .events = ZMQ_POLLIN};
     n += streams_poll (dfs->streams, dfs->hooks->wants_frames (dfs), items + n);
     if (dfs->pool)
         items[n++] = (zmq_pollitem_t){.fd = pool_fd (dfs->pool), .events = ZMQ_POLLIN};
@@ -190,7 +193,7 @@ static void abort_all (dfs_t *dfs)
     }
 }
 
-/* Sends what is due, waits for something to happen, and deals with it. */
+/* Sends the messages that are due, waits for events, and handles them. */
 static void step (dfs_t *dfs)
 {
     uint64_t now = clock_mono ();
@@ -209,32 +212,33 @@ static void step (dfs_t *dfs)
     dfs->loop->skip_wait = false;
 
     now = clock_mono ();
-    enum conn_news news =
+    enum conn_news event =
         drain_control (dfs, now) ? conn_tick (dfs->conn, now) : CONN_FAILED;
-    if (news == CONN_DOWN)
-        went_down (dfs);
+    if (event == CONN_DOWN)
+        on_disconnect (dfs);
     dfs->hooks->receive_frames (dfs);
     watch_workers (dfs);
     if (dfs->pool)
         pool_collect (dfs->pool);
-    if (news == CONN_FAILED)
+    if (event == CONN_FAILED)
         abort_all (dfs);
 }
 
-/* Why OP cannot go on; 0: it can. */
+/* Returns the error for an operation that has made no progress within its timeout, or
+ * 0. */
 static int stalled (const op_t *op, uint64_t now, dfs_error_t *why)
 {
     dfs_t *dfs = op->dfs;
-    uint64_t patience = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
+    uint64_t timeout = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
     dfs_error_t first;
 
-    if (now < op->progress_at + patience)
+    if (now < op->progress_at + timeout)
         return 0;
     if (!conn_up (dfs->conn))
         conn_failure (dfs->conn, &first);
     else
         fail (&first, DFS_ETIMEOUT, "no progress for %llu s",
-              (unsigned long long)(patience / SEC));
+              (unsigned long long)(timeout / SEC));
     return fail (
         why, first.code, "%.400s%s", first.text,
         changes_unsure (dfs->changes, op) ? "; the request may still be applied" : "");
@@ -260,7 +264,7 @@ static bool lingers (op_t *op, uint64_t now)
     return true;
 }
 
-static void turn (dfs_t *dfs, bool look)
+static void turn (dfs_t *dfs, bool check_cancel)
 {
     uint64_t now = clock_mono ();
     op_t *op, *next;
@@ -270,7 +274,7 @@ static void turn (dfs_t *dfs, bool look)
         next = TAILQ_NEXT (op, link);
         if (lingers (op, now))
             continue;
-        if (!op->aborting && look && is_canceled (op))
+        if (!op->aborting && check_cancel && is_canceled (op))
             abort_op (op, DFS_ECANCELED, "canceled");
         else if (!op->aborting && stalled (op, now, &why) < 0)
             abort_op (op, why.code, why.text);
@@ -283,44 +287,46 @@ static void turn (dfs_t *dfs, bool look)
 static void begin (dfs_t *dfs, op_t *op)
 {
     op->progress_at = clock_mono ();
-    /* What happened since the last call: nothing is sent on a connection that is gone.
-     */
+    /* After an idle period, update the state of the connection first, so that nothing
+     * is sent on a dead connection. */
     if (TAILQ_EMPTY (&dfs->loop->ops)) {
         if (conn_begin (dfs->conn))
             changes_expire (dfs->changes);
         if (conn_tick (dfs->conn, op->progress_at) == CONN_DOWN)
-            went_down (dfs);
+            on_disconnect (dfs);
     }
     TAILQ_INSERT_TAIL (&dfs->loop->ops, op, link);
     op->kind->begin (op);
 }
 
-/* Begins what came; true when somebody wants his operation to be looked at. */
-static bool take_mail (dfs_t *dfs)
+/* Begins the operations in the mailbox. Returns true if a thread has asked for a check
+ * of the flags, for example to cancel an operation. */
+static bool drain_mailbox (dfs_t *dfs)
 {
-    bool look = false;
+    bool check_cancel = false;
     void *item;
 
     while ((item = mailbox_pop (dfs->loop->mail)))
         if (item == dfs)
-            look = true;
+            check_cancel = true;
         else
             begin (dfs, item);
-    return look;
+    return check_cancel;
 }
 
-static void *serve (void *arg)
+static void *io_thread_main (void *arg)
 {
     dfs_t *dfs = arg;
 
     for (;;) {
         if (atomic_load (&dfs->loop->holds))
             dfs->hooks->keep_alive (dfs);
-        bool look = take_mail (dfs);
-        /* Looked at after the mail: what woke us for it may have been taken there. */
+        bool check_cancel = drain_mailbox (dfs);
+        /* Check STOP after the mailbox, because draining it may have consumed the
+         * wakeup for STOP. */
         if (atomic_load (&dfs->loop->stop))
             break;
-        turn (dfs, look);
+        turn (dfs, check_cancel);
         if (!TAILQ_EMPTY (&dfs->loop->ops) || atomic_load (&dfs->loop->holds)) {
             step (dfs);
             continue;
@@ -328,16 +334,16 @@ static void *serve (void *arg)
         struct pollfd item = {.fd = mailbox_fd (dfs->loop->mail), .events = POLLIN};
         poll (&item, 1, -1);
     }
-    /* Sockets end where they were used. */
+    /* Close the sockets in the thread that used them. */
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
     conn_destroy (&dfs->conn);
     return NULL;
 }
 
-/* --- its life --- */
+/* --- start and stop --- */
 
-static bool nothing_under_way (void *arg)
+static bool session_is_idle (void *arg)
 {
     const dfs_t *dfs = arg;
     size_t transfers =
@@ -347,14 +353,14 @@ static bool nothing_under_way (void *arg)
            !atomic_load (&dfs->loop->holds) && !changes_unsure (dfs->changes, NULL);
 }
 
-static bool something_unsure (void *arg)
+static bool has_unconfirmed_changes (void *arg)
 {
     return changes_unsure (((const dfs_t *)arg)->changes, NULL);
 }
 
 int loop_start (dfs_t *dfs, dfs_error_t *err)
 {
-    long cpus = sysconf (_SC_NPROCESSORS_ONLN); /* it reads a file */
+    long cpus = sysconf (_SC_NPROCESSORS_ONLN); /* cached, because it reads a file */
 
     dfs->loop = memory_zalloc (sizeof *dfs->loop);
     dfs->loop->mail = mailbox_new ();
@@ -365,15 +371,15 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
         return fail (err, DFS_ESYS, "cannot create a ZeroMQ context: %s",
                      zmq_strerror (errno));
     dfs->loop->cpus = cpus < 1 ? 1 : (size_t)cpus;
-    dfs->conn =
-        conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as, dfs->stale);
+    dfs->conn = conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as,
+                          dfs->stale);
     dfs->requests = requests_new (dfs->conn);
     dfs->changes = changes_new (dfs->conn, dfs->requests);
     dfs->looks = lookup_batch_new ();
-    conn_set_fresh (dfs->conn, nothing_under_way, something_unsure, dfs);
+    conn_set_fresh (dfs->conn, session_is_idle, has_unconfirmed_changes, dfs);
     dfs->streams = streams_new (dfs->loop->ctx, &dfs->id);
     dfs->uplinks = uplinks_new (dfs->loop->ctx, &dfs->id);
-    if (thread_start (&dfs->loop->thread, 0, serve, dfs) != 0)
+    if (thread_start (&dfs->loop->thread, 0, io_thread_main, dfs) != 0)
         return fail (err, DFS_ESYS, "cannot start a thread");
     dfs->loop->started = true;
     return 0;
@@ -397,7 +403,7 @@ void loop_stop (dfs_t *dfs)
     conn_destroy (&dfs->conn);
     if (dfs->loop->ctx)
         zmq_ctx_term (dfs->loop->ctx);
-    slice_pool_destroy (&dfs->slices); /* the context held some until now */
+    slice_pool_destroy (&dfs->slices); /* the ZeroMQ context held slices until now */
     arena_destroy (&dfs->loop->arena);
     mailbox_destroy (&dfs->loop->mail, NULL);
     free (dfs->loop);

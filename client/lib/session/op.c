@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The services of the event loop for operations: starting, progress, ending, and the
- * threads and memory that transfers share. op.h and client.h state which thread may call
- * each function. */
+ * threads and memory that transfers share. op.h and client.h state which thread may
+ * call each function. */
 #include "client/lib/session/loop.h"
 #include "common/clock.h"
 #include "common/thread/mailbox.h"

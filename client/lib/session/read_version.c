@@ -26,13 +26,14 @@ uint64_t read_version_apply (Dfs__Envelope *env, uint64_t at)
 
 int read_version_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err)
 {
-    uint64_t said = env->body_case == DFS__ENVELOPE__BODY_STAT_REPLY
-                        ? env->stat_reply->at
-                    : env->body_case == DFS__ENVELOPE__BODY_LISTING ? env->listing->at
-                    : env->body_case == DFS__ENVELOPE__BODY_OPENED  ? env->opened->at
-                                                                    : at;
-    return said == at ? 0
-                      : fail (err, DFS_EVERSION,
-                              "the broker is too old to read from the history: upgrade "
-                              "the brokers");
+    uint64_t reply_at =
+        env->body_case == DFS__ENVELOPE__BODY_STAT_REPLY ? env->stat_reply->at
+        : env->body_case == DFS__ENVELOPE__BODY_LISTING  ? env->listing->at
+        : env->body_case == DFS__ENVELOPE__BODY_OPENED   ? env->opened->at
+                                                         : at;
+    return reply_at == at
+               ? 0
+               : fail (err, DFS_EVERSION,
+                       "the broker is too old to read from the history: upgrade "
+                       "the brokers");
 }

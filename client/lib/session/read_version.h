@@ -8,10 +8,11 @@
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
 
-/* ENV asks of version AT, if it is a question that has such a thing: returns AT, else
- * 0. */
+/* Makes the request ENV read version AT. Returns AT, or 0 if this type of request
+ * cannot name a version. */
 uint64_t read_version_apply (Dfs__Envelope *env, uint64_t at);
-/* DFS_EVERSION when ENV, which answers a question of version AT, is about now. */
+/* Returns DFS_EVERSION if ENV, the reply to a request for version AT, describes another
+ * version. */
 int read_version_check (const Dfs__Envelope *env, uint64_t at, dfs_error_t *err);
 
 #endif

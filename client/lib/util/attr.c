@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Converts attributes between the protocol messages and the public structs. The
+ * functions keep no state, so any thread may call them. */
 #include "client/lib/util/attr.h"
 #include "msgs/path.h"
 

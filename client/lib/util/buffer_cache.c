@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the buffer cache as a small stack. */
 #include "client/lib/util/buffer_cache.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 
-#define KEPT 8
+#define BUFFERS_MAX 8
 
-struct spares {
-    /* Nobody waits for it, who finds it busy does without: after a fork it may be so
-     * for ever. */
+struct buffer_cache {
+    /* No thread waits for this lock, because it may stay locked forever after a fork. A
+     * thread that finds it locked bypasses the cache. */
     pthread_mutex_t lock;
-    void *buffers[KEPT];
+    void *buffers[BUFFERS_MAX];
     size_t n;
 };
 
@@ -51,7 +52,7 @@ void *buffer_cache_get (buffer_cache_t *self)
 void buffer_cache_put (buffer_cache_t *self, void *buffer)
 {
     if (pthread_mutex_trylock (&self->lock) == 0) {
-        if (self->n < KEPT) {
+        if (self->n < BUFFERS_MAX) {
             self->buffers[self->n++] = buffer;
             buffer = NULL;
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Jobs that cost less together wait for each other before the pool gets them: they
- * would otherwise come, and be done, one at a time. Of the pool's owner. */
+/* Collects jobs that are cheaper to run together, such as hashing in SIMD lanes, and
+ * submits them to the pool as one batch. Without this delay, the jobs would arrive and
+ * run one at a time. A batch belongs to the thread that owns the pool. */
 #ifndef CLIENT_LIB_UTIL_JOB_BATCH_H
 #define CLIENT_LIB_UTIL_JOB_BATCH_H
 
@@ -8,23 +9,26 @@
 
 #include "client/lib/util/pool.h"
 
-/* All zeros when it is empty. */
+/* An empty batch is all zeros. */
 typedef struct job_batch {
     job_t *first, *last;
     size_t n;
-    uint64_t bytes; /* of memory that they keep from others meanwhile */
+    uint64_t bytes; /* memory that the waiting jobs hold */
     uint64_t due;
 } job_batch_t;
 
-/* JOB keeps BYTES. They go when the lanes of POOL are full or they keep too much; else
- * by job_batch_tick, when the first has waited PATIENCE for each other lane. */
+/* Adds JOB, which holds BYTES of memory. The batch is submitted at once if it fills the
+ * lanes of POOL or holds too much memory. Otherwise job_batch_tick submits it when its
+ * first job has waited LANE_DELAY for each additional lane. */
 void job_batch_add (job_batch_t *self, pool_t *pool, job_t *job, uint64_t bytes,
-                    uint64_t patience);
-/* What there is goes now: no others are to be expected. */
+                    uint64_t lane_delay);
+/* Submits the waiting jobs now. Use this function when no more jobs are expected. */
 void job_batch_submit (job_batch_t *self, pool_t *pool);
-/* They wait no longer from now on than PATIENCE for each other lane. */
-void job_batch_limit_delay (job_batch_t *self, const pool_t *pool, uint64_t patience);
-/* The same if their time is up. Returns when it is, UINT64_MAX when none waits. */
+/* Brings the deadline forward to at most LANE_DELAY for each additional lane, counted
+ * from now. */
+void job_batch_limit_delay (job_batch_t *self, const pool_t *pool, uint64_t lane_delay);
+/* Submits the batch if its deadline has passed. Returns the deadline, or UINT64_MAX if
+ * no job is waiting. */
 uint64_t job_batch_tick (job_batch_t *self, pool_t *pool, uint64_t now);
 
 #endif

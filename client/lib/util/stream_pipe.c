@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the pipe as a ring of blocks. One mutex guards the positions, and the data
+ * is copied without it. */
 #include "client/lib/util/stream_pipe.h"
 
 #include <assert.h>
@@ -9,17 +11,17 @@
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define CANCEL_WAIT (100 * MS) /* how often a waiting reader looks at *CANCEL */
+#define CANCEL_WAIT (100 * MS) /* how often a waiting reader checks *CANCEL */
 
-struct feed {
+struct stream_pipe {
     pthread_mutex_t lock;
-    pthread_cond_t room, bytes;
-    size_t from, to; /* read and written so far */
-    size_t wanted;   /* the reader need not wake for less */
-    bool ended, whole, refused;
-    /* Those with bytes, each in the place of its number modulo STREAM_PIPE_BLOCKS; and those
-     * that were read: the last one, which is still in the core's cache, is written
-     * first. */
+    pthread_cond_t writable, readable;
+    size_t read_pos, write_pos; /* bytes read and written so far */
+    size_t wanted;              /* the reader is not woken for fewer bytes */
+    bool writer_closed, complete, reader_closed;
+    /* BLOCKS holds the blocks with unread data, indexed by their number modulo
+     * STREAM_PIPE_BLOCKS. UNUSED is a stack of consumed blocks, so the writer first
+     * reuses the block that is still in the CPU cache. */
     uint8_t *blocks[STREAM_PIPE_BLOCKS], *unused[STREAM_PIPE_BLOCKS];
     size_t n_unused;
 };
@@ -30,10 +32,10 @@ stream_pipe_t *stream_pipe_new (uint8_t *first, size_t n)
 
     assert (self && n <= STREAM_PIPE_BLOCK);
     self->blocks[0] = first;
-    self->to = n;
+    self->write_pos = n;
     pthread_mutex_init (&self->lock, NULL);
-    pthread_cond_init (&self->room, NULL);
-    thread_cond_init (&self->bytes);
+    pthread_cond_init (&self->writable, NULL);
+    thread_cond_init (&self->readable);
     return self;
 }
 
@@ -48,18 +50,18 @@ void stream_pipe_destroy (stream_pipe_t **self_p)
     while (self->n_unused > 0)
         free (self->unused[--self->n_unused]);
     pthread_mutex_destroy (&self->lock);
-    pthread_cond_destroy (&self->room);
-    pthread_cond_destroy (&self->bytes);
+    pthread_cond_destroy (&self->writable);
+    pthread_cond_destroy (&self->readable);
     free (self);
     *self_p = NULL;
 }
 
-static size_t least (size_t a, size_t b)
+static size_t min_size (size_t a, size_t b)
 {
     return a < b ? a : b;
 }
 
-/* Where the block is that has byte AT. */
+/* Returns the slot of the block that contains byte AT. */
 static uint8_t **block_of (stream_pipe_t *self, size_t at)
 {
     return &self->blocks[at / STREAM_PIPE_BLOCK % STREAM_PIPE_BLOCKS];
@@ -79,99 +81,104 @@ bool stream_pipe_write (stream_pipe_t *self, const void *data, size_t len)
     const uint8_t *next = data;
 
     pthread_mutex_lock (&self->lock);
-    while (len > 0 && !self->refused) {
-        if (self->to / STREAM_PIPE_BLOCK - self->from / STREAM_PIPE_BLOCK == STREAM_PIPE_BLOCKS) {
-            pthread_cond_wait (&self->room, &self->lock);
+    while (len > 0 && !self->reader_closed) {
+        if (self->write_pos / STREAM_PIPE_BLOCK - self->read_pos / STREAM_PIPE_BLOCK ==
+            STREAM_PIPE_BLOCKS) {
+            pthread_cond_wait (&self->writable, &self->lock);
             continue;
         }
-        uint8_t **block = block_of (self, self->to);
+        uint8_t **block = block_of (self, self->write_pos);
         if (!*block)
             *block = new_block (self);
-        uint8_t *into = *block + self->to % STREAM_PIPE_BLOCK;
-        size_t n = least (len, STREAM_PIPE_BLOCK - self->to % STREAM_PIPE_BLOCK);
-        /* The reader does not look at what is not there yet. */
+        uint8_t *into = *block + self->write_pos % STREAM_PIPE_BLOCK;
+        size_t n =
+            min_size (len, STREAM_PIPE_BLOCK - self->write_pos % STREAM_PIPE_BLOCK);
+        /* The reader does not access bytes beyond the write position. */
         pthread_mutex_unlock (&self->lock);
         memcpy (into, next, n);
         pthread_mutex_lock (&self->lock);
         next += n;
         len -= n;
-        self->to += n;
-        if (self->to - self->from >= self->wanted)
-            pthread_cond_signal (&self->bytes);
+        self->write_pos += n;
+        if (self->write_pos - self->read_pos >= self->wanted)
+            pthread_cond_signal (&self->readable);
     }
-    bool refused = self->refused;
+    bool reader_closed = self->reader_closed;
     pthread_mutex_unlock (&self->lock);
-    return !refused;
+    return !reader_closed;
 }
 
-void stream_pipe_close_writer (stream_pipe_t *self, bool whole)
+void stream_pipe_close_writer (stream_pipe_t *self, bool complete)
 {
     pthread_mutex_lock (&self->lock);
-    self->ended = true;
-    self->whole = whole;
-    pthread_cond_signal (&self->bytes);
+    self->writer_closed = true;
+    self->complete = complete;
+    pthread_cond_signal (&self->readable);
     pthread_mutex_unlock (&self->lock);
 }
 
-/* N bytes were read, after which BLOCK has none. */
-static void done_with (stream_pipe_t *self, size_t n, uint8_t *block)
+/* Advances the read position by N bytes. BLOCK, if not NULL, is empty now and can be
+ * reused. */
+static void consume (stream_pipe_t *self, size_t n, uint8_t *block)
 {
-    self->from += n;
+    self->read_pos += n;
     if (!block)
         return;
     self->unused[self->n_unused++] = block;
-    pthread_cond_signal (&self->room);
+    pthread_cond_signal (&self->writable);
 }
 
-static void copy (stream_pipe_t *self, uint8_t *buf, size_t len)
+static void copy_out (stream_pipe_t *self, uint8_t *buf, size_t len)
 {
     while (len > 0) {
-        uint8_t **block = block_of (self, self->from), *read = NULL;
-        const uint8_t *bytes = *block + self->from % STREAM_PIPE_BLOCK;
-        size_t n = least (len, STREAM_PIPE_BLOCK - self->from % STREAM_PIPE_BLOCK);
-        /* The writer does not touch what was not read yet. */
+        uint8_t **block = block_of (self, self->read_pos), *read = NULL;
+        const uint8_t *bytes = *block + self->read_pos % STREAM_PIPE_BLOCK;
+        size_t n =
+            min_size (len, STREAM_PIPE_BLOCK - self->read_pos % STREAM_PIPE_BLOCK);
+        /* The writer does not touch unread bytes. */
         pthread_mutex_unlock (&self->lock);
         memcpy (buf, bytes, n);
         pthread_mutex_lock (&self->lock);
-        if ((self->from + n) % STREAM_PIPE_BLOCK == 0) {
+        if ((self->read_pos + n) % STREAM_PIPE_BLOCK == 0) {
             read = *block;
             *block = NULL;
         }
-        done_with (self, n, read);
+        consume (self, n, read);
         buf += n;
         len -= n;
     }
 }
 
-ssize_t stream_pipe_read (stream_pipe_t *self, uint8_t **buf, size_t len, const atomic_bool *cancel,
-                   dfs_error_t *err)
+ssize_t stream_pipe_read (stream_pipe_t *self, uint8_t **buf, size_t len,
+                          const atomic_bool *cancel, dfs_error_t *err)
 {
-    bool given_up = false, whole_block = len == STREAM_PIPE_BLOCK;
+    bool canceled = false, full_block = len == STREAM_PIPE_BLOCK;
 
     assert (len <= STREAM_PIPE_BLOCK);
     pthread_mutex_lock (&self->lock);
     self->wanted = len;
-    while (self->to - self->from < len && !self->ended && !given_up) {
-        thread_cond_wait (&self->bytes, &self->lock, CANCEL_WAIT);
-        given_up = cancel && atomic_load (cancel);
+    while (self->write_pos - self->read_pos < len && !self->writer_closed &&
+           !canceled) {
+        thread_cond_wait (&self->readable, &self->lock, CANCEL_WAIT);
+        canceled = cancel && atomic_load (cancel);
     }
-    given_up = given_up || (self->ended && !self->whole);
-    len = given_up ? 0 : least (len, self->to - self->from);
-    if (whole_block && len > 0 && self->from % STREAM_PIPE_BLOCK == 0) {
-        uint8_t **block = block_of (self, self->from), *empty = *buf;
+    canceled = canceled || (self->writer_closed && !self->complete);
+    len = canceled ? 0 : min_size (len, self->write_pos - self->read_pos);
+    if (full_block && len > 0 && self->read_pos % STREAM_PIPE_BLOCK == 0) {
+        uint8_t **block = block_of (self, self->read_pos), *empty = *buf;
         *buf = *block;
         *block = NULL;
-        done_with (self, len, empty);
+        consume (self, len, empty);
     } else
-        copy (self, *buf, len);
+        copy_out (self, *buf, len);
     pthread_mutex_unlock (&self->lock);
-    return given_up ? fail (err, DFS_ECANCELED, "canceled") : (ssize_t)len;
+    return canceled ? fail (err, DFS_ECANCELED, "canceled") : (ssize_t)len;
 }
 
 void stream_pipe_close_reader (stream_pipe_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    self->refused = true;
-    pthread_cond_signal (&self->room);
+    self->reader_closed = true;
+    pthread_cond_signal (&self->writable);
     pthread_mutex_unlock (&self->lock);
 }

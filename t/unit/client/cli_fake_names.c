@@ -442,13 +442,13 @@ static int tell_hashed (const char *path, const dfs_stat_t *st, void *arg)
 }
 
 int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                 list_with_extra_f *each, void *arg, dfs_error_t *err)
+                     list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
     return dfs_list (dfs, path, options, tell_hashed, &(hashed_t){each, arg}, err);
 }
 
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
-                 dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
+                     dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     memset (extra, 0, n * sizeof *extra);
     return dfs_stat_many (dfs, paths, n, follow, st, codes, err);
