@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Checks and restores metadata backups (msgs/backup.h). The functions run on the
+/* Checks and restores metadata backups (msgs/backup/backup.h). The functions run on the
  * calling thread, in a broker that is not serving. A restore never overwrites existing
  * metadata. */
 #ifndef BROKER_RESTORE_H

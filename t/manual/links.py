@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MPL-2.0
-"""Checks the links of the Markdown files that standard input names, from the top of the tree."""
+"""Checks the links and source paths in the Markdown files that standard input names.
+
+Run it from the top of the tree.
+"""
 from __future__ import annotations
 
 import os
@@ -18,11 +21,22 @@ def anchors(page: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
+def source_paths() -> set[str]:
+    """Returns every trailing part of the path of each C file, such as put/put.c and put.c."""
+    tops = ("common", "msgs", "broker", "worker", "client", "t", "doc")
+    files = [file for top in tops for file in Path(top).rglob("*.[ch]")]
+    return {"/".join(file.parts[i:]) for file in files for i in range(len(file.parts))}
+
+
 def main() -> int:
     pages = [Path(line) for line in sys.stdin.read().splitlines()]
     indexed = {Path("doc/README.md")}
+    sources = source_paths()
     faults = []
     for page in pages:
+        for source in re.findall(r"`([\w/]+\.[ch])`", prose(page)):
+            if source not in sources:
+                faults.append(f"{page}: the source file {source} does not exist")
         for link in re.findall(r"\]\((?!https?:)([^)\s]+)\)", prose(page)):
             name, _, anchor = link.partition("#")
             target = Path(os.path.normpath(page.parent / name)) if name else page

@@ -29,7 +29,7 @@ static int propose_hold (links_t *self, job_t *job, bool held, char *why)
  * applied. If marks remain after the last round, the client repeats the request. */
 int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
-    static char why[] = "undone by an operator"; /* stored: see namespace/reword.h */
+    static char why[] = "undone by an operator"; /* stored: see reword.h */
     uint64_t left = mail->totals.condemned;
     Dfs__OpUncondemn undo = DFS__OP_UNCONDEMN__INIT;
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
