@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Constant tables of the format level from which each message field and enum value may
- * be used. Everything that was added after release 1 needs a row, which t/unit/msgs/levels
- * verifies. The rows for the tables and counters of the namespace are in
- * broker/namespace/db/format_level_rows.c. */
+ * be used. Everything that was added after release 1 needs a row, which
+ * t/unit/msgs/levels verifies. The rows for the tables and counters of the namespace
+ * are in broker/namespace/db/format_level_rows.c. */
 #include "msgs/level.h"
 
 #include "msgs/control.pb-c.h"

@@ -218,14 +218,16 @@ static void on_effect (core_t *core, const reclaim_effect_t *effect)
         chunk = chunks_find (core, &effect->key);
         if (!chunk)
             break;
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
         if (effect->kind == EFFECT_CONDEMNED)
             uploads_condemned (core, chunk);
         break;
     case EFFECT_DROP:
         verify_dropped (core, &effect->key, effect->worker);
         drops_added (core);
-        internal_event_add (core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
+        internal_event_add (
+            core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
         break;
     case EFFECT_HOLD:
         reclaim_wake (core);
@@ -323,7 +325,8 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     core_ring (core, TIMER_PLACE);
 }
 
-static void tell_of_change (core_t *core, const internal_event_t *note, const chunk_t *chunk)
+static void tell_of_change (core_t *core, const internal_event_t *note,
+                            const chunk_t *chunk)
 {
     if (note->change == CHANGE_GONE && note->synced)
         drops_gone (core, &note->key, note->worker->member.id);

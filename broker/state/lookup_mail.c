@@ -93,7 +93,7 @@ void lookup_chores (tables_t *tables, mail_chores_t *mail)
 {
     mail->job = namespace_next_job (tables->ns);
     history_space_update (&mail->room, tables->ns, tables->locations, tables->core,
-                    mail->now);
+                          mail->now);
     mail->prune = namespace_prune_due (tables->ns, mail->prune_now, mail->room.down_to,
                                        &mail->at);
     if (mail->snapshots) {

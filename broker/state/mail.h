@@ -215,7 +215,7 @@ typedef struct mail_chores {
     uint64_t now;         /* log time */
     uint64_t prune_now;   /* likewise; 0: nothing is to be pruned yet */
     bool prune;           /* there is something to prune... */
-    history_space_t room;     /* how much of it may stay; in the answer: the next time's */
+    history_space_t room; /* how much of it may stay; in the answer: the next time's */
     namespace_place_t at; /* ...from here on; in the question: look from here on */
     size_t n_sessions;    /* silent since idle_before */
     uint64_t sessions[CHORES_SESSIONS];

@@ -64,8 +64,9 @@ struct storage {
     uint64_t told_wake;
 };
 
-/* backups.c. Gives the namespace to those who keep a copy elsewhere (msgs/backup/backup.h), on
- * a thread of its own: a copy of the state piece by piece, and entries of the log. */
+/* backups.c. Gives the namespace to those who keep a copy elsewhere
+ * (msgs/backup/backup.h), on a thread of its own: a copy of the state piece by piece,
+ * and entries of the log. */
 struct backups *backups_new (storage_t *storage);
 void backups_destroy (struct backups **self_p);
 /* Takes JOB, a Backup; its `index` is what is applied. */

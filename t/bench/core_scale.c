@@ -172,7 +172,8 @@ static void fill (const bench_t *b, uint64_t number, core_chunk_t *out)
     out->replicas = COPIES;
     out->recorded = true;
     for (int k = 0; k < COPIES; k++)
-        out->copies[out->n_copies++] = (core_replica_t){b->copies[number][k], 50, false};
+        out->copies[out->n_copies++] =
+            (core_replica_t){b->copies[number][k], 50, false};
     if (b->extra[number])
         out->copies[out->n_copies++] = (core_replica_t){b->extra[number], 50, false};
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A CZMQ actor for files that also use common/log.h and msgs/transport/sock.h, whose names
- * collide with the system headers that czmq.h brings. */
+/* A CZMQ actor for files that also use common/log.h and msgs/transport/sock.h, whose
+ * names collide with the system headers that czmq.h brings. */
 #ifndef WORKER_LINKS_ACTOR_H
 #define WORKER_LINKS_ACTOR_H
 

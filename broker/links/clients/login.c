@@ -20,7 +20,7 @@ const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
                                      const char *as, dfs_error_t *err)
 {
     uint32_t user = token_check_user (self->config.handle_key, SESSION_PURPOSE, as,
-                                links_log_time (self) / SEC);
+                                      links_log_time (self) / SEC);
     const Dfs__User *target = user ? registry_user_by_id (self->registry, user)
                                    : registry_user_by_access_key (self->registry, as);
     uint64_t id = 0, expires = 0;
@@ -83,17 +83,18 @@ int login_request (links_t *self, conn_t *conn, job_t *job)
         return job->err.code;
     snprintf (purpose, sizeof purpose, "login at %s", name);
     if (!request->link) {
-        token_make_for_user (self->config.handle_key, purpose, job->user, now + LINK_SECONDS,
-                       token);
+        token_make_for_user (self->config.handle_key, purpose, job->user,
+                             now + LINK_SECONDS, token);
         return send_token (self, job, token, node);
     }
-    uint32_t user = token_check_user (self->config.handle_key, purpose, request->link, now);
+    uint32_t user =
+        token_check_user (self->config.handle_key, purpose, request->link, now);
     const Dfs__User *target = user ? registry_user_by_id (self->registry, user) : NULL;
     if (!target || !registry_can_act_for (self->registry, requester, target))
         return fail (&job->err, DFS_EPERM,
                      "this login link is invalid or has expired: get a new one with "
                      "'dfs-client login'");
-    token_make_for_user (self->config.handle_key, SESSION_PURPOSE, user, now + TOKEN_SECONDS,
-                   token);
+    token_make_for_user (self->config.handle_key, SESSION_PURPOSE, user,
+                         now + TOKEN_SECONDS, token);
     return send_token (self, job, token, NULL);
 }

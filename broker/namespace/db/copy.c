@@ -20,8 +20,8 @@ static int read_state (const MDB_val *value, const char *path, uint64_t *index,
     if (!state)
         return fail (err, DFS_EDAMAGED,
                      "%s: the state record of the metadata is malformed", path);
-    int rc =
-        level_check_supported (state->format, state->needs, "the metadata of the cluster", err);
+    int rc = level_check_supported (state->format, state->needs,
+                                    "the metadata of the cluster", err);
     *index = state->applied;
     dfs__rec_state__free_unpacked (state, NULL);
     return rc;

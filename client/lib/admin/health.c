@@ -102,7 +102,7 @@ static void take_workers (dfs_status_t *status, const Dfs__ClusterStatusReply *r
         const Dfs__WorkerStatus *from = reply->workers[i];
         dfs_worker_info_t *to = &status->workers[i];
         counters_to_struct (&from->base, to, worker_places,
-                       sizeof worker_places / sizeof worker_places[0]);
+                            sizeof worker_places / sizeof worker_places[0]);
         COPY (to->name, from->name);
         COPY (to->endpoint, from->endpoint);
         COPY (to->state, from->state);
@@ -157,7 +157,7 @@ static int take_status (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     }
     take_unmet (status, reply);
     counters_to_struct (&reply->base, status, status_places,
-                   sizeof status_places / sizeof status_places[0]);
+                        sizeof status_places / sizeof status_places[0]);
     status->repair_eta_known = reply->has_repair_eta_seconds;
     if (reply->reclaim_why)
         COPY (status->reclaim_why, reply->reclaim_why);

@@ -214,7 +214,8 @@ struct get_engine *get_engine_new (void);
 void get_engine_destroy (struct get_engine **self_p);
 /* Submits the batch of hash jobs if it is due. Returns its deadline otherwise. */
 uint64_t get_submit_due (dfs_t *dfs, uint64_t now);
-/* Lengthens the timeouts of downloads, for a remote cluster. Any thread may call this. */
+/* Lengthens the timeouts of downloads, for a remote cluster. Any thread may call this.
+ */
 void get_expect_slow_network (dfs_t *dfs);
 void get_submit (get_t *get, job_t *job);
 /* Hands what was submitted to the pool: at the end of a turn of the loop. */

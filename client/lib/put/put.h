@@ -53,7 +53,7 @@ struct put_chunk {
     uint64_t since;            /* in it */
     struct chunk_queue *queue; /* it is in, by LINK */
     TAILQ_ENTRY (put_chunk) link;
-    bool indexed; /* it is in the map of the engine */
+    bool indexed;           /* it is in the map of the engine */
     put_chunk_t *followers; /* same key, by follow; also of other puts */
     put_chunk_t *follow;
     put_chunk_t *leader; /* that it follows */
@@ -208,7 +208,7 @@ struct put {
 /* The state that all uploads of a handle share. */
 struct put_engine {
     TAILQ_HEAD (, put) active;
-    map_t *chunks;     /* being placed or sent, by key, so that each is sent only once */
+    map_t *chunks; /* being placed or sent, by key, so that each is sent only once */
     job_batch_t reads; /* jobs that wait to be hashed together */
     uint64_t frames_sent;
     size_t greedy; /* jobs that wait for memory */

@@ -72,7 +72,8 @@ void put_chunk_rewind (put_chunk_t *chunk)
 static void remove_from_index (put_chunk_t *chunk)
 {
     if (chunk->indexed)
-        map_take (chunk->put->dfs->puts->chunks, copykey_hash (&chunk->key), &chunk->key);
+        map_take (chunk->put->dfs->puts->chunks, copykey_hash (&chunk->key),
+                  &chunk->key);
     chunk->indexed = false;
 }
 

@@ -44,8 +44,8 @@ struct call {
     bool unsure;
 };
 
-/* The session calls the higher layers of the library only through these functions, which
- * dfs.c supplies. All but INTERRUPT run in the I/O thread. */
+/* The session calls the higher layers of the library only through these functions,
+ * which dfs.c supplies. All but INTERRUPT run in the I/O thread. */
 typedef struct client_hooks {
     /* Passes dfs_interrupt on to the handles of other clusters. */
     void (*interrupt) (dfs_t *dfs, pthread_t thread);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Apart from the rest: <sys/socket.h> and msgs/transport/sock.h name the same things. */
+/* Apart from the rest: <sys/socket.h> and msgs/transport/sock.h name the same things.
+ */
 #include <arpa/inet.h>
 #include <stddef.h>
 #include <stdint.h>

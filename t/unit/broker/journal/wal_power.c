@@ -206,8 +206,9 @@ static void test_power_cuts (void **state)
     for (uint64_t seed = first; seed < first + n; seed++) {
         const char *bad = live (seed);
         if (bad)
-            print_error ("%s\nreplay: DFS_SEED=%" PRIu64 " t/unit/broker/journal/wal_power\n", bad,
-                         seed);
+            print_error ("%s\nreplay: DFS_SEED=%" PRIu64
+                         " t/unit/broker/journal/wal_power\n",
+                         bad, seed);
         assert_null (bad);
     }
 }

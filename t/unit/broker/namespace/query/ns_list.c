@@ -14,7 +14,7 @@ typedef struct lister {
     namespace_reader_t *reader;
     Dfs__List asked;
     Dfs__Listing *page;
-    listing_entry_t row;        /* the last one */
+    listing_entry_t row; /* the last one */
     char text[70000]; /* paths of the pages so far, a space behind each */
     unsigned pages;
 } lister_t;
