@@ -337,7 +337,7 @@ static void wait_for_work (journal_t *self, uint64_t at)
         struct timespec ts = {.tv_sec = (time_t)(until / 1000),
                               .tv_nsec = (long)(until % 1000) * 1000000L};
         self->waiting = true;
-        pthread_cond_timedwait (&self->wake, &self->lock, &ts);
+        pthread_cond_clockwait (&self->wake, &self->lock, CLOCK_MONOTONIC, &ts);
         self->waiting = false;
         now = now_ms ();
     }

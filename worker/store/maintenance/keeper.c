@@ -32,7 +32,7 @@ static bool wait_turn (disk_t *self)
         uint64_t at = clock_mono () + CHECKPOINT_EVERY;
         struct timespec ts = {.tv_sec = (time_t)(at / SEC),
                               .tv_nsec = (long)(at % SEC)};
-        pthread_cond_timedwait (&self->tend, &self->lock, &ts);
+        pthread_cond_clockwait (&self->tend, &self->lock, CLOCK_MONOTONIC, &ts);
     }
     bool go = !self->keeper_stop;
     pthread_mutex_unlock (&self->lock);
