@@ -5,7 +5,7 @@ AM_CPPFLAGS = -I$(top_srcdir) -I$(top_srcdir)/common -I$(top_builddir) -D_GNU_SO
 	-DSYSCONFDIR=\"$(sysconfdir)\" -DBINDIR=\"$(bindir)\"
 AM_CFLAGS = -std=gnu11 -pthread $(WARN_CFLAGS) $(MODE_CFLAGS) $(ZMQ_CFLAGS) $(CZMQ_CFLAGS) \
 	$(PROTOBUF_C_CFLAGS) $(CRYPTO_CFLAGS) $(LMDB_CFLAGS) $(ISAL_CFLAGS) \
-	$(XXHASH_CFLAGS) $(JANSSON_CFLAGS) $(CMOCKA_CFLAGS)
+	$(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(JANSSON_CFLAGS) $(CMOCKA_CFLAGS)
 AM_LDFLAGS = -pthread $(MODE_CFLAGS)
 
 bin_PROGRAMS =

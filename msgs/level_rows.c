@@ -244,6 +244,12 @@ const level_field_t level_fields[] = {
     {&dfs__op__descriptor, "logout", 3},
     {&dfs__user__descriptor, "logouts", 3},
     {&dfs__user__descriptor, "logged_out_until", 3},
+
+    /* Compression. An older client sends and receives uncompressed chunks. */
+    {&dfs__policy__descriptor, "storage", 3},
+    {&dfs__placed_item__descriptor, "compress", LEVEL_FIRST},
+    {&dfs__fetch__descriptor, "stored", LEVEL_FIRST},
+    {&dfs__send_order__descriptor, "stored", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

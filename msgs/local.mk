@@ -36,7 +36,9 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \
 	msgs/frames/bundle.c msgs/frames/bundle.h \
+	msgs/frames/cells.c msgs/frames/cells.h \
 	msgs/frames/frame.c msgs/frames/frame.h \
+	msgs/frames/stripe.c msgs/frames/stripe.h \
 	msgs/frames/frame_send.c msgs/frames/frame_send.h \
 	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
 	msgs/transport/envelope.c msgs/transport/envelope.h \
@@ -48,7 +50,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/backup/backup.c msgs/backup/backup.h \
 	msgs/backup/backup_block.h \
 	msgs/backup/backup_read.c
-msgs_libmsgs_la_LIBADD = msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
+msgs_libmsgs_la_LIBADD = $(ZSTD_LIBS) msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
 
 msgs/%.pb-c.c: msgs/%.proto
 	$(AM_V_GEN)$(MKDIR_P) msgs && $(PROTOC_C) --proto_path=$(top_srcdir)/msgs --c_out=msgs $<
@@ -79,7 +81,19 @@ t_fuzz_invitation_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_LDADD = msgs/libmsgs.la
 t_fuzz_unpack_SOURCES = t/fuzz/unpack.c
 t_fuzz_unpack_LDADD = msgs/libmsgs.la
+UNIT_TESTS += t/unit/msgs/cells t/unit/msgs/stripe t/fuzz/cells
+t_unit_msgs_cells_SOURCES = t/unit/msgs/cells.c
+t_unit_msgs_cells_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_stripe_SOURCES = t/unit/msgs/stripe.c
+t_unit_msgs_stripe_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_fuzz_cells_SOURCES = t/fuzz/cells.c
+t_fuzz_cells_LDADD = msgs/libmsgs.la
 if FUZZ
+noinst_PROGRAMS += t/fuzz/cells_search
+t_fuzz_cells_search_SOURCES = t/fuzz/cells.c
+t_fuzz_cells_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_cells_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_cells_search_LDADD = msgs/libmsgs.la
 noinst_PROGRAMS += t/fuzz/invitation_search
 t_fuzz_invitation_search_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER

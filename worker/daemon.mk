@@ -9,6 +9,7 @@ worker_libworker_a_SOURCES = \
 	worker/flow/hasher.c worker/flow/hasher.h worker/flow/single_frame.c worker/flow/single_frame.h \
 	worker/flow/ingest.c worker/flow/ingest.h \
 	worker/flow/orders.c worker/flow/orders.h \
+	worker/flow/plain_reader.c worker/flow/plain_reader.h \
 	worker/flow/stream_keys.c worker/flow/stream_keys.h \
 	worker/flow/session.c worker/flow/session.h \
 	worker/flow/session_private.h worker/flow/session_send.c \

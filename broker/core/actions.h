@@ -143,6 +143,7 @@ typedef struct core_placed {
     grant_t grant;   /* valid if n_targets > 0; the reactor sets key_id */
     uint64_t credit; /* bytes that may be unacknowledged; 0: the entire chunk */
     uint32_t copies; /* replicas that the Durable message will promise */
+    bool compress;   /* the policy asks the client to compress the chunk */
 } core_placed_t;
 
 typedef struct action_placed {

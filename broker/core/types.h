@@ -50,6 +50,7 @@ typedef struct core_policy {
     uint32_t id;
     uint32_t replicas;
     uint32_t min_replicas;
+    bool compress;
 } core_policy_t;
 
 typedef struct core_store {

@@ -141,6 +141,7 @@ static void send_send_order (links_t *self, const action_t *action)
         message_tell (piece, keep, a->pieces[i].keep);
     }
     message_tell (&order, cipher, session ? session->cipher : 0);
+    message_tell (&order, stored, session && session->decompresses);
     backend_order (self, a->worker, &order.base, session);
 }
 

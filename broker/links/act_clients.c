@@ -27,6 +27,7 @@ static Dfs__PlacedItem *one_placed (links_t *self, const core_placed_t *p)
         item->targets =
             arena_dup (self->scratch, p->grant.targets, sizeof p->grant.targets);
         message_set (item, credit, p->credit);
+        message_tell (item, compress, p->compress);
     }
     return item;
 }

@@ -68,6 +68,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_commands_access.c \
 	client/cli/admin/admin_commands_mirrors.c \
 	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
+	client/cli/admin/policy_storage.c client/cli/admin/policy_storage.h \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/commands_access.c \
 	client/cli/commands_files.c \

@@ -143,6 +143,20 @@ typedef struct dfs_policy {
     bool removing; /* a removal is in progress, so the policy cannot be assigned */
 } dfs_policy_t;
 
+/* The form in which workers store the chunks of a policy. */
+typedef struct dfs_policy_storage {
+    bool compress; /* new chunks are compressed if that saves at least an eighth */
+} dfs_policy_storage_t;
+
+/* Reads the storage settings of POLICY. A variant has those of its base. */
+int dfs_policy_storage (dfs_t *dfs, uint32_t policy, dfs_policy_storage_t *storage,
+                        dfs_error_t *err);
+/* Works like dfs_policy_set, and sets the storage settings in the same step. If STORAGE
+ * is NULL, a policy keeps its settings, and a new one takes those of the default
+ * policy. Otherwise the call returns DFS_EVERSION below format level 3. */
+int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
+                            const dfs_policy_storage_t *storage, dfs_error_t *err);
+
 /* Finds or creates the variant of POLICY with that many REPLICAS. A variant shares the
  * history, the snapshots and the lock of POLICY. Returns DFS_EVERSION below format
  * level 3. */

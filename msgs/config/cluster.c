@@ -43,6 +43,7 @@ static const schema_key_t policy_keys[] = {
     {"chunk-size", SCHEMA_SIZE, offsetof (cluster_t, chunk_size), "4MiB", 64 * KIB,
      64 * MIB, NULL},
     {"history", SCHEMA_DURATION, offsetof (cluster_t, history_ns), "24h", 0, 0, NULL},
+    {"compress", SCHEMA_BOOL, offsetof (cluster_t, compress), "on", 0, 0, "off|on"},
     {"inline-max", SCHEMA_SIZE, offsetof (cluster_t, inline_max), "4KiB", 0,
      CLUSTER_INLINE_MAX, NULL},
     {"inline-budget", SCHEMA_SIZE, offsetof (cluster_t, inline_budget), "1GiB", 0, 0,

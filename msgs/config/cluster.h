@@ -55,6 +55,7 @@ typedef struct cluster {
     uint32_t replicas;
     uint32_t min_replicas;
     uint64_t chunk_size;
+    bool compress;
     uint64_t history_ns;
     uint64_t inline_max;
     uint64_t inline_budget;

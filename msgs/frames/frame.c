@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bytes.h"
+#include "msgs/frames/cells.h"
 #include "msgs/frames/frame.h"
 
 #define MAGIC      0xd5f1
@@ -78,7 +79,7 @@ static int unpack_fixed (const uint8_t *p, size_t len, frame_t *f, dfs_error_t *
     if (f->true_len > CHUNK_MAX || f->stored_len > STORED_MAX)
         return fail (err, DFS_EPROTO,
                      "frame: the chunk exceeds the maximum chunk size");
-    if (f->encoding != 0)
+    if (f->encoding > ENCODING_CELLS)
         return fail (err, DFS_EVERSION, "frame: unsupported encoding %u", f->encoding);
     return DFS_OK;
 }
@@ -95,7 +96,11 @@ static int check_range (const frame_t *f, dfs_error_t *err)
     if (f->kind == FRAME_BUNDLE)
         return f->n_crcs ? fail (err, DFS_EPROTO, "frame: a bundle must not have CRCs")
                          : DFS_OK;
-    if (f->true_len != f->stored_len)
+    if (f->encoding == ENCODING_CELLS &&
+        (f->stored_len == 0 || f->stored_len >= f->true_len))
+        return fail (err, DFS_EPROTO,
+                     "frame: a compressed chunk must be shorter than the original");
+    if (f->encoding == ENCODING_PLAIN && f->true_len != f->stored_len)
         return fail (
             err, DFS_EPROTO,
             "frame: the stored and original lengths of an unencoded chunk differ");

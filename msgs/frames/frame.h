@@ -39,7 +39,7 @@ typedef struct frame {
     uint8_t kind; /* enum frame_kind */
     uint8_t flags;
     uint8_t hop;      /* uploads: position of the receiver in the grant's targets */
-    uint8_t encoding; /* 0: stored form = true form */
+    uint8_t encoding; /* enum chunk_encoding (cells.h) */
     int32_t code;     /* FRAME_REFUSE: DFS_E… */
     uint64_t session; /* of the sender (upload, forward), of the client (stream) */
     uint64_t seq;     /* stream: piece id; upload: counter of the sender */

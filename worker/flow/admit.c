@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "msgs/control.pb-c.h"
+#include "msgs/frames/cells.h"
 #include "msgs/transport/sock.h"
 #include "worker/flow/admit.h"
 
@@ -82,6 +83,11 @@ int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *send
     if (frame->key.part != 0)
         return fail (err, DFS_EVERSION, "chunk part %u is not supported by this worker",
                      frame->key.part);
+    /* The sender tries again, because the news of an upgrade may still be on its way.
+     */
+    if (frame->encoding != ENCODING_PLAIN && directory_level (self->directory) < 3)
+        return fail (err, DFS_EAGAIN,
+                     "this worker accepts compressed chunks only at format level 3");
     rc = check_epoch (self, grant, now, err);
     return rc < 0 ? rc : check_sender (self, frame, grant, sender, err);
 }

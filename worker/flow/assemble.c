@@ -12,6 +12,7 @@
 #include "common/map.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "msgs/frames/cells.h"
 #include "worker/flow/assemble.h"
 #include "worker/flow/hasher.h"
 #include "worker/flow/single_frame.h"
@@ -235,6 +236,10 @@ static int begin (assemble_t *self, arrival_t *arrival, const frame_t *frame,
     arrival->what = admit_describe (frame, grant);
     if (admit_must_hash (frame, grant)) {
         arrival->hash = hasher_chunk_new (self->hasher, frame->stored_len, arrival);
+        if (frame->encoding == ENCODING_CELLS &&
+            !hasher_chunk_decompress (arrival->hash, frame->true_len))
+            return fail (err, DFS_EAGAIN,
+                         "the worker is receiving too many compressed chunks at once");
         /* To know its name is not to have it: nothing is said before all is hashed. */
         if (store_find (self->config.store, &frame->key, &there, NULL) == 1) {
             arrival->state = PROVING;
@@ -294,7 +299,10 @@ static void hashed (void *cookie, const uint8_t sum[DIGEST_LEN], void *arg)
                          .trace = arrival->trace,
                          .key = arrival->id.key};
     dfs_error_t err = {0};
-    if (admit_sum (sum, &arrival->id.key, &err) < 0 || finish (self, arrival, &err) < 0)
+    if (hasher_chunk_error (arrival->hash))
+        refuse (self, &its, arrival->upload, hasher_chunk_error (arrival->hash));
+    else if (admit_sum (sum, &arrival->id.key, &err) < 0 ||
+             finish (self, arrival, &err) < 0)
         refuse (self, &its, arrival->upload, &err);
     forget (self, arrival);
 }
@@ -366,7 +374,10 @@ static arrival_t *first_frame (assemble_t *self, const frame_t *frame,
     grant_t grant;
     memset (&grant, 0, sizeof grant);
     int rc = admit_frame (&self->config.admit, frame, sender, now, &grant, err);
-    if (rc == DFS_OK && frame->length == frame->stored_len) {
+    /* A large chunk is hashed next to others, even if it was compressed into one frame.
+     */
+    if (rc == DFS_OK && frame->length == frame->stored_len &&
+        (frame->true_len <= FRAME_MAX || !admit_must_hash (frame, &grant))) {
         rc = single_frame_store (&self->config, self->digest, frame, &grant, body, err);
         if (rc < 0)
             refuse (self, frame, grant.upload, err);

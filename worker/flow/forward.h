@@ -48,7 +48,8 @@ typedef struct forward_item {
     copykey_t key;
     uint32_t grant_len;
     uint8_t grant[FRAME_GRANT_MAX];
-    uint64_t stored_len;
+    uint8_t encoding;
+    uint64_t true_len, stored_len;
     /* The frames as they came, while there is room for them; else it is read from the
      * store. */
     size_t reserved; /* bytes of the budget */

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <zmq.h>
 
+#include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
 
@@ -18,6 +19,7 @@
  * announced more chunks, the timeout is HASHER_MORE for each additional lane. */
 #define HASHER_QUIET (2 * MS)
 #define HASHER_MORE  (6 * MS)
+#define HASHER_STREAMS 128 /* compressed chunks at a time; each needs 420 KiB */
 
 typedef struct hasher hasher_t;
 typedef struct hasher_chunk hasher_chunk_t; /* the hash of one chunk */
@@ -37,6 +39,11 @@ uint64_t hasher_run (hasher_t *self, uint64_t now);
 
 /* Starts the hash of a chunk of LENGTH bytes. */
 hasher_chunk_t *hasher_chunk_new (hasher_t *owner, uint64_t length, void *cookie);
+/* Makes the hasher decompress the chunk, which then has TRUE_LEN bytes. Call this
+ * before the first frame. It fails if HASHER_STREAMS chunks are being decompressed. */
+bool hasher_chunk_decompress (hasher_chunk_t *self, uint64_t true_len);
+/* Returns the reason why the chunk could not be decompressed, or NULL. */
+const dfs_error_t *hasher_chunk_error (const hasher_chunk_t *self);
 void hasher_chunk_destroy (hasher_chunk_t **self_p);
 /* Queues BODY as the next frame of the chunk, and keeps a reference to it until it is
  * hashed. MORE means that the sender has other chunks and is not waiting for this

@@ -233,6 +233,7 @@ static void on_send (const link_send_t *order, void *arg)
                                             .offset = order->pieces[i].offset,
                                             .length = order->pieces[i].length,
                                             .keep = order->pieces[i].keep,
+                                            .stored = order->stored,
                                             .trace = order->trace,
                                             .traced = order->traced,
                                             .queued_at = now};

@@ -10,6 +10,7 @@
 
 #include "msgs/transport/sock.h"
 #include "msgs/transport/zap.h"
+#include "worker/flow/plain_reader.h"
 #include "worker/flow/window.h"
 #include "worker/links/notes.h"
 #include "worker/store/store.h"
@@ -27,6 +28,7 @@ typedef struct stream_piece {
     bool traced; /* the client wants to hear where the time goes */
     uint64_t queued_at;
     bool keep; /* was somebody else's: not given back */
+    bool stored; /* the client accepts a whole chunk in its stored form */
 } stream_piece_t;
 
 typedef struct session_config {
@@ -34,6 +36,7 @@ typedef struct session_config {
     const sock_identity_t *identity;
     zap_t *zap;
     store_t *store;
+    plain_reader_t *plain_reader;
     window_t *window;
     notes_t *notes;
     const char *bind;

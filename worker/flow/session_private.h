@@ -48,6 +48,8 @@ struct session {
 
     bool started; /* the first queued piece has been opened */
     int failed;   /* read error of that piece, whose refusal is still to be sent */
+    bool decompress; /* POSITION and END refer to the uncompressed bytes of the replica
+                      */
     uint64_t started_at;
     uint64_t position;
     uint64_t end;

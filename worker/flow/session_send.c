@@ -9,6 +9,7 @@
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/frames/bundle.h"
+#include "msgs/frames/cells.h"
 #include "msgs/frames/frame_send.h"
 #include "worker/flow/session_private.h"
 
@@ -52,7 +53,8 @@ static int start_piece (session_t *self, dfs_error_t *err)
         if (!self->chunk)
             return err->code;
     }
-    uint64_t size = store_chunk_info (self->chunk)->stored_len;
+    const store_info_t *info = store_chunk_info (self->chunk);
+    uint64_t size = info->true_len;
     if (piece->length == 0 || piece->offset >= size ||
         piece->length > size - piece->offset)
         return fail (err, DFS_EINVAL, "the requested range is outside the chunk");
@@ -61,6 +63,10 @@ static int start_piece (session_t *self, dfs_error_t *err)
     self->end = (end + DIGEST_BLOCK - 1) / DIGEST_BLOCK * DIGEST_BLOCK;
     if (self->end > size)
         self->end = size;
+    bool as_stored = piece->stored && self->position == 0 && self->end == size;
+    self->decompress = info->encoding == ENCODING_CELLS && !as_stored;
+    if (as_stored)
+        self->end = info->stored_len;
     self->started = true;
     self->started_at = clock_mono ();
     if (piece->trace && log_get_level () >= LOG_DEBUG) {
@@ -111,20 +117,25 @@ static bool read_frame (session_t *self, void *buf, size_t len, frame_t *frame)
     const store_info_t *info = store_chunk_info (self->chunk);
     dfs_error_t err = {0};
 
-    *frame = (frame_t){.kind = FRAME_DATA,
-                       .flags = self->position + len == self->end ? FRAME_LAST : 0,
-                       .encoding = info->encoding,
-                       .session = self->id,
-                       .seq = piece->piece,
-                       .trace = piece->trace,
-                       .key = piece->key,
-                       .offset = self->position,
-                       .length = (uint32_t)len,
-                       .true_len = info->true_len,
-                       .stored_len = info->stored_len,
-                       .n_crcs = (uint32_t)((len + DIGEST_BLOCK - 1) / DIGEST_BLOCK)};
-    if (store_read (self->chunk, self->position, buf, len, frame->crcs, true, &err) ==
-        0)
+    *frame =
+        (frame_t){.kind = FRAME_DATA,
+                  .flags = self->position + len == self->end ? FRAME_LAST : 0,
+                  .encoding = self->decompress ? ENCODING_PLAIN : info->encoding,
+                  .session = self->id,
+                  .seq = piece->piece,
+                  .trace = piece->trace,
+                  .key = piece->key,
+                  .offset = self->position,
+                  .length = (uint32_t)len,
+                  .true_len = info->true_len,
+                  .stored_len = self->decompress ? info->true_len : info->stored_len,
+                  .n_crcs = (uint32_t)((len + DIGEST_BLOCK - 1) / DIGEST_BLOCK)};
+    int rc = self->decompress
+                 ? plain_reader_read (self->config->plain_reader, self->chunk,
+                                      self->position, buf, len, frame->crcs, &err)
+                 : store_read (self->chunk, self->position, buf, len, frame->crcs, true,
+                               &err);
+    if (rc == DFS_OK)
         return true;
     store_close_chunk (&self->chunk);
     self->failed = err.code;

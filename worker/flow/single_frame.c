@@ -3,6 +3,24 @@
 #include "worker/flow/single_frame.h"
 
 #include "common/clock.h"
+#include "msgs/frames/cells.h"
+
+static int verify (digest_t *digest, const frame_t *frame, const void *data,
+                   dfs_error_t *err)
+{
+    uint8_t sum[DIGEST_LEN];
+    int rc = DFS_OK;
+
+    digest_start (digest);
+    if (frame->encoding == ENCODING_CELLS) {
+        cells_stream_t *stream = cells_stream_new (frame->true_len, frame->stored_len);
+        rc = cells_stream_hash (stream, data, frame->length, digest, err);
+        cells_stream_destroy (&stream);
+    } else
+        digest_update (digest, data, frame->length);
+    digest_finish (digest, sum);
+    return rc < 0 ? rc : admit_sum (sum, &frame->key, err);
+}
 
 int single_frame_store (const assemble_config_t *config, digest_t *digest,
                         const frame_t *frame, const grant_t *grant, zmq_msg_t *body,
@@ -10,13 +28,8 @@ int single_frame_store (const assemble_config_t *config, digest_t *digest,
 {
     const void *data = zmq_msg_data (body);
     int rc = frame_check (frame, data, zmq_msg_size (body), err);
-    if (rc == DFS_OK && admit_must_hash (frame, grant)) {
-        uint8_t sum[DIGEST_LEN];
-        digest_start (digest);
-        digest_update (digest, data, frame->length);
-        digest_finish (digest, sum);
-        rc = admit_sum (sum, &frame->key, err);
-    }
+    if (rc == DFS_OK && admit_must_hash (frame, grant))
+        rc = verify (digest, frame, data, err);
     if (rc < 0)
         return rc;
     settle_t *settle = settle_arriving (config->settler, frame, grant);

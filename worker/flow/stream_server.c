@@ -327,6 +327,7 @@ stream_server_t *stream_server_new (const stream_server_config_t *config,
                                       .bind = self->bind,
                                       .port_lo = config->port_lo,
                                       .port_hi = config->port_hi,
+                                      .plain_reader = plain_reader_new (),
                                       .taken = self->taken};
     self->actor = actor_new (run, self);
     if (!self->actor) {
@@ -345,6 +346,7 @@ void stream_server_destroy (stream_server_t **self_p)
     mailbox_destroy (&self->orders, free);
     window_destroy (&self->window);
     free (self->sessions);
+    plain_reader_destroy (&self->config.plain_reader);
     free (self->taken);
     free (self->bind);
     free (self);

@@ -222,7 +222,11 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
         item->chunk = store_open_chunk (self->config->store, &item->key, err);
         if (!item->chunk)
             return TARGET_IDLE;
-        item->stored_len = store_chunk_info (item->chunk)->stored_len;
+        /* The replica here may have another form than the frames that arrived. */
+        const store_info_t *info = store_chunk_info (item->chunk);
+        item->encoding = info->encoding;
+        item->true_len = info->true_len;
+        item->stored_len = info->stored_len;
         item->next_body = 0;
     }
     uint64_t left = item->stored_len - item->sent;
@@ -296,7 +300,9 @@ enum target_result target_send (target_t *self, size_t share, uint64_t *seq,
     }
     if (result != TARGET_SENT)
         return result;
-    frame.true_len = frame.stored_len = item->stored_len;
+    frame.encoding = item->encoding;
+    frame.true_len = item->true_len;
+    frame.stored_len = item->stored_len;
     if (item->sent == 0) {
         frame.grant_len = item->grant_len;
         memcpy (frame.grant, item->grant, item->grant_len);

@@ -16,6 +16,7 @@ struct directory {
     size_t n_keys;
     member_t *members;
     size_t n_members;
+    uint32_t level;
     uint64_t log_time; /* as heard … */
     uint64_t heard_at; /* … at this moment of the monotonic clock */
 };
@@ -193,4 +194,19 @@ uint64_t directory_log_time (directory_t *self, uint64_t now)
     uint64_t current = log_time_at (self, now);
     pthread_mutex_unlock (&self->lock);
     return current;
+}
+
+void directory_set_level (directory_t *self, uint32_t level)
+{
+    pthread_mutex_lock (&self->lock);
+    self->level = level;
+    pthread_mutex_unlock (&self->lock);
+}
+
+uint32_t directory_level (directory_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    uint32_t level = self->level;
+    pthread_mutex_unlock (&self->lock);
+    return level;
 }

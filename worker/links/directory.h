@@ -62,4 +62,8 @@ int directory_unresolved (directory_t *self, size_t from, char host[256]);
 void directory_set_log_time (directory_t *self, uint64_t log_time_ns, uint64_t now);
 uint64_t directory_log_time (directory_t *self, uint64_t now);
 
+/* The format level of the cluster, or 0 until a broker has reported it. */
+void directory_set_level (directory_t *self, uint32_t level);
+uint32_t directory_level (directory_t *self);
+
 #endif

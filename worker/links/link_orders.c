@@ -42,6 +42,7 @@ int link_order_send (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env
                          .client_key =
                              order->client_key.len ? order->client_key.data : NULL,
                          .cipher = order->cipher,
+                         .stored = order->stored,
                          .pieces = pieces,
                          .n = order->n_pieces};
     self->config.orders.send (&plain, self->config.orders.arg);

@@ -205,6 +205,7 @@ void peer_level (broker_link_t *self, uint32_t level)
     if (level <= self->level)
         return;
     self->level = level;
+    directory_set_level (self->config.directory, level);
     log_info ("level", "level=%u", level);
     result_t *job = job_new (RESULT_LEVEL);
     job->level = level;

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "msgs/frames/cells.h"
 #include "worker/store/disk/store_private.h"
 #include "worker/store/records/scan.h"
 
@@ -337,21 +338,30 @@ static int hash_chunk (store_chunk_t *chunk, uint64_t *bytes, dfs_error_t *err)
     digest_t *digest = digest_new ();
     assert (buf);
     digest_start (digest);
+    cells_stream_t *cells =
+        chunk->entry.encoding == ENCODING_CELLS && !chunk->info.key.part
+            ? cells_stream_new (chunk->entry.true_len, total)
+            : NULL;
+    dfs_error_t why = {0};
     int rc = DFS_OK;
     for (uint64_t done = 0; rc == 0 && done < total;) {
         size_t n = total - done < VERIFY_STEP ? (size_t)(total - done) : VERIFY_STEP;
         rc = disk_read_chunk (chunk, done, buf, n, NULL, true, err);
-        digest_update (digest, buf, n);
+        if (!cells)
+            digest_update (digest, buf, n);
+        else if (rc == 0 && cells_stream_hash (cells, buf, n, digest, &why) < 0)
+            rc = damaged (chunk, DFS_EDAMAGED, err, why.text);
         done += n;
         *bytes += n;
     }
     uint8_t sum[DIGEST_LEN];
     digest_finish (digest, sum);
     digest_destroy (&digest);
+    cells_stream_destroy (&cells);
     free (buf);
     forget_pages (chunk->volume, at, total);
-    /* An encoded form or a shard has no SHA-256 of its own: its CRCs stand for it. */
-    bool named = chunk->entry.encoding == 0 && chunk->info.key.part == 0;
+    /* A shard has no SHA-256 of its own: its CRCs stand for it. */
+    bool named = chunk->info.key.part == 0;
     if (rc == 0 && named && memcmp (sum, chunk->info.key.digest, DIGEST_LEN) != 0)
         rc = damaged (chunk, DFS_EDAMAGED, err,
                       "the SHA-256 of the stored data does not match the chunk ID");

@@ -78,6 +78,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     }
     reply->credit = active->credit < grant->length ? active->credit : 0;
     reply->copies = pin->promise;
+    reply->compress = uploads_policy (core, pin)->compress;
     pin->grant = active;
     pin->state = PIN_SENT;
     session->outstanding += active->credit;

@@ -224,8 +224,10 @@ int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
     if (rc < 0)
         return rc;
     session_t *session = clients_get (self->clients, job->session);
-    if (session)
+    if (session) {
         session->cipher = request->cipher;
+        session->decompresses = request->stored;
+    }
     event_t event = {.type = EVENT_FETCH,
                      .u.fetch = {.session = job->session,
                                  .seq = job->env->seq,

@@ -212,10 +212,14 @@ static void report_directory (links_t *links)
 
     for (size_t i = 0; i < d->n_policies; i++) {
         const Dfs__Policy *p = d->policies[i];
+        const Dfs__Policy *base =
+            p->variant_of ? registry_policy_by_id (links->registry, p->variant_of) : p;
+        const Dfs__PolicyStorage *storage = base ? base->storage : NULL;
         event_t event = {.type = EVENT_POLICY,
                          .u.policy = {.id = p->id,
                                       .replicas = p->replicas,
-                                      .min_replicas = p->min_replicas}};
+                                      .min_replicas = p->min_replicas,
+                                      .compress = storage && storage->compress}};
         links_step (links, &event);
     }
     for (size_t i = 0; i < d->n_members; i++) {

@@ -93,7 +93,8 @@ int seed_users (const cluster_t *cluster, arena_t *arena, char ***names,
     return n;
 }
 
-static Dfs__Policy *default_policy (const cluster_t *cluster, arena_t *arena)
+static Dfs__Policy *default_policy (const cluster_t *cluster, uint32_t level,
+                                    arena_t *arena)
 {
     Dfs__Policy *p = message_new (arena, policy);
 
@@ -103,6 +104,10 @@ static Dfs__Policy *default_policy (const cluster_t *cluster, arena_t *arena)
     p->min_replicas = cluster->min_replicas;
     p->chunk_size = cluster->chunk_size;
     p->history_ns = cluster->history_ns;
+    if (level >= 3) {
+        p->storage = message_new (arena, policy_storage);
+        message_set (p->storage, compress, cluster->compress);
+    }
     return p;
 }
 
@@ -146,7 +151,7 @@ Dfs__OpSeed *seed_op (const cluster_t *cluster, uint32_t level, arena_t *arena,
     seed->name = text (arena, cluster->name);
     seed->feature_level = level;
     seed->incarnation = 1;
-    message_add (arena, seed, policies, default_policy (cluster, arena));
+    message_add (arena, seed, policies, default_policy (cluster, level, arena));
     message_set (seed, inline_max, cluster->inline_max);
     message_set (seed, inline_budget, cluster->inline_budget);
     if (seed_members (cluster, seed, arena, err) < 0)

@@ -10,11 +10,18 @@
 #include "broker/namespace/retention/retention.h"
 #include "msgs/transport/envelope.h"
 
+/* A request that names no storage settings, as from an older client, matches any. */
+static bool same_storage (const Dfs__PolicyStorage *stored,
+                          const Dfs__PolicyStorage *requested)
+{
+    return !requested || (stored && stored->compress) == (requested->compress != 0);
+}
+
 static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)
 {
     return a->replicas == b->replicas && a->min_replicas == b->min_replicas &&
            a->chunk_size == b->chunk_size && a->history_ns == b->history_ns &&
-           a->variant_of == b->variant_of;
+           a->variant_of == b->variant_of && same_storage (a->storage, b->storage);
 }
 
 /* Gives the new POLICY the next unused ID. Returns 1 if an equal policy with the same
@@ -54,6 +61,23 @@ static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
     return catalog_assign (catalog, fresh->variant_of, err);
 }
 
+/* Completes the storage settings of FRESH if the request has none. */
+static int inherit_storage (const catalog_t *catalog, Dfs__Policy *fresh,
+                            dfs_error_t *err)
+{
+    const Dfs__Policy *old = catalog_policy (catalog, fresh->id);
+    const Dfs__Policy *model = old ? old : catalog_policy (catalog, 1);
+
+    if (fresh->variant_of && fresh->storage)
+        return fail (
+            err, DFS_EINVAL,
+            "a variant uses the storage settings of its base: change policy %u",
+            fresh->variant_of);
+    if (!fresh->variant_of && !fresh->storage && model)
+        fresh->storage = model->storage;
+    return 0;
+}
+
 int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
 {
     Dfs__Policy fresh = *asked;
@@ -77,6 +101,8 @@ int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
     rc = check_variant (&op->ns->catalog, &fresh, err);
     if (rc == 0)
         rc = retention_inherit (op, &fresh, err);
+    if (rc == 0)
+        rc = inherit_storage (&op->ns->catalog, &fresh, err);
     if (rc < 0)
         return rc;
     rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);

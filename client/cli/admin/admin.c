@@ -12,6 +12,7 @@
 #include "client/cli/admin/admin_backup.h"
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/admin/admin_reclaim.h"
+#include "client/cli/admin/policy_storage.h"
 #include "client/cli/history/retention.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
@@ -31,6 +32,7 @@ typedef struct wish {
     bool dry_run;
     bool add, follow;
     retention_options_t past;
+    storage_options_t storage;
     users_options_t people;
     mirror_admin_options_t trees;
 } wish_t;
@@ -195,13 +197,14 @@ static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_opera
             json_object_set_new (o, "chunk_size", out_number (policies[i].chunk_size));
             json_object_set_new (o, "removing", json_boolean (policies[i].removing));
             retention_add_json (dfs, &policies[i], o);
+            storage_add_json (dfs, &policies[i], o);
             json_array_append_new (array, o);
         }
         out_json (array);
     } else {
-        table_t *table = table_new ("rlrrrrrrl", stdout);
+        table_t *table = table_new ("rlrrrlrrrl", stdout);
         table_row (table, "ID", "NAME", "REPLICAS", "MIN REPLICAS", "CHUNK SIZE",
-                   "HISTORY", "MAX HISTORY", "LOCK", "SNAPSHOTS", NULL);
+                   "STORAGE", "HISTORY", "MAX HISTORY", "LOCK", "SNAPSHOTS", NULL);
         for (size_t i = 0; i < n; i++) {
             char size[32];
             table_add (table, "%u", policies[i].id);
@@ -211,6 +214,7 @@ static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_opera
             table_add (table, "%u", policies[i].min_replicas);
             table_add (table, "%s",
                        units_format_size (size, sizeof size, policies[i].chunk_size));
+            storage_add_column (dfs, &policies[i], table);
             retention_add_columns (dfs, &policies[i], table);
         }
         table_destroy (&table);
@@ -259,7 +263,7 @@ static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     policy.min_replicas = wish->replicas < 2 ? wish->replicas : 2;
     apply_wish (&policy, wish);
     retention_init_policy (&policy, &wish->past);
-    if (dfs_policy_set (dfs, &policy, &err) < 0)
+    if (storage_set_policy (dfs, &policy, &wish->storage, &err) < 0)
         return tool_fail (operands[0], &err);
     status_warn_few_workers (dfs, &policy);
     if (retention_is_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
@@ -276,7 +280,7 @@ static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     if (!find_policy (dfs, operands[0], &policy))
         return no_policy (operands[0]);
     apply_wish (&policy, wish);
-    if (dfs_policy_set (dfs, &policy, &err) < 0)
+    if (storage_set_policy (dfs, &policy, &wish->storage, &err) < 0)
         return tool_fail (operands[0], &err);
     status_warn_few_workers (dfs, &policy);
     return retention_set (dfs, &policy, &wish->past);
@@ -393,6 +397,8 @@ int verb_admin (int argc, char **argv)
             wish.min_replicas = replica_count ("--min-replicas", value);
         else if (key == ADMIN_CHUNK_SIZE)
             wish.chunk_size = chunk_size (value);
+        else if (key == STORAGE_COMPRESS)
+            storage_parse_option (&wish.storage, key, value);
         else if (key >= RETENTION_HISTORY && key <= RETENTION_OLDER)
             retention_parse_option (&wish.past, key, value);
         else if (key >= USERS_WRITE && key <= USERS_REMOTE)

@@ -3,6 +3,7 @@
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
+#include "client/cli/admin/policy_storage.h"
 #include "client/cli/history/retention.h"
 
 /* --- workers and brokers --- */
@@ -109,6 +110,8 @@ static const tool_option_t create_options[] = {
      "--replicas 1)"},
     {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
      "split new files into chunks of SIZE (64KiB to 64MiB)"},
+    {STORAGE_COMPRESS, "compress", "on|off",
+     "compress new chunks with zstd (default: as in the default policy)"},
     {RETENTION_HISTORY, "history", "TIME",
      "keep old versions for at least TIME, such as 7d"},
     {RETENTION_HISTORY_MAX, "history-max", "TIME",
@@ -129,6 +132,7 @@ static const tool_option_t set_options[] = {
      "fail a write that cannot store at least N replicas"},
     {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
      "split new files into chunks of SIZE (64KiB to 64MiB)"},
+    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
     {RETENTION_HISTORY, "history", "TIME",
      "keep old versions for at least TIME, such as 7d"},
     {RETENTION_HISTORY_MAX, "history-max", "TIME",

@@ -117,6 +117,13 @@ int dfs_policies (dfs_t *dfs, dfs_policy_t **policies, size_t *n, dfs_error_t *e
 
 int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
 {
+    return dfs_policy_set_storage (dfs, policy, NULL, err);
+}
+
+int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
+                            const dfs_policy_storage_t *storage, dfs_error_t *err)
+{
+    Dfs__PolicyStorage wire = DFS__POLICY_STORAGE__INIT;
     Dfs__Admin body = DFS__ADMIN__INIT;
     Dfs__Policy p = DFS__POLICY__INIT;
     char name[sizeof policy->name];
@@ -129,6 +136,11 @@ int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
     p.min_replicas = policy->min_replicas;
     p.chunk_size = policy->chunk_size;
     p.history_ns = policy->history_ns;
+    if (storage) {
+        wire.has_compress = true;
+        wire.compress = storage->compress;
+        p.storage = &wire;
+    }
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
     body.policy = &p;
     return ask (dfs, &body, NULL, err);

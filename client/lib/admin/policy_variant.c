@@ -99,3 +99,25 @@ int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
         rc = find (dfs, policy, replicas, false, variant, err);
     return rc < 0 ? rc : 0;
 }
+
+int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
+                        dfs_error_t *err)
+{
+    Dfs__Admin body = DFS__ADMIN__INIT;
+    Dfs__Envelope *reply = NULL;
+
+    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    int rc = admin_request (dfs, &body, &reply, err);
+    const Dfs__Policy *policy =
+        rc == 0 ? policy_list_find (reply->admin_reply, id) : NULL;
+    if (policy && policy->variant_of)
+        policy = policy_list_find (reply->admin_reply, policy->variant_of);
+    if (policy)
+        *storage = (dfs_policy_storage_t){.compress = policy->storage &&
+                                                      policy->storage->compress};
+    else if (rc == 0)
+        rc = fail (err, DFS_ENOENT, "policy %u does not exist", id);
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}

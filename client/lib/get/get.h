@@ -14,6 +14,7 @@
 #include "client/lib/util/job_batch.h"
 #include "common/map.h"
 #include "msgs/copykey.h"
+#include "msgs/frames/cells.h"
 #include "msgs/frames/frame.h"
 
 #define GET_AVOID   8
@@ -34,6 +35,11 @@ typedef struct get_frame {
     uint32_t crcs[FRAME_BLOCKS];
     bool second;      /* of the second worker asked */
     aead_body_t seal; /* opens BYTES, unless its cipher is AEAD_NONE */
+    /* Of a compressed frame, whose OFFSET and LENGTH refer to the stored form: */
+    uint64_t stored_len; /* 0 if the frame is not compressed */
+    uint64_t attempt;
+    bool decoded; /* it is decrypted and its CRCs are checked, or it was decompressed
+                     here */
     /* Checked: LEN bytes at AT of the range that was wanted. */
     const uint8_t *data;
     size_t len;
@@ -46,6 +52,15 @@ typedef struct get_attempt {
     get_piece_t *piece;
     uint64_t id;
 } get_attempt_t;
+
+/* Decompresses the frames of one attempt. Two workers may store different forms of a
+ * chunk, so the frames of different attempts never mix. */
+typedef struct get_stream {
+    uint64_t attempt;
+    uint64_t offset; /* of the next frame */
+    cells_stream_t *cells;
+    const struct get_frame *input; /* the frame that CELLS is reading */
+} get_stream_t;
 
 enum piece_state {
     PIECE_WANT,   /* to be asked for */
@@ -84,6 +99,7 @@ struct get_piece {
     get_frame_t *work; /* to check */
     get_frame_t *held; /* came too early, by offset */
     get_frame_t *kept; /* checked, for a stream, in order */
+    get_stream_t streams[2]; /* for the first and the second worker, in any order */
     int code;          /* what the job found */
     bool local;        /* … writing, so no other worker helps */
     bool by_second;    /* … in bytes of the second worker */
@@ -282,6 +298,13 @@ void get_second_done (get_piece_t *piece);
 /* get_decode.c: from the bytes of workers to verified bytes; for jobs */
 /* Decodes FRAME in place, and verifies it unless PIECE is a whole chunk. */
 int get_decode_frame (const get_piece_t *piece, get_frame_t *frame, dfs_error_t *err);
+/* Takes the next cell from the compressed frame at the head of the piece's work, and
+ * removes that frame when it is used up. Returns 1 and the cell as a new *FRAME, 0 if
+ * no cell is complete yet, or an error. */
+int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err);
+/* Forgets the state of decompression. This must precede the loss of a frame in work or
+ * in the inbox. */
+void get_decode_reset (get_piece_t *piece);
 /* Verifies a whole chunk, after DIGEST has been fed all its bytes. */
 int get_decode_verify (const get_piece_t *piece, digest_t *digest, dfs_error_t *err);
 

@@ -159,6 +159,20 @@ static bool held_frame_is_next (const get_piece_t *piece)
     return piece->held && piece->held->offset <= piece->next;
 }
 
+/* Returns the next cell of the compressed frame that heads the work, or NULL. */
+static get_frame_t *next_cell (check_t *self)
+{
+    get_piece_t *piece = self->piece;
+    bool second = piece->work->second;
+    get_frame_t *cell = NULL;
+
+    if (get_decode_cell (piece, &cell, &self->err) < 0) {
+        get_piece_remember (piece, self->err.code, false, self->err.text);
+        piece->by_second = second;
+    }
+    return cell;
+}
+
 /* Processes frames until one has data to hash. Returns false if no such frame
  * remains. */
 static bool next_bytes (check_t *self)
@@ -171,8 +185,10 @@ static bool next_bytes (check_t *self)
            (frame = held_frame_is_next (piece) ? piece->held : piece->work)) {
         if (frame == piece->held)
             piece->held = frame->next;
-        else
+        else if (!frame->stored_len)
             piece->work = frame->next;
+        else if (!(frame = next_cell (self)))
+            continue;
         if (frame->offset > piece->next) {
             hold_early_frame (piece, frame);
             continue;

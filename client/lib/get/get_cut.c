@@ -64,6 +64,7 @@ void get_piece_free (get_piece_t *piece)
     get->dfs->gets->pieces_beside -= is_awaited (piece);
     get_attempts_free (piece);
     get->dfs->gets->frames_queued -= piece->inbox_bytes + piece->work_bytes;
+    get_decode_reset (piece);
     get_frames_free (&piece->inbox);
     get_frames_free (&piece->work);
     get_frames_free (&piece->held);

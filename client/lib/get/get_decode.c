@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Turns the bytes that workers send into verified bytes of a file. Every incoming chunk
  * passes through here, so a transformation of chunks belongs here. put/put_encode.c is
- * the counterpart. Both functions run in the job pool.
+ * the counterpart. These functions run in the job pool.
  *
  * A whole chunk is verified by its SHA-256, and a part of a chunk by the CRC32C of each
- * block. */
+ * block. Workers send only whole chunks compressed. Those are turned into one
+ * uncompressed frame for each cell, so the rest of the engine sees only such frames. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/get/get.h"
+#include "common/memory.h"
 
 static int check_crcs (const get_frame_t *frame, const uint8_t *data, dfs_error_t *err)
 {
@@ -34,11 +37,98 @@ int get_decode_frame (const get_piece_t *piece, get_frame_t *frame, dfs_error_t 
 {
     uint8_t *data = zmq_msg_data (&frame->bytes);
 
-    if (piece->kind != EXTENT_CHUNK) /* inline data came from the broker */
+    if (piece->kind != EXTENT_CHUNK || frame->decoded) /* inline data has no CRCs */
         return 0;
     int rc = decrypt_transport (frame, data, err);
-    return rc == 0 && !piece->whole ? check_crcs (frame, data, err) : rc;
+    if (rc == 0 && (!piece->whole || frame->stored_len))
+        rc = check_crcs (frame, data, err);
+    frame->decoded = rc == 0;
+    return rc;
 }
+
+/* --- compressed chunks --- */
+
+static void stream_clear (get_stream_t *stream)
+{
+    cells_stream_destroy (&stream->cells);
+    *stream = (get_stream_t){0};
+}
+
+void get_decode_reset (get_piece_t *piece)
+{
+    stream_clear (&piece->streams[0]);
+    stream_clear (&piece->streams[1]);
+}
+
+/* Returns the stream that FRAME continues or starts, or NULL if the frame is left over
+ * from an attempt that was given up. A new attempt replaces the oldest one. */
+static get_stream_t *find_stream (get_piece_t *piece, const get_frame_t *frame)
+{
+    get_stream_t *streams = piece->streams;
+
+    for (get_stream_t *stream = streams; stream < streams + 2; stream++)
+        if (stream->attempt == frame->attempt)
+            return stream->input == frame ||
+                           (!stream->input && stream->offset == frame->offset)
+                       ? stream
+                       : NULL;
+    if (frame->offset != 0)
+        return NULL;
+    get_stream_t *oldest = &streams[streams[1].attempt < streams[0].attempt];
+    stream_clear (oldest);
+    oldest->attempt = frame->attempt;
+    oldest->cells = cells_stream_new (piece->chunk_length, frame->stored_len);
+    return oldest;
+}
+
+static int next_cell (const get_piece_t *piece, get_stream_t *stream,
+                      get_frame_t **frame, dfs_error_t *err)
+{
+    uint64_t offset = cells_stream_position (stream->cells);
+    uint64_t left = piece->chunk_length - offset;
+    get_frame_t *cell = memory_zalloc (sizeof *cell);
+
+    if (zmq_msg_init_size (&cell->bytes, left < CELL_SIZE ? left : CELL_SIZE) != 0)
+        abort ();
+    int length = cells_stream_next (stream->cells, zmq_msg_data (&cell->bytes), err);
+    if (length <= 0) {
+        get_frames_free (&cell);
+        return length;
+    }
+    cell->offset = offset;
+    cell->length = (uint32_t)length;
+    cell->second = stream->input->second;
+    cell->decoded = true;
+    *frame = cell;
+    return 1;
+}
+
+int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err)
+{
+    get_frame_t *input = piece->work;
+    get_stream_t *stream = find_stream (piece, input);
+    int rc = stream ? get_decode_frame (piece, input, err) : 0;
+
+    if (stream && rc == 0) {
+        if (!stream->input)
+            cells_stream_feed (stream->cells, zmq_msg_data (&input->bytes),
+                               input->length);
+        stream->input = input;
+        rc = next_cell (piece, stream, frame, err);
+        if (rc >= 0 && cells_stream_has_input (stream->cells))
+            return rc;
+        stream->input = NULL;
+        stream->offset += input->length;
+    }
+    if (rc < 0)
+        stream_clear (stream);
+    piece->work = input->next;
+    input->next = NULL;
+    get_frames_free (&input);
+    return rc;
+}
+
+/* --- whole chunks --- */
 
 int get_decode_verify (const get_piece_t *piece, digest_t *digest, dfs_error_t *err)
 {

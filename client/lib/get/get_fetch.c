@@ -98,6 +98,7 @@ uint64_t get_ask (get_t *get, get_piece_t *const *pieces, const uint64_t *ids, s
         body.has_cipher = true;
         body.cipher = aead_best ();
     }
+    body.has_stored = body.stored = true;
     body.handles = handles;
     for (size_t i = 0; i < n; i++) {
         const get_piece_t *piece = pieces[i];

@@ -74,6 +74,7 @@ static bool bad_of_two (get_piece_t *piece)
     get_cancel (piece->attempt);
     piece->get->dfs->gets->frames_queued -= piece->inbox_bytes;
     piece->inbox_bytes = 0;
+    get_decode_reset (piece);
     get_frames_free (&piece->inbox);
     piece->inbox_tail = &piece->inbox;
     get_piece_move (piece, PIECE_WANT);
@@ -108,6 +109,8 @@ static void check_done (job_t *job)
     piece->running = false;
     if (piece->code == 0 && piece->next < piece->end)
         leave (piece);
+    else
+        get_decode_reset (piece);
     get_frames_free (&piece->work);
     get->dfs->gets->frames_queued -= piece->work_bytes;
     piece->work_bytes = 0;
@@ -300,6 +303,16 @@ void get_write_order (get_t *get)
 
 /* --- frames in --- */
 
+/* frame_unpack has checked that the range is aligned, and lies in the stored form. */
+static bool fits (const get_piece_t *piece, const frame_t *frame)
+{
+    if (frame->true_len != piece->chunk_length || frame->length == 0)
+        return false;
+    if (frame->encoding == ENCODING_CELLS)
+        return piece->begin == 0 && piece->end == piece->chunk_length;
+    return frame->offset >= piece->begin && frame->offset + frame->length <= piece->end;
+}
+
 void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
                 const aead_body_t *seal)
 {
@@ -324,11 +337,7 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
                          dfs_error_text (frame->code));
         return;
     }
-    uint64_t end = frame->offset + frame->length;
-    if (frame->encoding != 0 || frame->stored_len != piece->chunk_length ||
-        frame->offset < piece->begin || end > piece->end || frame->length == 0 ||
-        frame->offset % DIGEST_BLOCK != 0 ||
-        (frame->length % DIGEST_BLOCK != 0 && end != piece->chunk_length))
+    if (!fits (piece, frame))
         return;
     if (piece->second != attempt)
         piece->first_silent = false;
@@ -341,6 +350,9 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     copy->offset = frame->offset;
     copy->length = frame->length;
     copy->seal = *seal;
+    copy->stored_len = frame->encoding == ENCODING_CELLS ? frame->stored_len : 0;
+    copy->attempt = attempt->id;
+    copy->decoded = false;
     copy->n_crcs = frame->n_crcs;
     memcpy (copy->crcs, frame->crcs, frame->n_crcs * sizeof *copy->crcs);
     zmq_msg_init (&copy->bytes);

@@ -264,7 +264,7 @@ static void drop_chunks (put_t *put)
     for (size_t i = 0; i < put->n_lanes; i++)
         free_queue (&put->lanes[i].queue);
     for (int state = 0; state < CHUNK_STATES; state++)
-        if (state != CHUNK_HASH && state != CHUNK_REREAD)
+        if (state != CHUNK_HASH && state != CHUNK_REREAD && state != CHUNK_ENCODE)
             free_queue (&put->queues[state]);
 }
 

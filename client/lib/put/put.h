@@ -36,6 +36,7 @@ enum chunk_state {
     CHUNK_WAIT,    /* to be asked about again, later */
     CHUNK_MEMORY,  /* granted, but its bytes must be read again: waits for memory */
     CHUNK_REREAD,  /* a job does that */
+    CHUNK_ENCODE,  /* granted; a job compresses it */
     CHUNK_SEND,    /* granted, in its worker's lane */
     CHUNK_SENT,    /* waits for Durable */
     CHUNK_STATES
@@ -65,6 +66,10 @@ struct put_chunk {
     slice_t **slices;
     size_t n_slices;
     bool held;         /* there are bytes in slices */
+    bool compress;     /* the broker has asked for that with the grant */
+    bool encoded;      /* the form of the slices is final */
+    uint64_t stored_len; /* of the slices, once they are ENCODED; below LENGTH if
+                            compressed */
     bool unhashed;     /* of a stream: one job reads them, another hashes them */
     bool greedy;       /* its job waits for memory instead of having it reserved */
     uint64_t reserved; /* memory set aside for slices to come */
@@ -259,6 +264,8 @@ void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
 /* put_encode.c: from the bytes of the source to the bytes that workers store */
 /* Encodes SLICE, which was just read and starts at OFFSET of CHUNK. For jobs. */
 void put_encode_slice (put_chunk_t *chunk, const slice_t *slice, uint64_t offset);
+/* Makes the job of CHUNK one that compresses its slices, if that saves enough. */
+void put_encode_job (put_chunk_t *chunk);
 /* Describes the next frame of CHUNK in FRAME, and returns the slice with its bytes. */
 slice_t *put_encode_frame (const put_chunk_t *chunk, frame_t *frame);
 

@@ -53,7 +53,7 @@ void put_chunk_drop_bytes (put_chunk_t *chunk)
     free (chunk->slices);
     chunk->slices = NULL;
     chunk->n_slices = 0;
-    chunk->held = false;
+    chunk->held = chunk->encoded = false;
     if (chunk->reserved) {
         slice_unreserve (chunk->put->dfs->slices, chunk->reserved);
         chunk->reserved = 0;
@@ -122,11 +122,11 @@ static void promote (put_chunk_t *chunk)
 static void note_time (put_chunk_t *chunk)
 {
     static const char *const steps[CHUNK_STATES] = {
-        [CHUNK_HASH] = "read and hash",   [CHUNK_FOLLOW] = "wait for twin",
-        [CHUNK_PLACE] = "wait to place",  [CHUNK_PLACING] = "place chunk",
-        [CHUNK_WAIT] = "wait and retry",  [CHUNK_MEMORY] = "wait for memory",
-        [CHUNK_REREAD] = "read again",    [CHUNK_SEND] = "send",
-        [CHUNK_SENT] = "wait for durable"};
+        [CHUNK_HASH] = "read and hash",  [CHUNK_FOLLOW] = "wait for twin",
+        [CHUNK_PLACE] = "wait to place", [CHUNK_PLACING] = "place chunk",
+        [CHUNK_WAIT] = "wait and retry", [CHUNK_MEMORY] = "wait for memory",
+        [CHUNK_REREAD] = "read again",   [CHUNK_SEND] = "send",
+        [CHUNK_ENCODE] = "compress",     [CHUNK_SENT] = "wait for durable"};
     trace_t *trace = op_hops (&chunk->put->op);
 
     if (!trace)

@@ -160,6 +160,7 @@ static void placed_item (put_t *put, const Dfs__PlacedItem *item)
     chunk->n_targets = item->n_targets < PUT_TARGETS ? item->n_targets : PUT_TARGETS;
     memcpy (chunk->targets, item->targets, chunk->n_targets * sizeof *chunk->targets);
     chunk->credit = item->has_credit && item->credit < chunk->length ? item->credit : 0;
+    chunk->compress = item->compress;
     chunk->consumed = chunk->sent = 0;
     put_send_start (chunk);
 }
@@ -205,7 +206,7 @@ static void durable (put_t *put, const Dfs__DurableItem *item)
     if (chunk->index == 0)
         return; /* nobody gave us a grant: not about ours */
     chunk->copies = item->copies;
-    if (chunk->state == CHUNK_REREAD)
+    if (chunk->state == CHUNK_REREAD || chunk->state == CHUNK_ENCODE)
         chunk->durable = true;
     else
         put_chunk_done (chunk);
@@ -281,6 +282,8 @@ void put_reconnected (op_t *op, bool new_session)
             put_chunk_move (chunk, CHUNK_PLACE);
         }
     TAILQ_FOREACH (chunk, &put->queues[CHUNK_REREAD], link)
+    chunk->grant_len = 0;
+    TAILQ_FOREACH (chunk, &put->queues[CHUNK_ENCODE], link)
     chunk->grant_len = 0;
     for (size_t i = 0; i < put->n_lanes; i++)
         for (chunk = TAILQ_FIRST (&put->lanes[i].queue); chunk; chunk = next) {

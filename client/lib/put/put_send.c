@@ -34,6 +34,38 @@ struct chunk_queue *put_lane (put_t *put, uint32_t worker)
     return &lane->queue;
 }
 
+static void encode_done (job_t *job)
+{
+    put_chunk_t *chunk = (put_chunk_t *)job;
+    put_t *put = chunk->put;
+
+    put->working--;
+    if (put->aborting) {
+        put_chunk_free (chunk);
+        return;
+    }
+    op_progress (&put->op);
+    if (chunk->durable)
+        put_chunk_done (chunk);
+    else if (chunk->grant_len == 0) /* the connection to the broker was lost */
+        put_chunk_move (chunk, CHUNK_PLACE);
+    else
+        put_send_start (chunk);
+}
+
+/* Decides once in which form the bytes of CHUNK are sent. */
+static void encode (put_chunk_t *chunk)
+{
+    chunk->encoded = true;
+    chunk->stored_len = chunk->length;
+    put_chunk_move (chunk, chunk->compress ? CHUNK_ENCODE : CHUNK_SEND);
+    if (!chunk->compress)
+        return;
+    put_encode_job (chunk);
+    chunk->job.done = encode_done;
+    put_submit (chunk->put, &chunk->job);
+}
+
 void put_send_start (put_chunk_t *chunk)
 {
     bool known = chunk->put->n_lanes < PUT_LANES ||
@@ -46,6 +78,8 @@ void put_send_start (put_chunk_t *chunk)
     else if (!known)
         put_chunk_again (chunk, chunk->targets[0], true, DFS_EAGAIN,
                          "the upload is sending to too many workers at once");
+    else if (chunk->held && !chunk->encoded)
+        encode (chunk);
     else
         put_chunk_move (chunk, chunk->held ? CHUNK_SEND : CHUNK_MEMORY);
 }
@@ -56,6 +90,7 @@ static bool has_next (put_t *put, const put_chunk_t *chunk)
     const struct chunk_queue *lane = lane_of (put, chunk->targets[0]);
 
     return (lane && !TAILQ_EMPTY (lane) && TAILQ_LAST (lane, chunk_queue) != chunk) ||
+           !TAILQ_EMPTY (&put->queues[CHUNK_ENCODE]) ||
            !TAILQ_EMPTY (&put->queues[CHUNK_PLACE]) ||
            !TAILQ_EMPTY (&put->queues[CHUNK_PLACING]);
 }
@@ -71,7 +106,7 @@ static bool others_follow (const put_chunk_t *chunk)
     if (has_next (put, chunk) || put->next_item < put->n_items ||
         (!chunk->file->source.stream && (put->working > 0 || !TAILQ_EMPTY (&put->big))))
         return true;
-    if (chunk->n_slices == 1)
+    if (chunk->length <= SLICE_MAX)
         return false;
     TAILQ_FOREACH (other, &put->dfs->puts->active, link)
     if (has_next (other, chunk))
@@ -116,8 +151,10 @@ static int send_frame (put_chunk_t *chunk, dfs_error_t *err)
         return rc == DFS_EAGAIN ? 0 : rc;
     }
     put->dfs->puts->frames_sent++;
+    /* Progress counts uncompressed bytes, so that the rest is what was deduplicated. */
+    put->progress.bytes_sent -= chunk->sent * chunk->length / chunk->stored_len;
     chunk->sent += slice->len;
-    put->progress.bytes_sent += slice->len;
+    put->progress.bytes_sent += chunk->sent * chunk->length / chunk->stored_len;
     if (!chunk->file->source.stream)
         slice_unref (&chunk->slices[i]);
     return 1;
@@ -141,13 +178,13 @@ static void send_lane (put_t *put, put_lane_t *lane)
         int rc;
         uint64_t before = chunk->sent;
         next = TAILQ_NEXT (chunk, link);
-        while ((rc = send_frame (chunk, &err)) == 1 && chunk->sent < chunk->length)
+        while ((rc = send_frame (chunk, &err)) == 1 && chunk->sent < chunk->stored_len)
             ;
         if (rc < 0) {
             put_uplink_broken (&put->op, lane->worker, err.text);
             return;
         }
-        if (chunk->sent == chunk->length) {
+        if (chunk->sent == chunk->stored_len) {
             sent (chunk);
             continue;
         }

@@ -124,6 +124,22 @@ int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
     return 0;
 }
 
+int dfs_policy_storage (dfs_t *dfs, uint32_t policy, dfs_policy_storage_t *storage,
+                        dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    *storage = (dfs_policy_storage_t){.compress = policy == 1};
+    return 0;
+}
+
+int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
+                            const dfs_policy_storage_t *storage, dfs_error_t *err)
+{
+    fake_trace ("compress %d", storage->compress);
+    return dfs_policy_set (dfs, policy, err);
+}
+
 int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
 {
     (void)dfs;

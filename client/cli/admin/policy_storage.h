@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The storage settings of a policy on the command line: their options, and their
+ * columns in `admin policy list`. These functions run on the main thread. */
+#ifndef CLIENT_CLI_ADMIN_POLICY_STORAGE_H
+#define CLIENT_CLI_ADMIN_POLICY_STORAGE_H
+
+#include <jansson.h>
+
+#include "client/lib/dfs_admin.h"
+#include "client/tool/table.h"
+
+/* The options as they were given. */
+typedef struct storage_options {
+    bool has_compress, compress;
+} storage_options_t;
+
+/* These are the option keys. storage_parse_option records one option, and exits with a
+ * usage error if VALUE is invalid. */
+enum { STORAGE_COMPRESS = 360 };
+void storage_parse_option (storage_options_t *options, int key, const char *value);
+
+/* Creates or changes POLICY. The storage settings that OPTIONS do not name stay as they
+ * are, and a new policy takes them from the default policy. */
+int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
+                        const storage_options_t *options, dfs_error_t *err);
+
+/* Add the storage settings of POLICY to TABLE, in one column, or to OBJECT. */
+void storage_add_column (dfs_t *dfs, const dfs_policy_t *policy, table_t *table);
+void storage_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
+
+#endif
