@@ -86,7 +86,7 @@ static uint8_t gf_inverse (unsigned a)
     return (uint8_t)b;
 }
 
-/* This is the formula in doc/format/volume.md. It pins the format, whatever ISA-L does.
+/* This is the formula in doc/format/chunks.md. It pins the format, whatever ISA-L does.
  */
 static void parity_follows_the_documented_formula (void **state)
 {
