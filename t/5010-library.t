@@ -5,6 +5,7 @@ test_description="libdfs keeps what it promised to the programs of each release"
 
 lib=$builddir/client/.libs/libdfs.so.0
 data=$srcdir/t/data/abi
+releases=$(cd "$data" && printf "%s\n" release-*.abi.gz | tr -dc "0-9\n")
 flags="-std=gnu11 $(sed -n 's/^MODE_CFLAGS = //p' "$builddir/Makefile")"
 
 # The functions that a header declares.
@@ -37,11 +38,18 @@ test_expect_success 'each error has its line in the manual, with the errno that 
     test_cmp is told
 '
 
+# introduced N: prints the functions that release N added. Their symbol version is DFS_(N - 1).
+introduced () {
+    declared "$data/release-$1" >"functions-$1" && : >functions-0 &&
+        comm -13 "functions-$(($1 - 1))" "functions-$1"
+}
 test_expect_success 'functions have the version of the release that showed them first' '
     nm -D --with-symbol-versions --defined-only "$lib" >versions &&
-    declared "$data/release-1" >old && test $(wc -l <old) -eq 43 &&
-    for f in $(cat old); do grep -q " $f@@DFS_0\$" versions || { echo "$f"; return 1; }; done &&
-    grep -q " dfs_start@@DFS_1\$" versions && test $(grep -c " dfs_.*@@DFS_0\$" versions) -eq 43
+    for n in $releases; do
+        introduced $n >introduced-$n && sed -n "s/.* \(dfs_.*\)@@DFS_$((n - 1))\$/\1/p" versions | sort >versioned &&
+        test_cmp introduced-$n versioned || return 1
+    done &&
+    test $(wc -l <introduced-1) -eq 43 && test $(wc -l <introduced-2) -eq 95
 '
 
 test_expect_success 'the header has the version of the library' '
@@ -51,35 +59,86 @@ test_expect_success 'the header has the version of the library' '
     test $(($number)) -eq $(($1 << 16 | $2 << 8 | $3))
 '
 
+# layout N INCLUDE-OPTION…: prints the size of each struct of release N, and the offset and size of
+# its members except `reserved`, as the given headers declare them.
+layout () {
+    headers=$data/release-$1 recorded=$data/release-$1.abi.gz
+    shift
+    cat "$headers"/*.h | sed -n 's/^} \(dfs_[a-z_]*\)_t;$/\1/p' >structs && {
+        printf "#include <%s>\n" dfs.h stddef.h stdio.h && echo "int main (void) {" &&
+            gunzip <"$recorded" | awk -F "'" '
+                FILENAME == "structs" { public[$0]; next }
+                /<class-decl / && !/\/>$/ && $2 in public { type = $2 "_t"; printf "SIZE (%s);\n", type }
+                /<\/class-decl>/ { type = "" }
+                /<var-decl / && type && $2 != "reserved" { printf "MEMBER (%s, %s);\n", type, $2 }' structs - &&
+            echo "}"
+    } >layout.c &&
+        ${CC:-gcc} $flags "$@" layout.c -o layout '-DSIZE(t)=printf (#t " %zu\n", sizeof (t))' \
+            '-DMEMBER(t,m)=printf (#t "." #m " %zu %zu\n", offsetof (t, m), sizeof ((t *)0)->m)' && ./layout
+}
+test_expect_success 'the structs of each release keep their size, and their members stay in place' '
+    for n in $releases; do
+        layout $n -I"$data/release-$n" >expected && layout $n -I"$srcdir/client/lib" -I"$srcdir/common" >actual &&
+        test_cmp expected actual && test $(grep -v "[.]" actual | sort -u | wc -l) -eq $(wc -l <structs) || return 1
+    done &&
+    cp -R "$data/release-2" changed && chmod -R u+w changed && sed -i "s/reserved\[6\]/reserved[7]/" changed/dfs.h &&
+    layout 2 -Ichanged >actual && ! cmp -s expected actual
+'
+
 # Types are told by -g, not by -g1.
 types_told () {
     readelf --debug-dump=info "$lib" 2>/dev/null | grep -m 1 DW_AT_producer | grep -q -e " -g " -e " -g\$"
 }
+# compare_abi N FILE: compares the library with FILE, the ABI of release N. New members may take the
+# place of `reserved`. abidiff can only skip such a struct entirely, so the previous case checks it.
+compare_abi () {
+    cat "$data/release-$1"/*.h | awk '
+        / reserved\[/ { reserved = 1 }
+        /^}/ && reserved { sub (/_t;/, "", $2); print "[suppress_type]\ntype_kind = struct\nname = " $2; reserved = 0 }
+    ' >reserved.suppr && abidiff --no-added-syms --suppressions reserved.suppr "$2" "$lib"
+}
 command -v abidiff >/dev/null && types_told && test_set_prereq ABIDIFF
 test_expect_success ABIDIFF 'no type and no function of a release has changed' '
-    for abi in "$data"/*.abi.gz; do
-        gunzip <"$abi" >old.abi && abidiff --no-added-syms old.abi "$lib" || return 1
+    for n in $releases; do
+        gunzip <"$data/release-$n.abi.gz" >old.abi && compare_abi $n old.abi || return 1
     done &&
-    gunzip <"$data/release-1.abi.gz" >old.abi &&
     sed "/name=.dfs_put_options./s/size-in-bits=.320./size-in-bits=\"256\"/" old.abi >other.abi &&
-    test_expect_code 4 abidiff --no-added-syms other.abi "$lib"
+    test_expect_code 4 compare_abi $n other.abi
 '
 
-# A library of that release: only its names, as a program is linked against them.
-test_expect_success 'programs of release 1 compile, and run with this library' '
-    mkdir made && declared "$data/release-1" | sed "s/.*/void & (void) {}/" >made/dfs.c &&
-    ${CC:-gcc} -w -fno-builtin -shared -fPIC -Wl,-soname,libdfs.so.0 made/dfs.c -o made/libdfs.so &&
-    for p in backup tree; do
-        ${CC:-gcc} $flags -Werror -I"$data/release-1" "$srcdir/doc/examples/$p.c" -o "old-$p" \
-            -Lmade -ldfs || return 1
-    done &&
-    readelf -V old-tree >needs && ! grep DFS_ needs &&
+# build_examples N PROGRAM…: builds doc/examples/PROGRAM.c as release-N/PROGRAM, with the headers of
+# release N and a library that has only its symbols. The symbols of release 1 had no versions.
+build_examples () {
+    n=$1
+    shift
+    mkdir release-$n && sed "s/.*/void & (void) {}/" functions-$n >release-$n/dfs.c &&
+        for i in $(seq $n); do echo "DFS_$((i - 1)) { $(sed 's/$/;/' introduced-$i) };"; done >release-$n/map &&
+        ${CC:-gcc} -w -fno-builtin -shared -fPIC -Wl,-soname,libdfs.so.0 release-$n/dfs.c -o release-$n/libdfs.so \
+            $(test $n -eq 1 || echo -Wl,--version-script=release-$n/map) &&
+        for p; do
+            ${CC:-gcc} $flags -Werror -I"$data/release-$n" "$srcdir/doc/examples/$p.c" -o "release-$n/$p" \
+                -Lrelease-$n -ldfs || return 1
+        done
+}
+with_library () {
+    LD_LIBRARY_PATH=$builddir/client/.libs "$@"
+}
+test_expect_success 'programs of each release compile, and run with this library' '
+    build_examples 1 backup tree && readelf -V release-1/tree >needs && ! grep DFS_ needs &&
+    build_examples 2 backup tree store patch "then" sizes && readelf -V release-2/patch >needs && grep DFS_1 needs &&
     cluster_up c --brokers 1 --workers 1 --replicas 1 &&
-    random_file f 5000000 7 && LD_LIBRARY_PATH=$builddir/client/.libs && export LD_LIBRARY_PATH &&
-    ./old-backup f /d/f back && cmp f back &&
-    ./old-tree / /d/f >out && grep " d/f\$" out && grep "on w1" out &&
-    { ./old-tree /none; test $? -eq 3; } &&
-    unset LD_LIBRARY_PATH && cluster_down c
+    for n in $releases; do
+        random_file f 5000000 $n && with_library release-$n/backup f /d/f$n back$n && cmp f back$n &&
+        with_library release-$n/tree / /d/f$n >out && grep " d/f$n\$" out && grep "on w1" out &&
+        test_expect_code 3 with_library release-$n/tree /none || return 1
+    done
+'
+
+test_expect_success 'programs of release 2 stream, write in place, read snapshots and make asynchronous calls' '
+    random_file g 200000 g && with_library release-2/store /g <g && dfs-client snapshot create before &&
+    with_library release-2/patch /g 200000 patched >out && printf patched | cat g - >expected &&
+    dfs-client cat /g >out && cmp expected out && with_library release-2/then before /g >out && cmp g out &&
+    with_library release-2/sizes /g >out && grep 200007 out && cluster_down c
 '
 
 test_done
