@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Chunks travel sealed between programs that know how, by CURVE to others, and strangers at the doors hold up nobody"
 . "${srcdir:-.}/t/lib/cluster.sh"
-. "${srcdir:-.}/t/lib/release-1.sh"
+. "${srcdir:-.}/t/lib/releases.sh"
 
 # Chunk bytes that came to and went from all workers: those sealed (from worker to worker a byte counts twice), the others.
 count () {
@@ -25,8 +25,8 @@ test_expect_success 'what is stored and read travels sealed, and status and veri
 '
 
 test_expect_success OLD 'a client of release 1 goes on by CURVE' '
-    random_file o 9000000 o && old dfs-client put o /o && old dfs-client get /o back && cmp o back &&
-    old dfs-client get /a back2 && cmp a back2 && wait_until 60 reached 9000000 27000000 &&
+    random_file o 9000000 o && release 1 dfs-client put o /o && release 1 dfs-client get /o back && cmp o back &&
+    release 1 dfs-client get /a back2 && cmp a back2 && wait_until 60 reached 9000000 27000000 &&
     before=$sealed && dfs-client get /o now && cmp o now && wait_until 60 reached $((before + 9000000)) 27000000
 '
 

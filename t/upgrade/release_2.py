@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Compares a running cluster, started from t/data/release-2.tar.xz, with what release 2 saw in it.
+
+release-2.json holds the files as a mount showed them, the S3 objects, and the results of access
+checks. release-2-replies.json holds the output of dfs-client 0.2.0 for a list of commands. A later
+release may add keys to that output, but must keep the recorded keys and their values.
+
+The script runs the dfs-client on PATH and changes nothing in an intact cluster. The group `mount`
+needs a mount at ./m. The group `s3` needs --endpoint, and the stored access key in the environment.
+"""
+from __future__ import annotations
+
+import argparse
+import hashlib
+import json
+import os
+import stat
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any, Iterator
+
+DATA = Path(__file__).resolve().parent.parent / "data"
+OBSERVED = json.loads((DATA / "release-2.json").read_text())
+REPLIES = json.loads((DATA / "release-2-replies.json").read_text())
+SNAPSHOT = "m/.at/before"
+
+# Each comparison is a name, the value of release 2, and the current value.
+Comparisons = Iterator[tuple[str, Any, Any]]
+
+
+def output(*command: str) -> bytes:
+    return subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
+
+
+def client(line: str) -> bytes:
+    return output("dfs-client", *line.split())
+
+
+def exit_status(line: str, data: bytes = b"") -> int:
+    return subprocess.run(["dfs-client", *line.split()], input=data, stdout=subprocess.DEVNULL).returncode
+
+
+def without_new_keys(now: Any, recorded: Any) -> Any:
+    if isinstance(now, dict) and isinstance(recorded, dict):
+        return {key: without_new_keys(now[key], recorded[key]) for key in now if key in recorded}
+    if isinstance(now, list) and isinstance(recorded, list) and len(now) == len(recorded):
+        return [without_new_keys(*pair) for pair in zip(now, recorded)]
+    return now
+
+
+def replies(group: str) -> Comparisons:
+    for line, recorded in REPLIES[group].items():
+        yield line, recorded, without_new_keys(json.loads(client(line)), recorded)
+
+
+def contents(mounted: str, cat: str) -> Comparisons:
+    """Reads the regular files of the directory `mounted` without a mount, with the command `cat`."""
+    for name, recorded in OBSERVED.items():
+        if name.startswith(f"{mounted}/") and stat.S_ISREG(recorded[0]):
+            yield name, recorded[5], hashlib.sha256(client(cat + name.removeprefix(mounted))).hexdigest()
+
+
+def files() -> Comparisons:
+    yield from contents("m/t", "cat /t")
+    yield from contents("m/shared", "cat /shared")
+    yield from replies("files")
+
+
+def history() -> Comparisons:
+    yield from contents(f"{SNAPSHOT}/t", "cat --at before /t")
+    yield from replies("history")
+
+
+def access() -> Comparisons:
+    seen = {
+        "anna reads her file": client("cat --user anna /shared/hers").decode(),
+        "anna reads a private file": exit_status("cat --user anna /private/secret"),
+        "the backup key lists its directory": exit_status("ls --user nas /backup"),
+        "the backup key reads elsewhere": exit_status("cat --user nas /t/small"),
+        "a put beyond the quota": exit_status("put -q - /limited/x", bytes(range(256)) * 1000),
+    }
+    for name, now in seen.items():
+        yield name, OBSERVED[name], now
+    yield from replies("access")
+
+
+def describe(path: Path) -> list[Any]:
+    info = path.lstat()
+    content = ""
+    if stat.S_ISLNK(info.st_mode):
+        content = os.readlink(path)
+    elif stat.S_ISREG(info.st_mode):
+        content = hashlib.sha256(path.read_bytes()).hexdigest()
+    # The mount of release 2 lists no extended attributes in a snapshot.
+    names = [] if path.is_relative_to(SNAPSHOT) else os.listxattr(path, follow_symlinks=False)
+    xattrs = {name: os.getxattr(path, name).hex() for name in names}
+    return [info.st_mode, info.st_uid, info.st_gid, info.st_nlink, info.st_mtime_ns, content, xattrs]
+
+
+def mount() -> Comparisons:
+    seen = {str(path): describe(path) for top in ("m/t", f"{SNAPSHOT}/t", "m/shared") for path in Path(top).iterdir()}
+    for name in sorted({*seen, *(name for name in OBSERVED if name.startswith("m/"))}):
+        yield name, OBSERVED.get(name), seen.get(name)
+
+
+def s3(endpoint: str) -> Comparisons:
+    user = f"{os.environ['AWS_ACCESS_KEY_ID']}:{os.environ['AWS_SECRET_ACCESS_KEY']}"
+    for name, recorded in OBSERVED.items():
+        if not name.startswith("s3 "):
+            continue
+        reply = output("curl", "-sSi", "--fail", "--path-as-is", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", user,
+                       "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"{endpoint}/bucket/{name.removeprefix('s3 ')}")
+        head, body = reply.decode().split("\r\n\r\n", 1)
+        headers = [line for line in head.lower().splitlines() if line.startswith(("etag", "content-type", "x-amz-meta-"))]
+        yield name, recorded, [body, sorted(headers)]
+
+
+def main() -> int:
+    groups = {"files": files, "history": history, "access": access, "mount": mount, "s3": lambda: s3(args.endpoint)}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--endpoint", help="send S3 requests to this URL")
+    parser.add_argument("group", nargs="+", choices=groups)
+    args = parser.parse_args()
+    if "s3" in args.group and not args.endpoint:
+        parser.error("the group s3 needs --endpoint")
+    comparisons = [comparison for group in args.group for comparison in groups[group]()]
+    wrong = [(name, recorded, now) for name, recorded, now in comparisons if recorded != now]
+    for name, recorded, now in wrong:
+        print(f"differs: {name}: {recorded}, now {now}")
+    print(f"{len(comparisons)} observations, {len(wrong)} differ")
+    return 1 if wrong or not comparisons else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
