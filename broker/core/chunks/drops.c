@@ -130,11 +130,33 @@ static void confirm (core_t *core, drop_order_t *order, const copykey_t *key)
         }
 }
 
+/* Returns whether the worker of ORDER still has a replica of KEY that ORDER must
+ * delete. A chunk is on two disks of one worker while it moves between tiers, and each
+ * disk reports its own deletion. */
+static bool is_still_stored (core_t *core, const drop_order_t *order,
+                             const copykey_t *key)
+{
+    core_chunk_t found;
+    size_t at = 0;
+
+    while (at < order->n && copykey_cmp (&order->items[at].key, key) != 0)
+        at++;
+    if (at == order->n)
+        return false;
+    if (facts_chunk (core, key, &found) != DFS_OK)
+        return true; /* the order times out and is repeated */
+    for (uint32_t i = 0; i < found.n_copies + found.n_dropped; i++)
+        if (found.copies[i].worker == order->worker && !found.copies[i].damaged &&
+            found.copies[i].birth < order->items[at].limit)
+            return true;
+    return false;
+}
+
 void drops_gone (core_t *core, const copykey_t *key, uint32_t worker)
 {
     drop_order_t *order = map_get (core->drops->orders, worker);
 
-    if (!order || order->id == 0)
+    if (!order || order->id == 0 || is_still_stored (core, order, key))
         return;
     confirm (core, order, key);
     if (order->n == 0)

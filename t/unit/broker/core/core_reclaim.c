@@ -77,6 +77,27 @@ static void test_drop (void **state)
     cluster_free (&c);
 }
 
+/* A chunk that is moving between tiers is on two disks, and each reports its deletion.
+ */
+static void test_drop_from_two_disks (void **state)
+{
+    cluster_core_t c;
+    reclaim_row_t row = {.key = cluster_key (1), .worker = 1, .limit = 1000};
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    core_chunk_t *chunk = cluster_know (&c, 1, 100, 0, 2, 1 << 1);
+    chunk->copies[chunk->n_copies++] = chunk->copies[0];
+    lead (&c, &row, 1);
+    cluster_want (&c, ACTION_DROP_ORDER);
+    cluster_change (&c, 1, CHANGE_GONE, 1, 100);
+    assert_null (cluster_action (&c, ACTION_PROPOSE, 0));
+    cluster_change (&c, 1, CHANGE_GONE, 1, 100);
+    assert_int_equal (cluster_want (&c, ACTION_PROPOSE)->u.propose.what,
+                      PROPOSE_DROPPED);
+    cluster_free (&c);
+}
+
 /* Rows of a worker that is no member any more are confirmed by that. */
 static void test_drop_of_removed (void **state)
 {
@@ -452,6 +473,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_drop),
+        cmocka_unit_test (test_drop_from_two_disks),
         cmocka_unit_test (test_drop_of_removed),
         cmocka_unit_test (test_hold),
         cmocka_unit_test (test_trim),
