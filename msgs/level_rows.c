@@ -240,6 +240,15 @@ const level_field_t level_fields[] = {
     {&dfs__users__descriptor, "settings_of", LEVEL_FIRST},
     {&dfs__users_reply__descriptor, "settings", LEVEL_FIRST},
 
+    /* Read history, disk classes and usage counters. They are informational. */
+    {&dfs__form_usage__descriptor, "*", LEVEL_FIRST},
+    {&dfs__store__descriptor, "disk_class", LEVEL_FIRST},
+    {&dfs__store__descriptor, "usage", LEVEL_FIRST},
+    {&dfs__store__descriptor, "moved_down", LEVEL_FIRST},
+    {&dfs__store__descriptor, "moved_up", LEVEL_FIRST},
+    {&dfs__verify_result__descriptor, "read_day", LEVEL_FIRST},
+    {&dfs__verify_result__descriptor, "read_days", LEVEL_FIRST},
+
     /* Web sessions. */
     {&dfs__op__descriptor, "logout", 3},
     {&dfs__user__descriptor, "logouts", 3},

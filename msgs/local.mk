@@ -21,10 +21,12 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/listing_entry.c msgs/listing_entry.h \
 	msgs/mark.c msgs/mark.h \
 	msgs/node.c msgs/node.h \
+	msgs/usage.h \
 	msgs/path.c msgs/path.h \
 	msgs/unpack.c msgs/unpack.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
 	msgs/config/cluster_check.c \
+	msgs/config/cluster_disks.c \
 	msgs/config/cluster_find.c \
 	msgs/config/cluster_gateway.c \
 	msgs/config/cluster_read.h \

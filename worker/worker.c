@@ -157,6 +157,7 @@ static int start_store (void *ctx, dfs_error_t *err)
     const cluster_node_t *node = self->node;
     store_config_t config = {.dirs = (const char *const *)node->data,
                              .capacity = node->capacity,
+                             .classes = node->classes,
                              .n_dirs = node->n_data,
                              .node = node->name,
                              .memory_durability = self->cluster->memory_durability,

@@ -10,6 +10,7 @@
 #include "common/units.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/copykey.h"
+#include "msgs/usage.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 
@@ -24,6 +25,7 @@ typedef struct node_draft {
     uint16_t streams[2];
     char *data;
     char *capacity;
+    char *classes;
 } node_draft_t;
 
 static const schema_key_t cluster_keys[] = {
@@ -96,6 +98,7 @@ static const schema_key_t worker_keys[] = {
     {"port", SCHEMA_PORT, offsetof (node_draft_t, node.port), "0", 0, 0, NULL},
     {"data", SCHEMA_TEXT, offsetof (node_draft_t, data), NULL, 0, 0, NULL},
     {"capacity", SCHEMA_TEXT, offsetof (node_draft_t, capacity), NULL, 0, 0, NULL},
+    {"class", SCHEMA_TEXT, offsetof (node_draft_t, classes), NULL, 0, 0, NULL},
     {"location", SCHEMA_TEXT, offsetof (node_draft_t, node.location), NULL, 0, 0, NULL},
     {"stream-ports", SCHEMA_PORTS, offsetof (node_draft_t, streams), "0", 0, 0, NULL},
     {"metrics", SCHEMA_TEXT, offsetof (node_draft_t, node.metrics), NULL, 0, 0, NULL},
@@ -161,79 +164,6 @@ void cluster_destroy (cluster_t **self_p)
 
 /* --- reading --- */
 
-/* Splits TEXT at commas and calls EACH with each trimmed item. */
-static int each_item (const char *text, int (*each) (const char *item, void *arg),
-                      void *arg)
-{
-    for (const char *p = text;;) {
-        size_t len = strcspn (p, ",");
-        const char *from = p + strspn (p, " ");
-        const char *to = p + len;
-        while (to > from && to[-1] == ' ')
-            to--;
-        char *item = strndup (from, to > from ? (size_t)(to - from) : 0);
-        assert (item);
-        int rc = each (item, arg);
-        free (item);
-        if (rc < 0)
-            return rc;
-        if (!p[len])
-            return 0;
-        p += len + 1;
-    }
-}
-
-typedef struct items {
-    const char *dir;
-    cluster_node_t *node;
-    size_t n;
-    dfs_error_t *err;
-} items_t;
-
-static int add_directory (const char *item, void *arg)
-{
-    items_t *items = arg;
-    if (!*item)
-        return fail (items->err, DFS_EINVAL,
-                     "data: the list contains an empty directory name");
-    if (items->n == CLUSTER_DISKS)
-        return fail (items->err, DFS_EINVAL, "data: at most %d directories are allowed",
-                     CLUSTER_DISKS);
-    items->node->data[items->n++] = cluster_absolute (items->dir, item);
-    items->node->n_data = items->n;
-    return 0;
-}
-
-static int add_capacity (const char *item, void *arg)
-{
-    items_t *items = arg;
-    if (items->n == CLUSTER_DISKS)
-        return fail (items->err, DFS_EINVAL,
-                     "capacity: the list has more sizes than 'data' has directories");
-    int rc = units_parse_size (item, &items->node->capacity[items->n++], items->err);
-    return rc < 0 ? wrap (items->err, "capacity") : 0;
-}
-
-static int read_disks (const char *dir, node_draft_t *draft, dfs_error_t *err)
-{
-    cluster_node_t *node = &draft->node;
-    items_t items = {dir, node, 0, err};
-    int rc = each_item (draft->data, add_directory, &items);
-    if (rc < 0 || !draft->capacity)
-        return rc;
-    items.n = 0;
-    if ((rc = each_item (draft->capacity, add_capacity, &items)) < 0)
-        return rc;
-    if (items.n == 1)
-        for (size_t i = 1; i < node->n_data; i++)
-            node->capacity[i] = node->capacity[0];
-    else if (items.n != node->n_data)
-        return fail (err, DFS_EINVAL,
-                     "capacity: give either a single size or one size for each "
-                     "directory in 'data'");
-    return 0;
-}
-
 /* CLIENT: the file is for clients alone, which need no directories of others. */
 static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool client,
                       const char *dir, cluster_node_t *node, dfs_error_t *err)
@@ -262,7 +192,8 @@ static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool 
                   at->name);
         goto out;
     }
-    if (draft.data && read_disks (dir, &draft, &why) < 0) {
+    if (draft.data && cluster_read_disks (dir, draft.data, draft.capacity,
+                                          draft.classes, &draft.node, &why) < 0) {
         zpl_fail (zpl, at->line, err, "%s: %s", at->name, why.text);
         goto out;
     }
@@ -275,6 +206,7 @@ static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool 
 out:
     free (draft.data);
     free (draft.capacity);
+    free (draft.classes);
     *node = draft.node;
     return rc;
 }
@@ -412,7 +344,8 @@ static void dump_node (const cluster_node_t *node, bool worker, FILE *file)
 {
     node_draft_t draft = {.node = *node, .streams = {node->stream_lo, node->stream_hi}};
     char *data = NULL, *capacity = NULL;
-    size_t data_len, capacity_len;
+    char classes[CLUSTER_DISKS * sizeof ", auto"];
+    size_t data_len, capacity_len, at = 0;
     FILE *d = open_memstream (&data, &data_len);
     FILE *c = open_memstream (&capacity, &capacity_len);
     assert (d && c);
@@ -421,6 +354,10 @@ static void dump_node (const cluster_node_t *node, bool worker, FILE *file)
         fprintf (d, "%s%s", i ? ", " : "", node->data[i]);
         fprintf (c, "%s%s", i ? ", " : "",
                  schema_size_text (buf, sizeof buf, node->capacity[i]));
+        at += (size_t)snprintf (classes + at, sizeof classes - at, "%s%s",
+                                i ? ", " : "", disk_class_name (node->classes[i]));
+        if (node->classes[i] != DISK_AUTO) /* older programs reject the key */
+            draft.classes = classes;
     }
     fclose (d);
     fclose (c);

@@ -33,6 +33,7 @@ typedef struct cluster_node {
                       kernel picks (run/NAME.ready says which) */
     char *data[CLUSTER_DISKS];        /* absolute */
     uint64_t capacity[CLUSTER_DISKS]; /* 0: what the file system has */
+    uint8_t classes[CLUSTER_DISKS];   /* enum disk_class */
     size_t n_data;
     char *location;     /* workers: "dc1/rack1/host1", default "local/NAME" */
     char *metrics;      /* "HOST:PORT" of a broker's or worker's figures; NULL: none */

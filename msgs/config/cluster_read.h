@@ -19,5 +19,9 @@ void cluster_clear_gateway (cluster_gateway_t *gateway);
 bool cluster_is_loopback (const char *address);
 /* Names, ports, directories, replicas. DFS_ECONFIG with the line. */
 int cluster_check (const zpl_t *zpl, const cluster_t *self, dfs_error_t *err);
+/* Fills the disks of NODE from the values of its keys. CAPACITY and CLASSES may be
+ * NULL. Relative directories start at DIR. */
+int cluster_read_disks (const char *dir, const char *data, const char *capacity,
+                        const char *classes, cluster_node_t *node, dfs_error_t *err);
 
 #endif

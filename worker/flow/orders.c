@@ -63,6 +63,8 @@ static void look_at (orders_t *self, const copykey_t *key, note_verified_t *out)
     int rc = store_find (self->config.store, key, &info, &err);
     out->code = rc == 1 ? DFS_OK : rc == 0 ? DFS_ENOENT : rc;
     out->verified_at = rc == 1 ? info.verified_at : 0;
+    out->read_day = rc == 1 ? info.read_day : 0;
+    out->read_days = rc == 1 ? info.read_days : 0;
 }
 
 static void verify_one (orders_t *self, const verify_t *order, const copykey_t *key,

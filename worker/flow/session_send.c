@@ -61,6 +61,7 @@ static int start_piece (session_t *self, dfs_error_t *err)
     self->end = (end + DIGEST_BLOCK - 1) / DIGEST_BLOCK * DIGEST_BLOCK;
     if (self->end > size)
         self->end = size;
+    store_mark_read (self->chunk);
     self->started = true;
     self->started_at = clock_mono ();
     if (piece->trace && log_get_level () >= LOG_DEBUG) {

@@ -316,8 +316,24 @@ static void feed (broker_link_t *self, peer_t *peer, size_t disk)
     }
 }
 
+/* Tells the store how far the leader has applied the changes of each disk. */
+static void report_acknowledged (broker_link_t *self)
+{
+    const peer_t *leader = NULL;
+    for (size_t i = 0; i < self->n; i++)
+        if (self->peers[i].welcomed && !self->peers[i].stale &&
+            strcmp (self->peers[i].node->name, self->leader) == 0)
+            leader = &self->peers[i];
+    for (uint32_t disk = 0; disk < self->n_disks; disk++) {
+        const position_t *p = leader ? &leader->positions[disk] : NULL;
+        store_acknowledge (self->config.store, disk,
+                           p && p->state == POSITION_FOLLOWING ? p->acked : 0);
+    }
+}
+
 void changes_feed (broker_link_t *self)
 {
+    report_acknowledged (self);
     for (size_t i = 0; i < self->n; i++)
         for (size_t disk = 0; self->peers[i].welcomed && disk < self->n_disks; disk++)
             feed (self, &self->peers[i], disk);

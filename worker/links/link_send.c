@@ -55,6 +55,41 @@ static size_t fill_stores (const broker_link_t *self, Dfs__Store *stores,
     return n;
 }
 
+/* The storage for the FormUsage rows of one Store message. */
+typedef struct usage_rows {
+    Dfs__FormUsage rows[FORMS];
+    Dfs__FormUsage *pointers[FORMS];
+} usage_rows_t;
+
+/* Adds the usage counters to the messages that fill_stores has filled. */
+static void fill_usage (const broker_link_t *self, Dfs__Store *store,
+                        usage_rows_t *usage)
+{
+    for (size_t i = 0; i < self->n_disks; i++) {
+        const store_disk_t *disk = &self->disks[i];
+        if (!disk->usable)
+            continue;
+        store->has_disk_class = store->has_moved_down = store->has_moved_up = true;
+        store->disk_class = (uint32_t)disk->disk_class;
+        store->moved_down = disk->moved_down;
+        store->moved_up = disk->moved_up;
+        store->usage = usage->pointers;
+        for (uint32_t form = 0; form < FORMS; form++) {
+            Dfs__FormUsage *row = &usage->rows[form];
+            if (disk->usage[form].copies == 0)
+                continue;
+            dfs__form_usage__init (row);
+            row->form = form;
+            row->copies = disk->usage[form].copies;
+            row->true_bytes = disk->usage[form].true_bytes;
+            row->stored_bytes = disk->usage[form].stored_bytes;
+            store->usage[store->n_usage++] = row;
+        }
+        store++;
+        usage++;
+    }
+}
+
 int send_hello (broker_link_t *self, peer_t *peer)
 {
     const link_config_t *config = &self->config;
@@ -167,6 +202,8 @@ void send_heartbeat (broker_link_t *self, bool all)
     beat.condition = (uint32_t)self->condition;
     beat.n_stores = fill_stores (self, stores, pointers);
     beat.stores = pointers;
+    usage_rows_t usage[LINK_DISKS];
+    fill_usage (self, stores, usage);
     for (size_t i = 0; i < beat.n_stores; i++) {
         beat.capacity += stores[i].capacity;
         beat.used += stores[i].used;
@@ -384,6 +421,10 @@ static void send_order_result (broker_link_t *self, const note_t *note)
         results[i].bytes = note->verified[i].bytes;
         results[i].has_verified_at_ns = true;
         results[i].verified_at_ns = note->verified[i].verified_at;
+        results[i].has_read_day = results[i].has_read_days =
+            note->verified[i].read_days != 0;
+        results[i].read_day = note->verified[i].read_day;
+        results[i].read_days = note->verified[i].read_days;
         pointers[i] = &results[i];
     }
     Dfs__OrderResult body = DFS__ORDER_RESULT__INIT;

@@ -58,6 +58,8 @@ typedef struct note_verified {
     int code;
     uint64_t bytes;
     uint64_t verified_at; /* wall clock ns, 0 never */
+    uint16_t read_day;    /* as in store_info_t; only for a peek */
+    uint8_t read_days;
 } note_verified_t;
 
 typedef struct note {

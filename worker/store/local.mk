@@ -10,9 +10,12 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/index/guard.c worker/store/index/guard.h \
 	worker/store/index/index.c worker/store/index/index.h \
 	worker/store/index/index_private.h \
+	worker/store/index/read_history.c worker/store/index/read_history.h \
+	worker/store/index/usage.c \
 	worker/store/disk/cache.c worker/store/disk/cache.h \
 	worker/store/disk/direct_read.c \
 	worker/store/disk/disk.c worker/store/disk/disk.h \
+	worker/store/disk/disk_class.c \
 	worker/store/disk/extent_free.c \
 	worker/store/disk/fold.c \
 	worker/store/disk/patience.c \
@@ -29,8 +32,11 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/recovery/recover.c \
 	worker/store/maintenance/compact.c \
 	worker/store/maintenance/keeper.c \
+	worker/store/maintenance/move.c worker/store/maintenance/move.h \
 	worker/store/maintenance/reclaim.c \
 	worker/store/maintenance/scrub.c \
+	worker/store/maintenance/tier_plan.c worker/store/maintenance/tier_plan.h \
+	worker/store/maintenance/tiers.c worker/store/maintenance/tiers.h \
 	worker/store/disk_open.c \
 	worker/store/dump.c \
 	worker/store/format.c \
@@ -44,7 +50,9 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_damage t/unit/worker/store/store_golden \
 	t/unit/worker/store/store_order t/unit/worker/store/store_space \
 	t/unit/worker/store/store_full t/unit/worker/store/store_trouble \
-	t/unit/worker/store/store_errors t/unit/worker/store/store_read t/fuzz/record
+	t/unit/worker/store/store_errors t/unit/worker/store/store_read \
+	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
+	t/unit/worker/store/store_tier_faults t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
@@ -59,6 +67,15 @@ t_unit_worker_store_store_trouble_SOURCES = t/unit/worker/store/store_trouble.c 
 t_unit_worker_store_store_trouble_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_read_SOURCES = t/unit/worker/store/store_read.c $(store_test_common)
 t_unit_worker_store_store_read_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_usage_SOURCES = t/unit/worker/store/store_usage.c $(store_test_common)
+t_unit_worker_store_store_usage_LDADD = $(store_libs) $(CMOCKA_LIBS)
+tier_fixture = t/unit/worker/store/tier_fixture.c t/unit/worker/store/tier_fixture.h \
+	$(store_test_common)
+t_unit_worker_store_store_tier_faults_SOURCES = t/unit/worker/store/store_tier_faults.c \
+	t/lib/iofault.c t/lib/iofault.h $(tier_fixture)
+t_unit_worker_store_store_tier_faults_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_tiers_SOURCES = t/unit/worker/store/store_tiers.c $(tier_fixture)
+t_unit_worker_store_store_tiers_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c \
 	t/lib/iofault.h $(store_test_common)
 t_unit_worker_store_store_errors_LDADD = $(store_libs) $(CMOCKA_LIBS)

@@ -25,7 +25,9 @@ void store_fill_info (const disk_t *disk, const copykey_t *key, const entry_t *e
                            .verified_at = entry->verified,
                            .encoding = entry->encoding,
                            .disk = disk->number,
-                           .seq = entry->seq};
+                           .seq = entry->seq,
+                           .read_day = entry->history.bits ? entry->history.day : 0,
+                           .read_days = entry->history.bits};
 }
 
 void disk_damaged (disk_t *disk, const copykey_t *key, const entry_t *entry)
@@ -146,7 +148,8 @@ store_chunk_t *disk_open_chunk (disk_t *disk, const copykey_t *key, int *code,
     return chunk;
 }
 
-store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err)
+static store_chunk_t *open_on_any_disk (store_t *self, const copykey_t *key,
+                                        dfs_error_t *err)
 {
     int worst = DFS_ENOENT;
     dfs_error_t why = {0};
@@ -170,6 +173,15 @@ store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_
     else
         fail (err, worst, "%s", why.text);
     return NULL;
+}
+
+store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err)
+{
+    uint64_t releases = atomic_load (&self->releases);
+    store_chunk_t *chunk = open_on_any_disk (self, key, err);
+    if (!chunk && atomic_load (&self->releases) != releases)
+        chunk = open_on_any_disk (self, key, err);
+    return chunk;
 }
 
 static void free_chunk (store_chunk_t *chunk)
@@ -378,8 +390,8 @@ int disk_verify (disk_t *disk, const copykey_t *key, uint64_t *bytes, dfs_error_
     return rc;
 }
 
-int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
-                  dfs_error_t *err)
+static int verify_on_any_disk (store_t *self, const copykey_t *key, uint64_t *bytes,
+                               dfs_error_t *err)
 {
     int result = DFS_ENOENT;
     uint64_t count = 0;
@@ -399,4 +411,14 @@ int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
     if (result == DFS_ENOENT)
         return fail (err, result, "no such chunk");
     return result < 0 ? fail (err, result, "%s", why.text) : DFS_OK;
+}
+
+int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
+                  dfs_error_t *err)
+{
+    uint64_t releases = atomic_load (&self->releases);
+    int rc = verify_on_any_disk (self, key, bytes, err);
+    if (rc == DFS_ENOENT && atomic_load (&self->releases) != releases)
+        rc = verify_on_any_disk (self, key, bytes, err);
+    return rc;
 }

@@ -8,8 +8,9 @@
 #include "common/units.h"
 #include "msgs/node.h"
 #include "worker/store/disk/store_private.h"
+#include "worker/store/maintenance/move.h"
+#include "worker/store/maintenance/tiers.h"
 
-#define DISKS_MAX  64
 #define PAGE       256
 #define OPEN_TRIES 10
 
@@ -51,6 +52,9 @@ store_t *store_open (const store_config_t *config, dfs_error_t *err)
     if (usable == 0) {
         fail (err, self->disks[0]->trouble_code, "%s", self->disks[0]->trouble);
         store_close (&self);
+    } else if (store_classify_disks (self)) {
+        self->moves = moves_new (self);
+        self->tiers = tiers_new (self);
     }
     return self;
 }
@@ -60,6 +64,8 @@ void store_close (store_t **self_p)
     store_t *self = *self_p;
     if (!self)
         return;
+    tiers_destroy (&self->tiers);
+    moves_destroy (&self->moves);
     for (size_t i = 0; i < self->n; i++)
         disk_close (&self->disks[i]);
     free (self->disks);
@@ -79,31 +85,51 @@ int store_find (store_t *self, const copykey_t *key, store_info_t *info,
     return rc;
 }
 
+static int drop_on_disk (disk_t *disk, const copykey_t *key, uint64_t birth_limit,
+                         dfs_error_t *err)
+{
+    entry_t entry;
+    int rc = DFS_ENOENT;
+    pthread_mutex_lock (&disk->lock);
+    if (disk_find (disk, key, &entry, NULL) == 1) {
+        entry.birth = disk_newest_birth (disk, key, &entry);
+        rc = entry.birth >= birth_limit ? DFS_ECONFLICT
+                                        : commit_note (disk, RECORD_GONE, key, &entry,
+                                                       entry.birth, 0, NULL, err);
+    }
+    pthread_mutex_unlock (&disk->lock);
+    return rc;
+}
+
 int store_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
                 dfs_error_t *err)
 {
+    bool dropped = false, younger = false;
+    int failure = moves_begin_drop (self->moves, key, err);
+    if (failure < 0)
+        return failure;
     for (size_t i = 0; i < self->n; i++) {
-        disk_t *disk = self->disks[i];
-        entry_t entry;
-        int result;
-        if (!disk->usable)
-            continue;
-        pthread_mutex_lock (&disk->lock);
-        bool found = disk_find (disk, key, &entry, NULL) == 1;
-        const entry_t *newer = found ? entry_table_get (disk->renewing, key) : NULL;
-        if (newer && newer->birth > entry.birth)
-            entry.birth = newer->birth;
-        if (found && entry.birth >= birth_limit)
-            result = fail (err, DFS_ECONFLICT,
-                           "the replica is newer than the order to delete it");
-        else if (found)
-            result =
-                commit_note (disk, RECORD_GONE, key, &entry, entry.birth, 0, NULL, err);
-        pthread_mutex_unlock (&disk->lock);
-        if (found)
-            return result;
+        int rc = self->disks[i]->usable
+                     ? drop_on_disk (self->disks[i], key, birth_limit, err)
+                     : DFS_ENOENT;
+        dropped |= rc == DFS_OK;
+        younger |= rc == DFS_ECONFLICT;
+        if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ECONFLICT)
+            failure = rc;
     }
+    moves_end_drop (self->moves);
+    if (failure < 0 || dropped)
+        return failure;
+    if (younger)
+        return fail (err, DFS_ECONFLICT,
+                     "the replica is newer than the order to delete it");
     return fail (err, DFS_ENOENT, "no such chunk");
+}
+
+void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
+{
+    if (disk < self->n)
+        atomic_store (&self->disks[disk]->acknowledged, seq);
 }
 
 static disk_t *disk_at (store_t *self, uint32_t disk, dfs_error_t *err)
@@ -185,12 +211,18 @@ static void describe (disk_t *disk, store_disk_t *out)
     memcpy (out->trouble, disk->trouble, sizeof out->trouble);
     memcpy (out->id, disk->id, sizeof out->id);
     out->incarnation = disk->incarnation;
+    out->disk_class = disk->disk_class;
+    if (disk->disk_class == DISK_SSD)
+        out->moved_down = atomic_load (&disk->moved_bytes);
+    else
+        out->moved_up = atomic_load (&disk->moved_bytes);
     if (disk->usable) {
         out->first_seq = index_first_seq (disk->index);
         out->last_seq = disk->durable.next_seq - 1;
         out->capacity = disk_capacity (disk);
         out->used = disk->used;
         out->chunks = index_chunks (disk->index);
+        memcpy (out->usage, index_usage (disk->index), sizeof out->usage);
         out->condition = disk->condition;
         if (disk->condition == CONDITION_OK && disk_full (disk))
             out->condition = CONDITION_FULL;

@@ -19,6 +19,7 @@
 
 #include "common/error.h"
 #include "msgs/copykey.h"
+#include "msgs/usage.h"
 
 typedef struct store store_t;
 typedef struct store_append store_append_t;
@@ -45,6 +46,7 @@ typedef void (store_done_f) (uint64_t cookie, int code, void *arg);
 typedef struct store_config {
     const char *const *dirs;  /* marked data directories (msgs/mark.h) */
     const uint64_t *capacity; /* per directory, bytes; 0: the file system's */
+    const uint8_t *classes;   /* per directory, enum disk_class; NULL: DISK_AUTO */
     size_t n_dirs;
     uint8_t cluster_id[16];
     const char *node;
@@ -59,6 +61,8 @@ typedef struct store_config {
     uint64_t cache_size;    /* bytes of hot blocks kept in memory; 0: none */
     bool no_ring;           /* for tests: as where the kernel has no io_uring … */
     bool no_direct;         /* … and the file system no O_DIRECT */
+    bool no_mover;          /* for tests: chunks change tiers only in store_move */
+    uint16_t (*today) (void); /* for tests: replaces the day of the wall clock */
     store_changed_f *changed;
     store_done_f *done;
     void *arg;
@@ -116,6 +120,8 @@ typedef struct store_info {
     uint8_t encoding;
     uint32_t disk;
     uint64_t seq; /* of its stored change */
+    uint16_t read_day; /* UTC day of the last client read, since 1970; 0: none */
+    uint8_t read_days; /* bit i is set if a client read it on READ_DAY - i */
 } store_info_t;
 
 /* 1 and *INFO, 0 not here, negative. */
@@ -126,6 +132,9 @@ int store_find (store_t *self, const copykey_t *key, store_info_t *info,
 store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err);
 void store_close_chunk (store_chunk_t **chunk_p);
 const store_info_t *store_chunk_info (const store_chunk_t *chunk);
+/* Records in the read history that a client reads CHUNK today. The index changes at
+ * most once a day for each copy. Scrub, repair and compaction do not call this. */
+void store_mark_read (store_chunk_t *chunk);
 /* Reads bytes [offset, offset + len) of the stored form; OFFSET is a multiple of 64 KiB
  * and LEN too, except at the end. Fills CRCS (one per block) with the stored values
  * and, when CHECK, compares them: DFS_EDAMAGED, and the chunk is quarantined and
@@ -143,8 +152,11 @@ int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
 
 /* --- removing --- */
 
-/* Quarantines the copy if its birth is below BIRTH_LIMIT (a `gone` change follows);
- * DFS_ENOENT, DFS_ECONFLICT when it is younger. Space comes back after the grace. */
+/* Quarantines the copy on every disk where its birth is below BIRTH_LIMIT, and cancels
+ * its move to another tier. A `gone` change follows for each disk, and the space
+ * returns after the grace period. Returns DFS_ENOENT if there is no copy, DFS_ECONFLICT
+ * if all copies are younger, and DFS_EAGAIN if the copy has just been written to
+ * another disk and store_acknowledge has not covered that change within seconds. */
 int store_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
                 dfs_error_t *err);
 
@@ -157,6 +169,17 @@ int store_restore (store_t *self, const copykey_t *key, dfs_error_t *err);
  * or the first failure. */
 int store_reclaim (store_t *self, uint64_t before, dfs_error_t *err);
 int store_compact (store_t *self, unsigned live_percent, dfs_error_t *err);
+
+/* --- tiers --- */
+
+/* Reports that the leader has applied the changes of DISK up to SEQ. A move between
+ * tiers removes the old copy only after the change for the new one is acknowledged. SEQ
+ * may decrease when the leader changes. Any thread; it never blocks. */
+void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq);
+/* Does the work of the mover thread in a store with no_mover, until no move is left or
+ * the moves wait for an acknowledgment. Returns the number of waiting moves or an
+ * error. */
+int store_move (store_t *self, dfs_error_t *err);
 
 /* --- scrub --- */
 
@@ -204,6 +227,10 @@ typedef struct store_disk {
     uint64_t used;     /* by records, live and not yet reclaimed */
     uint64_t chunks;
     int condition; /* enum worker_condition */
+    int disk_class;            /* DISK_SSD or DISK_HDD */
+    form_usage_t usage[FORMS]; /* the live copies, by enum stored_form */
+    uint64_t moved_down; /* stored bytes moved from here to an HDD since the open */
+    uint64_t moved_up;   /* stored bytes moved from here to an SSD since the open */
     bool usable;
     char trouble[256]; /* why not usable, or what is wrong */
 } store_disk_t;

@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "common/config/zpl.h"
 #include "msgs/config/cluster.h"
+#include "msgs/usage.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
@@ -156,8 +157,9 @@ static void every_key_is_read (void **state)
         "scrub\n    rate = 1MiB\ncache\n    size = 0\nlog\n    level = debug\n" B1
         "workers\n    w1\n        host = [::1]\n        bind = ::\n        port = 0\n"
         "        data = a, /b/c/ ,d e\n        capacity = 1GiB, 2GiB, 0\n"
+        "        class = SSD,hdd , Auto\n"
         "        location = dc1/rack1/host1\n        stream-ports = 20000-20099\n"
-        "    w2\n        data = x,y\n        capacity = 5MiB\n"
+        "    w2\n        data = x,y\n        capacity = 5MiB\n        class = hdd\n"
         "    w3\n        data = z\n");
     assert_string_equal (c->name, "a # b");
     assert_false (c->secure);
@@ -184,6 +186,11 @@ static void every_key_is_read (void **state)
     const cluster_node_t *w2 = cluster_worker (c, "w2");
     assert_int_equal (w2->capacity[0], 5 * MIB);
     assert_int_equal (w2->capacity[1], 5 * MIB);
+    assert_int_equal (w1->classes[0], DISK_SSD);
+    assert_int_equal (w1->classes[1], DISK_HDD);
+    assert_int_equal (w1->classes[2], DISK_AUTO);
+    assert_int_equal (w2->classes[1], DISK_HDD);
+    assert_int_equal (cluster_worker (c, "w3")->classes[0], DISK_AUTO);
     cluster_destroy (&c);
 }
 
@@ -356,6 +363,10 @@ static void bad_values_have_a_line (void **state)
         HEAD B1
         "workers\n    w1\n        data = a,b\n        capacity = 1MiB,2MiB,3MiB\n",
         8, "capacity");
+    load_bad (HEAD B1 "workers\n    w1\n        data = a,b\n        class = ssd,\n", 8,
+              "class: '' is not ssd, hdd or auto");
+    load_bad (HEAD B1 "workers\n    w1\n        data = a\n        class = ssd,hdd\n", 8,
+              "one class for each");
     load_bad (HEAD "brokers\n    b1\n        data = a,b\n" W1, 5,
               "exactly one data directory");
     load_bad (HEAD B1, 0, "the 'workers' section is missing or empty");
@@ -415,7 +426,7 @@ static void dump_reads_back_the_same (void **state)
     cluster_t *a = load_good (
         HEAD "    name = '#1'\npolicy\n    chunk-size = 1MiB\n" B1
              "workers\n    w1\n        data = a,b c\n        capacity = 1GiB,0\n"
-             "        stream-ports = 100-200\n" W2);
+             "        class = auto,hdd\n        stream-ports = 100-200\n" W2);
     char *first = NULL, *second = NULL;
     size_t len;
     FILE *f = open_memstream (&first, &len);
@@ -424,6 +435,7 @@ static void dump_reads_back_the_same (void **state)
     cluster_t *b = load_good (first);
     assert_memory_equal (a->id, b->id, 16);
     assert_int_equal (a->workers[0].capacity[0], b->workers[0].capacity[0]);
+    assert_int_equal (b->workers[0].classes[1], DISK_HDD);
     f = open_memstream (&second, &len);
     cluster_dump (b, f);
     fclose (f);

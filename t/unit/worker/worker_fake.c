@@ -386,6 +386,21 @@ void store_scrub_state (store_t *self, store_scrub_t *out)
     *out = (store_scrub_t){0};
 }
 
+void store_mark_read (store_chunk_t *chunk)
+{
+    pthread_mutex_lock (&chunk->store->lock);
+    chunk->chunk->info.read_day = FAKE_TODAY;
+    chunk->chunk->info.read_days = 1;
+    pthread_mutex_unlock (&chunk->store->lock);
+}
+
+void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
+{
+    (void)self;
+    (void)disk;
+    (void)seq;
+}
+
 bool store_give_up (store_t *self)
 {
     (void)self;

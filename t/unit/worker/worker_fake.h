@@ -6,6 +6,9 @@
 
 #include "worker/store/store.h"
 
+/* The day that store_mark_read records. */
+#define FAKE_TODAY 20000
+
 /* The next commit ends with CODE instead of success. */
 void fake_fail_commit (store_t *self, int code);
 /* The next store_begin or store_put returns CODE. */

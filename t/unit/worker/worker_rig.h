@@ -43,6 +43,8 @@ typedef struct seen {
     uint64_t piece;
     uint64_t seq; /* of a change */
     uint64_t birth;
+    uint32_t read_day; /* of a VerifyResult */
+    uint32_t read_days;
     copykey_t key;
     int kind;
     int code;

@@ -222,6 +222,8 @@ static void see (rig_t *self, Dfs__Envelope *env, int worker)
             s->order = env->order_result->order;
             take_key (env->order_result->verified[i]->key, &s->key);
             s->code = env->order_result->verified[i]->code;
+            s->read_day = env->order_result->verified[i]->read_day;
+            s->read_days = env->order_result->verified[i]->read_days;
         }
         if (env->order_result->n_verified == 0) {
             s = add_seen (self, env, worker);

@@ -23,6 +23,8 @@
 #define FULL_BELOW    (4 * MIB)  /* a disk that cannot take so much is full */
 #define RESERVE_MAX   (256 * MIB)
 #define RESERVE_SHARE 32 /* of the capacity, when no reserve is set */
+#define DAY                 (24 * 3600 * SEC)
+#define HISTORY_PENDING_MAX 24576 /* unsaved entries; writers wait at 32768 */
 
 /* --- condition --- */
 
@@ -273,8 +275,24 @@ int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *
     return rc;
 }
 
-int store_locate (store_t *self, const copykey_t *key, disk_t **disk, entry_t *entry,
-                  dfs_error_t *err)
+int disk_lookup (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err)
+{
+    if (!disk_try (self))
+        return fail (err, DFS_ETIMEOUT, "disk %s is not responding", self->dir);
+    int rc = disk_find (self, key, entry, err);
+    pthread_mutex_unlock (&self->lock);
+    return rc;
+}
+
+uint64_t disk_newest_birth (const disk_t *self, const copykey_t *key,
+                            const entry_t *entry)
+{
+    const entry_t *renewed = entry_table_get (self->renewing, key);
+    return renewed && renewed->birth > entry->birth ? renewed->birth : entry->birth;
+}
+
+static int search_disks (store_t *self, const copykey_t *key, disk_t **disk,
+                         entry_t *entry, dfs_error_t *err)
 {
     int worst = 0;
     for (size_t i = 0; i < self->n; i++) {
@@ -282,16 +300,57 @@ int store_locate (store_t *self, const copykey_t *key, disk_t **disk, entry_t *e
         if (!(*disk)->usable)
             continue;
         dfs_error_t mine = {0};
-        bool held = disk_try (*disk);
-        int rc = held ? disk_find (*disk, key, entry, &mine)
-                      : fail (&mine, DFS_ETIMEOUT, "disk %s is not responding",
-                              (*disk)->dir);
-        if (held)
-            pthread_mutex_unlock (&(*disk)->lock);
+        int rc = disk_lookup (*disk, key, entry, &mine);
         if (rc == 1)
             return 1;
         if (rc < 0 && rc != DFS_EDAMAGED && worst == 0)
             worst = fail (err, rc, "%s", mine.text);
     }
     return worst;
+}
+
+int store_locate (store_t *self, const copykey_t *key, disk_t **disk, entry_t *entry,
+                  dfs_error_t *err)
+{
+    uint64_t releases = atomic_load (&self->releases);
+    int rc = search_disks (self, key, disk, entry, err);
+    if (rc != 1 && atomic_load (&self->releases) != releases)
+        rc = search_disks (self, key, disk, entry, err);
+    return rc;
+}
+
+/* --- read history --- */
+
+uint16_t disk_today (const disk_t *self)
+{
+    return self->config->today ? self->config->today ()
+                               : (uint16_t)(clock_wall () / DAY);
+}
+
+void disk_set_history (disk_t *self, const copykey_t *key, read_history_t history)
+{
+    entry_t old, entry;
+    if (disk_writable (self, NULL) < 0 ||
+        index_pending (self->index) > HISTORY_PENDING_MAX ||
+        disk_find (self, key, &old, NULL) != 1 ||
+        (old.history.day == history.day && old.history.bits == history.bits))
+        return;
+    entry = old;
+    entry.history = history;
+    index_put (self->index, key, &old, &entry);
+    if (key->part == 0 && read_history_is_hot (history, disk_today (self)))
+        atomic_store (&self->has_hot, true);
+}
+
+void store_mark_read (store_chunk_t *chunk)
+{
+    disk_t *disk = chunk->disk;
+    uint16_t today = disk_today (disk);
+    entry_t entry;
+    if (!read_history_add (&chunk->entry.history, today) || !disk_try (disk))
+        return;
+    if (disk_find (disk, &chunk->info.key, &entry, NULL) == 1 &&
+        read_history_add (&entry.history, today))
+        disk_set_history (disk, &chunk->info.key, entry.history);
+    pthread_mutex_unlock (&disk->lock);
 }

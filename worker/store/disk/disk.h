@@ -68,6 +68,12 @@ typedef struct disk {
     buf_pool_t *staging; /* aligned buffers for O_DIRECT */
     cache_t *cache;
     int lock_fd;
+    int disk_class; /* DISK_SSD or DISK_HDD */
+
+    /* tiers: no lock */
+    atomic_uint_fast64_t acknowledged; /* the last change that the leader has applied */
+    atomic_uint_fast64_t moved_bytes;  /* moved from here to the other class */
+    atomic_bool has_hot; /* a copy may have become hot since the last scan */
 
     /* patience: no lock */
     atomic_uint_fast64_t busy[DISK_WAITS]; /* clock_mono when a write began; 0: none */
@@ -209,6 +215,16 @@ int disk_writable (const disk_t *self, dfs_error_t *err);
 void disk_try_change (disk_t *self);
 /* The entry of a copy that may be served: 1, 0, negative. Locked. */
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
+/* As disk_find, but DFS_ETIMEOUT if the disk hangs. NOT locked. */
+int disk_lookup (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
+/* Returns the birth of ENTRY, or that of a newer renewal which is queued. Locked. */
+uint64_t disk_newest_birth (const disk_t *self, const copykey_t *key,
+                            const entry_t *entry);
+/* Returns the current UTC day since 1970. Locked or not. */
+uint16_t disk_today (const disk_t *self);
+/* Replaces the read history of the live copy of KEY. The history is only a hint, so
+ * this does nothing while checkpoints fail or lag. Locked. */
+void disk_set_history (disk_t *self, const copykey_t *key, read_history_t history);
 /* Fails the disk when its index cannot be read any more. Locked. */
 void disk_check_index (disk_t *self);
 /* Reads the incarnation, or starts a new one if the state file is missing or damaged.
@@ -332,6 +348,10 @@ void *commit_main (void *arg);
 int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *entry,
                  uint64_t birth, uint64_t upload, const uint64_t *cookie,
                  dfs_error_t *err);
+/* Queues the `gone` record of a copy that has moved to another disk. The copy gets no
+ * grace period. Locked. */
+int commit_release (disk_t *self, const copykey_t *key, const entry_t *entry,
+                    dfs_error_t *err);
 
 /* --- recover.c --- */
 
@@ -379,6 +399,10 @@ int64_t disk_reclaim (disk_t *self, uint64_t before, uint64_t enough, dfs_error_
  * worth it, negative. NOT locked. */
 int disk_compact (disk_t *self, uint64_t budget, unsigned live_percent, uint32_t below,
                   dfs_error_t *err);
+/* Reads CHUNK, checks its CRCs, and writes it into the extent at OFFSET of the volume
+ * TO, which belongs to SELF. NOT locked. */
+int disk_copy_extent (disk_t *self, store_chunk_t *chunk, volume_t *to, uint64_t offset,
+                      dfs_error_t *err);
 /* As store_scrub, on this disk. */
 int disk_scrub (disk_t *self, uint64_t budget, uint64_t since, dfs_error_t *err);
 /* A step of the pass that was asked for. */

@@ -112,6 +112,10 @@ static void fold_copy (disk_t *self, const record_t *rec, uint32_t crc0,
                      .seq = rec->seq,
                      .last_seq = rec->seq,
                      .verified = rec->time};
+    if (held && (rec->seq == old->seq || old->state == ENTRY_LIVE))
+        entry.history = old->history;
+    else if (!self->rebuilding)
+        entry.history.day = disk_today (self);
     if (rec->type == RECORD_SEAL) {
         entry.volume = rec->place_volume;
         entry.offset = rec->place_offset;

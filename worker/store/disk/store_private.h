@@ -5,12 +5,26 @@
 
 #include "worker/store/disk/disk.h"
 
+#define DISKS_MAX 64
+
+typedef struct moves moves_t;
+typedef struct tiers tiers_t;
+
 struct store {
     store_config_t config;
     disk_t **disks;
     size_t n;
     cache_t *cache;
+    moves_t *moves; /* both are NULL unless the store has SSDs and HDDs */
+    tiers_t *tiers;
+    /* Counts the copies that moves have removed. A search of the disks can miss a chunk
+     * that moves to a disk already searched, so it is repeated if this number changed.
+     */
+    atomic_uint_fast64_t releases;
 };
+
+/* Sets the class of every disk. Returns true if both classes have a usable disk. */
+bool store_classify_disks (store_t *self);
 
 /* The disk that has a copy to serve: 1 with *DISK and *ENTRY, 0, negative (a disk that
  * could not be asked, when no other has it). */

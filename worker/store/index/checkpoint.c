@@ -40,6 +40,8 @@ void index_freeze (index_t *self, const position_t *position,
     self->hot_log = log;
     self->cold_position = *position;
     self->cold_chunks = self->chunks;
+    memcpy (self->cold_usage, self->usage, sizeof self->usage);
+    self->usage_unsaved = false;
     self->cold_first_seq = self->first_seq;
     free (self->cold_stats);
     self->cold_stats = malloc ((n + 1) * sizeof *stats);
@@ -145,6 +147,8 @@ static int write_all (index_t *self, dfs_error_t *err)
         rc = changes_prune (self->kv, txn, self->cold_first_seq, &mine);
     if (rc == 0)
         rc = write_stats (self, txn, &mine);
+    if (rc == 0)
+        rc = index_usage_write (self, txn, &mine);
     uint8_t state[STATE_PACKED];
     state_pack (self, &self->cold_position, self->cold_chunks, state);
     if (rc == 0)

@@ -41,7 +41,10 @@ void entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN],
     put_le64 (out + 60, entry->last_seq);
     put_le64 (out + 68, entry->dropped);
     put_le64 (out + 76, entry->verified);
-    put_le32 (out + 84, 0);
+    /* Older programs ignore these four bytes, and write zeros. */
+    put_le16 (out + 84, entry->history.day);
+    out[86] = entry->history.bits;
+    out[87] = 0;
     put_le32 (out + 88, value_crc (key, out));
 }
 
@@ -68,6 +71,7 @@ int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
         .last_seq = get_le64 (p + 60),
         .dropped = get_le64 (p + 68),
         .verified = get_le64 (p + 76),
+        .history = {.day = get_le16 (p + 84), .bits = p[86]},
     };
     if (entry->state < ENTRY_LIVE || entry->state > ENTRY_GHOST ||
         entry->stored_len > CHUNK_MAX || entry->head_len > RECORD_HEAD_MAX)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "msgs/copykey.h"
+#include "worker/store/index/read_history.h"
 
 enum entry_state {
     ENTRY_NONE = 0, /* in a table only: hides what lies below */
@@ -35,6 +36,7 @@ typedef struct entry {
     uint64_t last_seq; /* of the newest change that touched it */
     uint64_t dropped;  /* wall clock ns when it went into quarantine */
     uint64_t verified; /* wall clock ns of the last whole check */
+    read_history_t history;
 } entry_t;
 
 /* Bytes it takes at VOLUME/OFFSET. */

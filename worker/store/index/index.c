@@ -44,6 +44,8 @@ static int load_state (index_t *self, dfs_error_t *err)
     if (rc == 0)
         rc = changes_first (self->kv, txn, self->position.next_seq, &self->first_seq,
                             err);
+    if (rc == 0)
+        rc = index_usage_load (self, txn, err);
     kv_abort (&txn);
     return rc;
 }
@@ -275,6 +277,8 @@ void index_put (index_t *self, const copykey_t *key, const entry_t *old,
         self->chunks--;
     if (entry && entry->state == ENTRY_LIVE)
         self->chunks++;
+    index_usage_count (self, key, old, -1);
+    index_usage_count (self, key, entry, 1);
     entry_table_put (self->hot, key, entry ? entry : &none);
 }
 
@@ -285,7 +289,7 @@ uint64_t index_chunks (const index_t *self)
 
 size_t index_pending (const index_t *self)
 {
-    return entry_table_size (self->hot) + self->hot_log.n;
+    return entry_table_size (self->hot) + self->hot_log.n + self->usage_unsaved;
 }
 
 /* --- changes --- */

@@ -55,6 +55,8 @@ void index_add_change (index_t *self, const store_change_t *change);
 /* Entries and changes that wait for a checkpoint. */
 size_t index_pending (const index_t *self);
 uint64_t index_chunks (const index_t *self); /* live ones */
+/* Returns the counters of the live copies, indexed by enum stored_form; borrowed. */
+const form_usage_t *index_usage (const index_t *self);
 
 /* A checkpoint in three steps: freeze (locked; not while one is frozen that could not
  * be written: write that one again first), write (NOT locked, one thread), thaw

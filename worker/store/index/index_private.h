@@ -33,9 +33,21 @@ struct index {
 
     uint64_t chunks; /* live */
     uint64_t cold_chunks;
+    form_usage_t usage[FORMS];
+    form_usage_t cold_usage[FORMS];
+    bool usage_unsaved; /* USAGE was counted at the open, and needs a checkpoint */
     uint64_t first_seq; /* of the changes that are kept */
     uint64_t cold_first_seq;
 };
+
+/* Adds ENTRY to the usage counters (SIGN 1) or removes it (SIGN -1), if it is live.
+ * ENTRY may be NULL. */
+void index_usage_count (index_t *self, const copykey_t *key, const entry_t *entry,
+                        int sign);
+/* Loads the counters of the checkpoint, or counts its entries. */
+int index_usage_load (index_t *self, MDB_txn *txn, dfs_error_t *err);
+/* Saves the frozen counters. */
+int index_usage_write (index_t *self, MDB_txn *txn, dfs_error_t *err);
 
 /* Ends the guard of a call that met a fault; DFS_EIO. */
 int index_fault (index_t *self, const guard_t *guard, dfs_error_t *err);

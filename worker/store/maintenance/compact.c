@@ -106,9 +106,10 @@ static int add (disk_t *disk, const record_t *rec, const uint32_t *crcs,
     return DFS_OK;
 }
 
-static int copy_bytes (disk_t *disk, store_chunk_t *chunk, volume_t *to,
-                       uint64_t offset, uint64_t total, dfs_error_t *err)
+int disk_copy_extent (disk_t *disk, store_chunk_t *chunk, volume_t *to, uint64_t offset,
+                      dfs_error_t *err)
 {
+    uint64_t total = chunk->entry.stored_len;
     uint8_t *buf = malloc (COPY_STEP);
     assert (buf);
     int rc = DFS_OK;
@@ -154,7 +155,7 @@ static int move_extent (disk_t *disk, const copykey_t *key, const entry_t *entry
         rc = volume_reserve (disk, &rec, &to, &offset, &promised, err);
     pthread_mutex_unlock (&disk->lock);
     if (rc == 0)
-        rc = copy_bytes (disk, chunk, to, offset, rec.stored_len, err);
+        rc = disk_copy_extent (disk, chunk, to, offset, err);
     pthread_mutex_lock (&disk->lock);
     if (to)
         disk->promised -= promised;

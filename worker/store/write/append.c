@@ -13,6 +13,7 @@
 #include "worker/store/write/append.h"
 
 #define ROUNDS_FOR (5 * SEC) /* disks are asked again */
+#define OTHER_CLASS 1000      /* exceeds the fullness of any disk that accepts chunks */
 
 /* DFS_OK when the bytes are wanted; else as store_begin says. */
 static int check_present (store_t *self, const store_new_t *what, uint64_t cookie,
@@ -20,6 +21,7 @@ static int check_present (store_t *self, const store_new_t *what, uint64_t cooki
 {
     disk_t *disk;
     entry_t entry;
+    uint64_t releases = atomic_load (&self->releases);
     if (store_locate (self, &what->key, &disk, &entry, NULL) != 1)
         return DFS_OK; /* a disk that cannot be asked may have it: a copy more is fine
                         */
@@ -33,6 +35,8 @@ static int check_present (store_t *self, const store_new_t *what, uint64_t cooki
         rc = commit_note (disk, RECORD_RENEWED, &what->key, &entry, what->birth,
                           what->upload, &cookie, err);
     pthread_mutex_unlock (&disk->lock);
+    if (rc == DFS_OK && !there && atomic_load (&self->releases) != releases)
+        return check_present (self, what, cookie, err); /* it may have moved */
     if (rc < 0 || !there)
         return rc;
     return fail (err, DFS_EAGAIN,
@@ -51,12 +55,16 @@ static double fullness (disk_t *disk)
     return full;
 }
 
-/* Disks in the order in which they should take a chunk, the emptiest first. */
-static void order_disks (store_t *self, disk_t **order)
+/* Sorts the disks in the order in which they should take KEY. SSDs come first for a
+ * replica, and HDDs for a shard. Within a class, the emptiest disk comes first. */
+static void order_disks (store_t *self, const copykey_t *key, disk_t **order)
 {
+    int preferred = key->part == 0 ? DISK_SSD : DISK_HDD;
     double full[64];
     for (size_t i = 0; i < self->n; i++) {
         double f = self->n > 1 ? fullness (self->disks[i]) : 0;
+        if (self->disks[i]->disk_class != preferred)
+            f += OTHER_CLASS;
         size_t at = i;
         for (; at > 0 && full[at - 1] > f; at--) {
             full[at] = full[at - 1];
@@ -141,7 +149,7 @@ store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t co
     bool slow;
     do {
         slow = false;
-        order_disks (self, order);
+        order_disks (self, &what->key, order);
         for (size_t i = 0; rc < 0 && i < self->n; i++) {
             rc = reserve (order[i], append, &mine);
             slow = slow || was_slow (order[i], rc);
@@ -327,7 +335,7 @@ static int put_packed (store_t *self, const store_new_t *what, const void *data,
     bool slow;
     do {
         slow = false;
-        order_disks (self, order);
+        order_disks (self, &what->key, order);
         for (size_t i = 0; rc < 0 && i < self->n; i++) {
             rc = pack_into (order[i], what, &rec, data, crcs, cookie, err);
             slow = slow || was_slow (order[i], rc);

@@ -16,6 +16,7 @@
 #define PENDING_MAX  32768 /* index entries in memory before writers wait */
 #define PENDING_WORK 16384 /* … before the keeper is woken */
 #define SOON         (3 * MS)
+#define RELEASE_TIME 1 /* a quarantine that began so long ago has ended */
 
 /* --- what others call --- */
 
@@ -85,9 +86,9 @@ void commit_push (disk_t *self)
     commit_wake (self);
 }
 
-int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *entry,
-                 uint64_t birth, uint64_t upload, const uint64_t *cookie,
-                 dfs_error_t *err)
+static int queue_note (disk_t *self, int type, const copykey_t *key,
+                       const entry_t *entry, uint64_t birth, uint64_t upload,
+                       const uint64_t *cookie, uint64_t time, dfs_error_t *err)
 {
     int rc = commit_wait_room (self, RECORD_HEAD_MIN, err);
     if (rc < 0)
@@ -101,7 +102,7 @@ int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *en
                     .birth = birth,
                     .place_volume = entry->volume,
                     .place_offset = entry->offset,
-                    .time = clock_wall ()};
+                    .time = time};
     batch_item_t *item = batch_add (&self->fill, &rec, NULL, NULL);
     item->upload = upload;
     if (cookie) {
@@ -119,6 +120,21 @@ int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *en
     }
     commit_wake (self);
     return DFS_OK;
+}
+
+int commit_note (disk_t *self, int type, const copykey_t *key, const entry_t *entry,
+                 uint64_t birth, uint64_t upload, const uint64_t *cookie,
+                 dfs_error_t *err)
+{
+    return queue_note (self, type, key, entry, birth, upload, cookie, clock_wall (),
+                       err);
+}
+
+int commit_release (disk_t *self, const copykey_t *key, const entry_t *entry,
+                    dfs_error_t *err)
+{
+    return queue_note (self, RECORD_GONE, key, entry, entry->birth, 0, NULL,
+                       RELEASE_TIME, err);
 }
 
 /* --- the thread --- */

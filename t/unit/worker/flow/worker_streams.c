@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/check.h"
 #include "t/unit/worker/worker_rig.h"
 #include "worker/context.h"
 
@@ -22,6 +23,37 @@ static void pieces_are_rounded_to_blocks (void **state)
     rig_expect (rig, pull, 1, len, 140, 65536, 131072);
     rig_send_order (rig, 0, CLIENT, 2, &key, len - 1, 1);
     rig_expect (rig, pull, 2, len, 140, 2 * FRAME_MAX, len);
+    rig_close (rig, &pull);
+}
+
+static const seen_t *peek (rig_t *rig, const copykey_t *key)
+{
+    Dfs__CopyKey packed = DFS__COPY_KEY__INIT, *keys = &packed;
+    Dfs__VerifyOrder order = DFS__VERIFY_ORDER__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    check_put_copykey (key, &packed);
+    order.order = 700;
+    order.has_peek = order.peek = true;
+    order.n_keys = 1;
+    order.keys = &keys;
+    env.body_case = DFS__ENVELOPE__BODY_VERIFY_ORDER;
+    env.verify_order = &order;
+    rig_order (rig, 0, &env);
+    return rig_wait (rig, ORDER_RESULT, 0, key);
+}
+
+static void a_peek_reports_client_reads (void **state)
+{
+    rig_t *rig = *state;
+    copykey_t key = rig_store (rig, 5000, 145, 2); /* forwarding is not a client read */
+    rig_wait (rig, CHANGES, 1, &key);
+    assert_int_equal (peek (rig, &key)->read_days, 0);
+    rig_send_order (rig, 0, CLIENT, 1, &key, 0, 5000);
+    void *pull = rig_stream (rig, 0, CLIENT);
+    rig_expect (rig, pull, 1, 5000, 145, 0, 5000);
+    const seen_t *result = peek (rig, &key);
+    assert_int_equal (result->read_day, FAKE_TODAY);
+    assert_int_equal (result->read_days, 1);
     rig_close (rig, &pull);
 }
 
@@ -184,6 +216,7 @@ int main (int argc, char **argv)
     context_open ();
     const struct CMUnitTest tests[] = {
         SECURE (pieces_are_rounded_to_blocks),
+        SECURE (a_peek_reports_client_reads),
         SECURE (what_is_not_there_is_said_in_a_frame),
         SECURE (only_the_clients_key_opens_its_stream),
         SECURE (client_that_left_is_told_where_anew),

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Parses the keys of a node that have one item for each disk: data, capacity and class.
+ * Any thread may call the function. A list never fills more than CLUSTER_DISKS slots.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/units.h"
+#include "msgs/config/cluster_read.h"
+#include "msgs/usage.h"
+
+/* Splits TEXT at commas and calls EACH with each trimmed item. */
+static int each_item (const char *text, int (*each) (const char *item, void *arg),
+                      void *arg)
+{
+    for (const char *p = text;;) {
+        size_t len = strcspn (p, ",");
+        const char *from = p + strspn (p, " ");
+        const char *to = p + len;
+        while (to > from && to[-1] == ' ')
+            to--;
+        char *item = strndup (from, to > from ? (size_t)(to - from) : 0);
+        assert (item);
+        int rc = each (item, arg);
+        free (item);
+        if (rc < 0)
+            return rc;
+        if (!p[len])
+            return 0;
+        p += len + 1;
+    }
+}
+
+typedef struct items {
+    const char *dir;
+    cluster_node_t *node;
+    size_t n;
+    dfs_error_t *err;
+} items_t;
+
+static int add_directory (const char *item, void *arg)
+{
+    items_t *items = arg;
+    if (!*item)
+        return fail (items->err, DFS_EINVAL,
+                     "data: the list contains an empty directory name");
+    if (items->n == CLUSTER_DISKS)
+        return fail (items->err, DFS_EINVAL, "data: at most %d directories are allowed",
+                     CLUSTER_DISKS);
+    items->node->data[items->n++] = cluster_absolute (items->dir, item);
+    items->node->n_data = items->n;
+    return 0;
+}
+
+static int add_capacity (const char *item, void *arg)
+{
+    items_t *items = arg;
+    if (items->n == CLUSTER_DISKS)
+        return fail (items->err, DFS_EINVAL,
+                     "capacity: the list has more sizes than 'data' has directories");
+    int rc = units_parse_size (item, &items->node->capacity[items->n++], items->err);
+    return rc < 0 ? wrap (items->err, "capacity") : 0;
+}
+
+static int add_class (const char *item, void *arg)
+{
+    items_t *items = arg;
+    uint8_t found = 0;
+    while (found < DISK_CLASSES && strcasecmp (item, disk_class_name (found)) != 0)
+        found++;
+    if (found == DISK_CLASSES)
+        return fail (items->err, DFS_EINVAL, "class: '%.40s' is not ssd, hdd or auto",
+                     item);
+    if (items->n < CLUSTER_DISKS)
+        items->node->classes[items->n] = found;
+    items->n++;
+    return 0;
+}
+
+static int read_classes (const char *text, cluster_node_t *node, dfs_error_t *err)
+{
+    items_t items = {NULL, node, 0, err};
+    int rc = each_item (text, add_class, &items);
+    if (rc == 0 && items.n == 1)
+        memset (node->classes, node->classes[0], node->n_data);
+    else if (rc == 0 && items.n != node->n_data)
+        return fail (err, DFS_EINVAL,
+                     "class: give either a single class or one class for each "
+                     "directory in 'data'");
+    return rc;
+}
+
+int cluster_read_disks (const char *dir, const char *data, const char *capacity,
+                        const char *classes, cluster_node_t *node, dfs_error_t *err)
+{
+    items_t items = {dir, node, 0, err};
+    int rc = each_item (data, add_directory, &items);
+    if (rc == 0 && classes)
+        rc = read_classes (classes, node, err);
+    if (rc < 0 || !capacity)
+        return rc;
+    items.n = 0;
+    if ((rc = each_item (capacity, add_capacity, &items)) < 0)
+        return rc;
+    if (items.n == 1)
+        for (size_t i = 1; i < node->n_data; i++)
+            node->capacity[i] = node->capacity[0];
+    else if (items.n != node->n_data)
+        return fail (err, DFS_EINVAL,
+                     "capacity: give either a single size or one size for each "
+                     "directory in 'data'");
+    return 0;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Fails each disk operation of a move in turn, with an error, a kill or a power loss.
+ * After a restart, every chunk must be intact and end on exactly one disk. DFS_LONG=1
+ * repeats the power losses with more seeds. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "t/lib/iofault.h"
+#include "t/unit/worker/store/tier_fixture.h"
+
+enum fault { FAULT_EIO, FAULT_ENOSPC, FAULT_KILL, FAULT_POWER };
+enum { FAULT_CHUNKS = 4 };
+
+static size_t size_of (uint64_t seed)
+{
+    return seed % 2 ? LARGE : SMALL;
+}
+
+/* Moves a large and a small chunk in one direction, and hits the K-th operation.
+ * Returns false if the moves need fewer operations. */
+static bool run_round (enum fault fault, bool up, uint64_t k, uint64_t seed)
+{
+    store_disk_t disks[2];
+    dfs_error_t err;
+    storetest_t t;
+
+    prepare (&t, up ? 1 : 64 * MIB);
+    iofault_start (t.root);
+    storetest_open (&t);
+    for (uint64_t i = 1; i <= FAULT_CHUNKS; i++) {
+        put_range (&t, i, i, size_of (i));
+        day = DAY_ONE;
+        read_daily (&t, key_of (i, size_of (i)), up ? 3 : 0);
+    }
+    resize_ssd (&t, up ? 64 * MIB : 1000);
+    iofault_arm (k, fault == FAULT_ENOSPC ? ENOSPC : EIO, fault >= FAULT_KILL);
+    if (settle (&t) == DFS_OK)
+        store_reclaim (t.store, SEC, &err);
+    storetest_close (&t);
+    bool fired = iofault_fired ();
+    iofault_arm (0, 0, false);
+    if (fault == FAULT_POWER)
+        iofault_lose (seed);
+    storetest_open (&t);
+    for (uint64_t i = 1; i <= FAULT_CHUNKS; i++)
+        assert_int_equal (storetest_check (&t, i, size_of (i)), 0);
+    assert_int_equal (settle (&t), 0);
+    for (uint64_t i = 1; i <= FAULT_CHUNKS; i++) {
+        assert_int_equal (holders (&t, i, size_of (i)), up ? ON_SSD : ON_HDD);
+        assert_int_equal (storetest_check (&t, i, size_of (i)), 0);
+        assert_int_equal (info_of (&t, i, size_of (i)).birth, i);
+    }
+    store_disks (t.store, disks, 2);
+    assert_int_equal (disks[up ? HDD : SSD].usage[FORM_PLAIN].stored_bytes, 0);
+    assert_int_equal (disks[up ? SSD : HDD].usage[FORM_PLAIN].stored_bytes,
+                      FAULT_CHUNKS / 2 * (LARGE + SMALL));
+    storetest_close (&t);
+    iofault_stop ();
+    storetest_end (&t);
+    return fired;
+}
+
+static void fail_each_operation (void **state)
+{
+    enum fault fault = *(const enum fault *)*state;
+    uint64_t seeds = fault != FAULT_POWER ? 1 : getenv ("DFS_LONG") ? 30 : 3;
+
+    for (uint64_t round = 0; round < 2 * seeds; round++) {
+        uint64_t k = 1;
+
+        while (run_round (fault, round % 2, k, 1000 * round + k))
+            k++;
+        assert_true (k > 10);
+    }
+}
+
+int main (void)
+{
+    static enum fault faults[] = {FAULT_EIO, FAULT_ENOSPC, FAULT_KILL, FAULT_POWER};
+    const struct CMUnitTest tests[] = {
+        {"an_io_error_loses_nothing", fail_each_operation, NULL, NULL, &faults[0]},
+        {"a_full_disk_loses_nothing", fail_each_operation, NULL, NULL, &faults[1]},
+        {"a_kill_loses_nothing", fail_each_operation, NULL, NULL, &faults[2]},
+        {"a_power_loss_loses_nothing", fail_each_operation, NULL, NULL, &faults[3]},
+    };
+    storetest_quiet ();
+    if (!getenv ("TMPDIR") && access ("/dev/shm", W_OK) == 0)
+        setenv ("TMPDIR", "/dev/shm", 1);
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("store_tier_faults", tests, NULL, NULL);
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Decides whether each disk of a store is an SSD or an HDD. It runs once, on the thread
+ * that calls store_open, before the store accepts chunks. */
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "common/log.h"
+#include "worker/store/disk/store_private.h"
+
+/* Returns the class of the block device that holds DIR, or DISK_AUTO if the file system
+ * has no single device, as with tmpfs, ZFS or btrfs. */
+static int ask_kernel (const char *dir)
+{
+    /* A partition has no queue of its own, but its parent has one. */
+    static const char *const queues[] = {"queue", "../queue"};
+    struct stat st;
+
+    if (stat (dir, &st) < 0)
+        return DISK_AUTO;
+    for (size_t i = 0; i < sizeof queues / sizeof queues[0]; i++) {
+        char path[96];
+        snprintf (path, sizeof path, "/sys/dev/block/%u:%u/%s/rotational",
+                  major (st.st_dev), minor (st.st_dev), queues[i]);
+        FILE *file = fopen (path, "re");
+        if (!file)
+            continue;
+        int flag = fgetc (file);
+        fclose (file);
+        if (flag == '0' || flag == '1')
+            return flag == '1' ? DISK_HDD : DISK_SSD;
+    }
+    return DISK_AUTO;
+}
+
+bool store_classify_disks (store_t *self)
+{
+    bool usable[DISK_CLASSES] = {false};
+    /* A disk of unknown class joins the detected HDDs, if there are any. It could
+     * otherwise attract all new replicas although it is no faster. */
+    int unknown = DISK_SSD;
+
+    for (size_t i = 0; i < self->n; i++) {
+        disk_t *disk = self->disks[i];
+        disk->disk_class = self->config.classes ? self->config.classes[i] : DISK_AUTO;
+        if (disk->disk_class != DISK_AUTO)
+            continue;
+        disk->disk_class = ask_kernel (disk->dir);
+        if (disk->disk_class == DISK_HDD)
+            unknown = DISK_HDD;
+    }
+    for (size_t i = 0; i < self->n; i++) {
+        disk_t *disk = self->disks[i];
+        if (disk->disk_class == DISK_AUTO)
+            disk->disk_class = unknown;
+        usable[disk->disk_class] |= disk->usable;
+    }
+    bool tiered = usable[DISK_SSD] && usable[DISK_HDD];
+    for (size_t i = 0; tiered && i < self->n; i++)
+        log_info ("disk_class", "disk=%s class=%s", self->disks[i]->dir,
+                  disk_class_name (self->disks[i]->disk_class));
+    return tiered;
+}
