@@ -83,6 +83,8 @@ typedef struct event_heartbeat {
     named_counter_t figures[CORE_METRICS]; /* all that the message says, for people */
     size_t n_figures;
     char trouble[CORE_TROUBLE_MAX]; /* of a disk, for a person; empty: none */
+    tier_usage_t usage;             /* summed over its disks */
+    bool has_usage;                 /* false for an older worker */
     const core_store_t *stores;     /* last_seq of each, may be NULL */
     size_t n_stores;
 } event_heartbeat_t;

@@ -15,6 +15,7 @@
 #include "msgs/copykey.h"
 #include "msgs/counters.h"
 #include "msgs/node.h"
+#include "msgs/usage.h"
 
 #define CORE_NAME_MAX      64  /* node name, with its NUL */
 #define CORE_HOST_MAX      256 /* advertised host, with its NUL */

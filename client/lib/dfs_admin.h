@@ -103,6 +103,24 @@ typedef struct dfs_status {
 int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err);
 void dfs_status_clear (dfs_status_t *status);
 
+/* The live data on the workers that are not dead, by tier and stored form. */
+enum dfs_tier { DFS_TIER_SSD, DFS_TIER_HDD };
+enum dfs_form { DFS_FORM_PLAIN, DFS_FORM_COMPRESSED, DFS_FORM_SHARD };
+#define DFS_TIERS_MAX 4 /* rows and columns without a name are zero */
+#define DFS_FORMS_MAX 4
+typedef struct dfs_form_usage {
+    uint64_t copies;       /* replicas or shards */
+    uint64_t true_bytes;   /* their size before compression */
+    uint64_t stored_bytes; /* their size on disk, without headers */
+} dfs_form_usage_t;
+typedef struct dfs_storage {
+    dfs_form_usage_t usage[DFS_TIERS_MAX][DFS_FORMS_MAX];
+    uint64_t bytes_moved_down, bytes_moved_up; /* since each worker started */
+    uint64_t workers_uncounted;                /* they have not reported their usage */
+    uint64_t reserved[8];
+} dfs_storage_t;
+int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err);
+
 typedef struct dfs_replica {
     uint32_t worker;
     char name[64], location[256], state[16];

@@ -15,6 +15,7 @@ libdfs_sources = \
 	client/lib/admin/policy_variant.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \
+	client/lib/admin/storage.c \
 	client/lib/admin/upgrade.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \
@@ -150,6 +151,9 @@ t_unit_client_lib_lib_lookup_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LI
 check_PROGRAMS += t/lib/files
 t_lib_files_SOURCES = t/lib/files.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h
 t_lib_files_LDADD = client/libdfs-internal.la
+check_PROGRAMS += t/lib/storage
+t_lib_storage_SOURCES = t/lib/storage.c
+t_lib_storage_LDADD = client/libdfs-internal.la
 UNIT_TESTS += t/unit/client/lib/lib_level
 t_unit_client_lib_lib_level_SOURCES = t/unit/client/lib/lib_level.c $(lib_fake)
 t_unit_client_lib_lib_level_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)

@@ -152,6 +152,8 @@ void members_hello (core_t *core, const event_t *event)
     if (!worker->has_beat)
         memset (&worker->beat, 0, sizeof worker->beat);
     worker->beat.capacity = worker->beat.used = worker->beat.chunks = 0;
+    worker->beat.usage = (tier_usage_t){0}; /* until its first heartbeat */
+    worker->beat.has_usage = false;
     update_stores (core, worker, hello);
     worker->heard = core->now;
     worker->has_hello = true;

@@ -65,6 +65,42 @@ static void fill_workers (links_t *self, const mail_totals_t *mail,
     out->has_bytes_stored = true;
 }
 
+/* Sums the usage counters in the latest heartbeats of the workers that are not dead. */
+static void fill_usage (links_t *self, const mail_totals_t *mail,
+                        Dfs__ClusterStatusReply *out)
+{
+    form_usage_t sums[DISK_CLASSES][FORMS] = {0};
+
+    out->has_bytes_moved_down = out->has_bytes_moved_up = true;
+    out->has_workers_uncounted = true;
+    for (size_t i = 0; i < mail->n_workers; i++) {
+        const core_worker_status_t *worker = &mail->workers[i];
+        const tier_usage_t *usage = &worker->beat.usage;
+
+        if (worker->state == WORKER_DEAD || worker->state == WORKER_REMOVED)
+            continue;
+        out->workers_uncounted += !worker->beat.has_usage;
+        out->bytes_moved_down += usage->moved_down;
+        out->bytes_moved_up += usage->moved_up;
+        for (uint32_t tier = DISK_SSD; tier < DISK_CLASSES; tier++)
+            for (uint32_t form = 0; form < FORMS; form++)
+                form_usage_add (&sums[tier][form], &usage->forms[tier][form]);
+    }
+    for (uint32_t tier = DISK_SSD; tier < DISK_CLASSES; tier++)
+        for (uint32_t form = 0; form < FORMS; form++) {
+            Dfs__FormUsage *row;
+
+            if (sums[tier][form].copies == 0)
+                continue;
+            row = links_add (self, out, usage, links_new_message (self, form_usage));
+            row->form = form;
+            row->copies = sums[tier][form].copies;
+            row->true_bytes = sums[tier][form].true_bytes;
+            row->stored_bytes = sums[tier][form].stored_bytes;
+            message_set (row, disk_class, tier);
+        }
+}
+
 /* Lists the failure domain levels at which the placement rule is not met, each with an
  * example domain. */
 static void fill_unmet_rules (links_t *self, const core_status_t *core,
@@ -159,6 +195,7 @@ void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
     out->epoch = links_epoch (self);
     status_fill_brokers (self, mail, memory_resident (), out);
     fill_workers (self, mail, out);
+    fill_usage (self, mail, out);
     fill_metrics (self, mail, out);
     fill_unmet_rules (self, core, out);
     if (mail->hold.held)

@@ -20,6 +20,24 @@ static bool key_matches (const links_t *self, uint32_t worker,
                        memcmp (member->key.data, from->key, sizeof from->key) == 0));
 }
 
+/* Adds the counters of STORE to OUT. Unknown classes and forms are skipped. */
+static void add_usage (const Dfs__Store *store, event_heartbeat_t *out)
+{
+    if (store->disk_class != DISK_SSD && store->disk_class != DISK_HDD)
+        return;
+    out->has_usage = true;
+    out->usage.moved_down += store->moved_down;
+    out->usage.moved_up += store->moved_up;
+    for (size_t i = 0; i < store->n_usage; i++) {
+        const Dfs__FormUsage *row = store->usage[i];
+
+        if (row->form < FORMS)
+            form_usage_add (
+                &out->usage.forms[store->disk_class][row->form],
+                &(form_usage_t){row->copies, row->true_bytes, row->stored_bytes});
+    }
+}
+
 static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
 {
     core_store_t stores[CORE_STORES];
@@ -45,6 +63,8 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     for (size_t i = 0; i < in->n_stores && out->n_stores < CORE_STORES; i++)
         out->n_stores +=
             backend_parse_store (in->stores[i], &stores[out->n_stores], NULL) == DFS_OK;
+    for (size_t i = 0; i < in->n_stores && i < CORE_STORES; i++)
+        add_usage (in->stores[i], out);
     links_step (self, &event);
 }
 
