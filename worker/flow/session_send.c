@@ -67,6 +67,7 @@ static int start_piece (session_t *self, dfs_error_t *err)
     self->decompress = info->encoding == ENCODING_CELLS && !as_stored;
     if (as_stored)
         self->end = info->stored_len;
+    store_mark_read (self->chunk);
     self->started = true;
     self->started_at = clock_mono ();
     if (piece->trace && log_get_level () >= LOG_DEBUG) {
