@@ -259,6 +259,12 @@ const level_field_t level_fields[] = {
     {&dfs__placed_item__descriptor, "compress", LEVEL_FIRST},
     {&dfs__fetch__descriptor, "stored", LEVEL_FIRST},
     {&dfs__send_order__descriptor, "stored", LEVEL_FIRST},
+    {&dfs__location_change__descriptor, "stored_length", LEVEL_FIRST},
+
+    /* Erasure coding. */
+    {&dfs__envelope__descriptor, "recode", 3},
+    {&dfs__location_change__descriptor, "stripe", 3},
+    {&dfs__send_piece__descriptor, "gathered", 3},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 
