@@ -265,6 +265,7 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "recode", 3},
     {&dfs__location_change__descriptor, "stripe", 3},
     {&dfs__send_piece__descriptor, "gathered", 3},
+    {&dfs__heartbeat__descriptor, "hot", 3},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

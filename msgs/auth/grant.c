@@ -9,6 +9,7 @@
 
 #define GRANT_VERSION 1
 #define FIXED_LEN     140 /* up to the targets */
+#define FLAG_GATHER   1   /* in byte 2 */
 #define SEAL_LEN      16  /* HMAC-SHA-256, first half */
 
 size_t grant_pack (const grant_t *g, const uint8_t hmac_key[32],
@@ -18,6 +19,7 @@ size_t grant_pack (const grant_t *g, const uint8_t hmac_key[32],
     memset (out, 0, FIXED_LEN);
     out[0] = GRANT_VERSION;
     out[1] = (uint8_t)g->n_targets;
+    out[2] = g->gather ? FLAG_GATHER : 0;
     put_le32 (out + 4, g->key_id);
     memcpy (out + 8, g->client_key, 32);
     copykey_pack (&g->key, out + 40);
@@ -58,6 +60,7 @@ int grant_unpack (const void *data, size_t len, const uint8_t hmac_key[32], gran
     if (CRYPTO_memcmp (seal, p + len - SEAL_LEN, SEAL_LEN) != 0)
         return fail (err, DFS_EAUTH, "upload grant has an invalid signature");
     g->n_targets = p[1];
+    g->gather = p[2] & FLAG_GATHER;
     g->key_id = get_le32 (p + 4);
     memcpy (g->client_key, p + 8, 32);
     copykey_unpack (p + 40, &g->key);

@@ -13,8 +13,9 @@
 /* Fixed part, by offset: 0 magic u16, 2 version u8, 3 kind u8, 4 header length u16,
  * 6 flags u8, 7 hop u8, 8 encoding u8, 9..11 zero, 12 code i32, 16 session u64, 24 seq
  * u64, 32 trace u64, 40 copy key (38), 78 grant length u16, 80 offset u64, 88 length
- * u32, 92 number of CRCs u32, 96 true length u64, 104 stored length u64, 112..127 zero
- * (cipher, key id). Then CRCs (u32 each), then the grant. */
+ * u32, 92 number of CRCs u32, 96 true length u64, 104 stored length u64, 112 stripe ID
+ * u64, 120 stored length of a shard's chunk u32, 124..127 zero. Then CRCs (u32 each),
+ * then the grant. */
 size_t frame_pack (const frame_t *f, uint8_t *out)
 {
     size_t len = FIXED_LEN + 4 * (size_t)f->n_crcs + f->grant_len;
@@ -37,6 +38,8 @@ size_t frame_pack (const frame_t *f, uint8_t *out)
     put_le32 (out + 92, f->n_crcs);
     put_le64 (out + 96, f->true_len);
     put_le64 (out + 104, f->stored_len);
+    put_le64 (out + 112, f->stripe.id);
+    put_le32 (out + 120, f->stripe.length);
     uint8_t *p = out + FIXED_LEN;
     for (uint32_t i = 0; i < f->n_crcs; i++, p += 4)
         put_le32 (p, f->crcs[i]);
@@ -68,6 +71,9 @@ static int unpack_fixed (const uint8_t *p, size_t len, frame_t *f, dfs_error_t *
     f->n_crcs = get_le32 (p + 92);
     f->true_len = get_le64 (p + 96);
     f->stored_len = get_le64 (p + 104);
+    f->stripe = (stripe_label_t){0};
+    if (f->key.part)
+        f->stripe = (stripe_label_t){get_le64 (p + 112), get_le32 (p + 120)};
     if (f->kind < FRAME_DATA || f->kind > FRAME_BUNDLE)
         return fail (err, DFS_EPROTO, "frame: unknown kind %u", f->kind);
     if (f->grant_len > FRAME_GRANT_MAX)
@@ -84,6 +90,22 @@ static int unpack_fixed (const uint8_t *p, size_t len, frame_t *f, dfs_error_t *
     return DFS_OK;
 }
 
+static int check_shard (const frame_t *f, dfs_error_t *err)
+{
+    stripe_t stripe = {.length = f->stripe.length};
+    unsigned index;
+
+    if (!stripe_split_part (f->key.part, &stripe.k, &index))
+        return fail (err, DFS_EPROTO, "frame: part %u is not a shard", f->key.part);
+    if (f->stripe.id == 0)
+        return fail (err, DFS_EPROTO, "frame: the shard has no stripe ID");
+    if (stripe.length < STRIPE_BYTES_MIN || stripe.length > STRIPE_BYTES_MAX ||
+        f->stored_len != stripe_shard_length (&stripe, index))
+        return fail (err, DFS_EPROTO,
+                     "frame: the length of the shard does not match its stripe");
+    return DFS_OK;
+}
+
 /* A refusal says nothing of bytes; data must lie in the chunk, on block borders. */
 static int check_range (const frame_t *f, dfs_error_t *err)
 {
@@ -96,11 +118,13 @@ static int check_range (const frame_t *f, dfs_error_t *err)
     if (f->kind == FRAME_BUNDLE)
         return f->n_crcs ? fail (err, DFS_EPROTO, "frame: a bundle must not have CRCs")
                          : DFS_OK;
-    if (f->encoding == ENCODING_CELLS &&
-        (f->stored_len == 0 || f->stored_len >= f->true_len))
+    if (f->key.part && check_shard (f, err) < 0)
+        return DFS_EPROTO;
+    uint64_t form_len = f->key.part ? f->stripe.length : f->stored_len;
+    if (f->encoding == ENCODING_CELLS && (form_len == 0 || form_len >= f->true_len))
         return fail (err, DFS_EPROTO,
                      "frame: a compressed chunk must be shorter than the original");
-    if (f->encoding == ENCODING_PLAIN && f->true_len != f->stored_len)
+    if (f->encoding == ENCODING_PLAIN && f->true_len != form_len)
         return fail (
             err, DFS_EPROTO,
             "frame: the stored and original lengths of an unencoded chunk differ");

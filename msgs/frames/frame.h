@@ -12,6 +12,7 @@
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "msgs/copykey.h"
+#include "msgs/frames/stripe.h"
 
 #define FRAME_MAX        (1024 * 1024) /* bytes of a chunk in one frame */
 #define FRAME_BLOCKS     (FRAME_MAX / DIGEST_BLOCK)
@@ -48,7 +49,8 @@ typedef struct frame {
     uint64_t offset;
     uint32_t length;
     uint64_t true_len;           /* of the chunk */
-    uint64_t stored_len;         /* of its stored form */
+    uint64_t stored_len;   /* of its stored form, or of the shard that KEY names */
+    stripe_label_t stripe; /* of a shard; ENCODING is then that of its chunk */
     uint32_t n_crcs;             /* = blocks covered by length */
     uint32_t crcs[FRAME_BLOCKS]; /* CRC32C per DIGEST_BLOCK of the stored form */
     uint32_t grant_len;          /* frame 0 of an upload, else 0 */

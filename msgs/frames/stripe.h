@@ -45,6 +45,13 @@ bool stripe_split_part (uint16_t part, unsigned *k, unsigned *index);
 
 /* --- shards --- */
 
+/* Every shard carries this label. Only shards with the same label may be combined. The
+ * label of a replica is all zeros. */
+typedef struct stripe_label {
+    uint64_t id;     /* random, not 0 */
+    uint32_t length; /* of the chunk's stored form */
+} stripe_label_t;
+
 typedef struct stripe {
     unsigned k;
     uint64_t length; /* of the stored form, from STRIPE_BYTES_MIN to STRIPE_BYTES_MAX */
