@@ -25,6 +25,9 @@ static void dump_record (FILE *out, const record_t *rec, uint64_t at,
                  rec->place_offset);
     if (rec->flags || rec->encoding)
         fprintf (out, " flags=%u encoding=%u", rec->flags, rec->encoding);
+    if (rec->stripe.id)
+        fprintf (out, " stripe=%016" PRIx64 " stripe_length=%" PRIu32, rec->stripe.id,
+                 rec->stripe.length);
     fprintf (out, " chunk=%s", copykey_text (&rec->key, text));
     if (rec->type == RECORD_CHUNK && record_check_payload (rec, payload) < 0)
         fputs (" BAD-CRC", out);

@@ -26,6 +26,7 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/write/append.c worker/store/write/append.h \
 	worker/store/write/commit.c \
 	worker/store/write/reserve.c \
+	worker/store/write/shards.c \
 	worker/store/write/stage.c \
 	worker/store/reader.c \
 	worker/store/recovery/last_batch.c worker/store/recovery/last_batch.h \
@@ -52,7 +53,7 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_full t/unit/worker/store/store_trouble \
 	t/unit/worker/store/store_errors t/unit/worker/store/store_read \
 	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
-	t/unit/worker/store/store_tier_faults t/fuzz/record
+	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
@@ -74,6 +75,9 @@ tier_fixture = t/unit/worker/store/tier_fixture.c t/unit/worker/store/tier_fixtu
 t_unit_worker_store_store_tier_faults_SOURCES = t/unit/worker/store/store_tier_faults.c \
 	t/lib/iofault.c t/lib/iofault.h $(tier_fixture)
 t_unit_worker_store_store_tier_faults_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_shards_SOURCES = t/unit/worker/store/store_shards.c \
+	t/lib/iofault.c t/lib/iofault.h $(tier_fixture)
+t_unit_worker_store_store_shards_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_tiers_SOURCES = t/unit/worker/store/store_tiers.c $(tier_fixture)
 t_unit_worker_store_store_tiers_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c \

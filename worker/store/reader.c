@@ -23,6 +23,7 @@ void store_fill_info (const disk_t *disk, const copykey_t *key, const entry_t *e
                            .true_len = entry->true_len,
                            .stored_len = entry->stored_len,
                            .birth = entry->birth,
+                           .stripe = entry->stripe,
                            .verified_at = entry->verified,
                            .encoding = entry->encoding,
                            .disk = disk->number,
@@ -359,9 +360,10 @@ static int hash_chunk (store_chunk_t *chunk, uint64_t *bytes, dfs_error_t *err)
     for (uint64_t done = 0; rc == 0 && done < total;) {
         size_t n = total - done < VERIFY_STEP ? (size_t)(total - done) : VERIFY_STEP;
         rc = disk_read_chunk (chunk, done, buf, n, NULL, true, err);
-        if (!cells)
+        if (!cells && !chunk->info.key.part)
             digest_update (digest, buf, n);
-        else if (rc == 0 && cells_stream_hash (cells, buf, n, digest, &why) < 0)
+        else if (cells && rc == 0 &&
+                 cells_stream_hash (cells, buf, n, digest, &why) < 0)
             rc = damaged (chunk, DFS_EDAMAGED, err, why.text);
         done += n;
         *bytes += n;

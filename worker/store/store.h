@@ -19,6 +19,7 @@
 
 #include "common/error.h"
 #include "msgs/copykey.h"
+#include "msgs/frames/stripe.h"
 #include "msgs/usage.h"
 
 typedef struct store store_t;
@@ -33,6 +34,9 @@ typedef struct store_change {
     uint64_t birth;
     uint64_t length;
     uint64_t upload; /* hint: of the append; 0 when read back after a restart */
+    uint32_t stored_len;
+    uint8_t encoding;
+    stripe_label_t stripe;
 } store_change_t;
 
 /* Changes [first, first + n) of disk DISK became durable, in order. */
@@ -76,12 +80,15 @@ void store_close (store_t **self_p);
 
 /* --- writing --- */
 
+/* For a shard, TRUE_LEN and ENCODING are those of its chunk, and STORED_LEN is its own.
+ */
 typedef struct store_new {
     copykey_t key;
     uint64_t true_len;
     uint64_t stored_len;
     uint64_t birth;
     uint64_t upload;
+    stripe_label_t stripe;
     uint8_t encoding;
     uint16_t flags; /* of the record: metadata chunk … */
     bool more;      /* others follow: a small one may wait some ms for them */
@@ -90,7 +97,8 @@ typedef struct store_new {
 /* Reserves space. Returns NULL with DFS_ENOSPC, DFS_EROFS, DFS_EIO …; DFS_EEXIST when a
  * good copy of the same or a newer birth is there (nothing to write; `changed` will not
  * come: the caller reports Stored again from store_find). An older birth is renewed
- * durably, done comes for COOKIE, and NULL with DFS_EAGAIN is returned. */
+ * durably, done comes for COOKIE, and NULL with DFS_EAGAIN is returned. A newer shard
+ * of another stripe is written instead, and replaces the old shard on its disk. */
 store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t cookie,
                              dfs_error_t *err);
 /* Writes bytes of the stored form at OFFSET (multiple of 64 KiB, any order, each once);
@@ -117,6 +125,7 @@ typedef struct store_info {
     uint64_t stored_len;
     uint64_t birth;
     uint64_t verified_at; /* wall clock ns of the last whole check, 0 never */
+    stripe_label_t stripe;
     uint8_t encoding;
     uint32_t disk;
     uint64_t seq; /* of its stored change */
@@ -133,8 +142,9 @@ store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_
 void store_close_chunk (store_chunk_t **chunk_p);
 const store_info_t *store_chunk_info (const store_chunk_t *chunk);
 /* Records in the read history that a client reads CHUNK today. The index changes at
- * most once a day for each copy. Scrub, repair and compaction do not call this. */
-void store_mark_read (store_chunk_t *chunk);
+ * most once a day for each copy. Scrub, repair and compaction do not call this.
+ * Returns true if this is the first read of the day, and the copy is hot. */
+bool store_mark_read (store_chunk_t *chunk);
 /* Reads bytes [offset, offset + len) of the stored form; OFFSET is a multiple of 64 KiB
  * and LEN too, except at the end. Fills CRCS (one per block) with the stored values
  * and, when CHECK, compares them: DFS_EDAMAGED, and the chunk is quarantined and

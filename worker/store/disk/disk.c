@@ -284,6 +284,14 @@ int disk_lookup (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t
     return rc;
 }
 
+uint64_t disk_newest_stripe (const disk_t *self, const copykey_t *key,
+                             const entry_t *entry)
+{
+    const entry_t *queued = entry_table_get (self->renewing, key);
+
+    return (queued && queued->birth > entry->birth ? queued : entry)->stripe.id;
+}
+
 uint64_t disk_newest_birth (const disk_t *self, const copykey_t *key,
                             const entry_t *entry)
 {
@@ -342,15 +350,17 @@ void disk_set_history (disk_t *self, const copykey_t *key, read_history_t histor
         atomic_store (&self->has_hot, true);
 }
 
-void store_mark_read (store_chunk_t *chunk)
+bool store_mark_read (store_chunk_t *chunk)
 {
     disk_t *disk = chunk->disk;
     uint16_t today = disk_today (disk);
     entry_t entry;
     if (!read_history_add (&chunk->entry.history, today) || !disk_try (disk))
-        return;
-    if (disk_find (disk, &chunk->info.key, &entry, NULL) == 1 &&
-        read_history_add (&entry.history, today))
+        return false;
+    bool first = disk_find (disk, &chunk->info.key, &entry, NULL) == 1 &&
+                 read_history_add (&entry.history, today);
+    if (first)
         disk_set_history (disk, &chunk->info.key, entry.history);
     pthread_mutex_unlock (&disk->lock);
+    return first && read_history_is_hot (entry.history, today);
 }

@@ -220,6 +220,9 @@ int disk_lookup (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t
 /* Returns the birth of ENTRY, or that of a newer renewal which is queued. Locked. */
 uint64_t disk_newest_birth (const disk_t *self, const copykey_t *key,
                             const entry_t *entry);
+/* Returns the stripe ID of ENTRY, or that of a newer shard which is queued. Locked. */
+uint64_t disk_newest_stripe (const disk_t *self, const copykey_t *key,
+                             const entry_t *entry);
 /* Returns the current UTC day since 1970. Locked or not. */
 uint16_t disk_today (const disk_t *self);
 /* Replaces the read history of the live copy of KEY. The history is only a hint, so

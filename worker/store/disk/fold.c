@@ -107,6 +107,7 @@ static void fold_copy (disk_t *self, const record_t *rec, uint32_t crc0,
                      .head_len = rec->head_len,
                      .stored_len = rec->stored_len,
                      .true_len = rec->true_len,
+                     .stripe = rec->stripe,
                      .crc = crc0,
                      .birth = rec->birth,
                      .seq = rec->seq,
@@ -217,7 +218,10 @@ bool disk_fold (disk_t *self, const record_t *rec, uint32_t crc0, uint32_t volum
                                .kind = kind_of (rec->type),
                                .key = rec->key,
                                .birth = birth,
-                               .length = rec->true_len};
+                               .length = rec->true_len,
+                               .stored_len = rec->stored_len,
+                               .encoding = rec->encoding,
+                               .stripe = rec->stripe};
     return true;
 }
 

@@ -5,7 +5,8 @@
 
 #include "worker/store/disk/disk.h"
 
-#define DISKS_MAX 64
+#define DISKS_MAX     64
+#define RECENT_SHARDS 256
 
 typedef struct moves moves_t;
 typedef struct tiers tiers_t;
@@ -21,6 +22,9 @@ struct store {
      * that moves to a disk already searched, so it is repeated if this number changed.
      */
     atomic_uint_fast64_t releases;
+    /* A ring with the disks that were last chosen for shards (write/shards.c). */
+    atomic_uint_fast64_t recent_shards[RECENT_SHARDS];
+    atomic_uint n_recent_shards;
 };
 
 /* Sets the class of every disk. Returns true if both classes have a usable disk. */

@@ -8,7 +8,8 @@
 #include "common/hash/digest.h"
 #include "worker/store/index/changes.h"
 
-#define CHANGE_PACKED 59
+#define CHANGE_PACKED 59 /* of an uncompressed replica */
+#define CHANGE_LONG   76 /* with the stored length, the encoding and the stripe label */
 #define PRUNE_STEP    20000
 
 void change_log_add (change_log_t *self, const store_change_t *change)
@@ -38,28 +39,47 @@ void change_log_free (change_log_t *self)
     *self = (change_log_t){0};
 }
 
-static void pack (const store_change_t *change, uint8_t out[CHANGE_PACKED])
+static uint32_t value_crc (const uint8_t *value, size_t len, uint64_t seq)
 {
+    return digest_crc32c (digest_crc32c (0, value, len - 4), &seq, sizeof seq);
+}
+
+static size_t pack (const store_change_t *change, uint8_t out[CHANGE_LONG])
+{
+    size_t len = change->encoding || change->key.part ? CHANGE_LONG : CHANGE_PACKED;
+
     out[0] = (uint8_t)change->kind;
     copykey_pack (&change->key, out + 1);
     put_le64 (out + 39, change->birth);
     put_le64 (out + 47, change->length);
-    uint32_t crc = digest_crc32c (0, out, 55);
-    put_le32 (out + 55, digest_crc32c (crc, &change->seq, sizeof change->seq));
+    if (len == CHANGE_LONG) {
+        put_le32 (out + 55, change->stored_len);
+        out[59] = change->encoding;
+        put_le64 (out + 60, change->stripe.id);
+        put_le32 (out + 68, change->stripe.length);
+    }
+    put_le32 (out + len - 4, value_crc (out, len, change->seq));
+    return len;
 }
 
 static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
                    dfs_error_t *err)
 {
     const uint8_t *p = v->mv_data;
-    if (k->mv_size != 8 || v->mv_size != CHANGE_PACKED)
+    size_t len = v->mv_size;
+    if (k->mv_size != 8 || (len != CHANGE_PACKED && len != CHANGE_LONG))
         return fail (err, DFS_EDAMAGED, "a change record in the index is damaged");
     *change = (store_change_t){.seq = get_be64 (k->mv_data), .kind = p[0]};
     copykey_unpack (p + 1, &change->key);
     change->birth = get_le64 (p + 39);
     change->length = get_le64 (p + 47);
-    uint32_t crc = digest_crc32c (0, p, 55);
-    if (get_le32 (p + 55) != digest_crc32c (crc, &change->seq, sizeof change->seq))
+    change->stored_len = (uint32_t)change->length;
+    if (len == CHANGE_LONG) {
+        change->stored_len = get_le32 (p + 55);
+        change->encoding = p[59];
+        change->stripe = (stripe_label_t){get_le64 (p + 60), get_le32 (p + 68)};
+    }
+    if (get_le32 (p + len - 4) != value_crc (p, len, change->seq))
         return fail (err, DFS_EDAMAGED, "a change record in the index is damaged");
     return DFS_OK;
 }
@@ -68,11 +88,10 @@ int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, dfs_error_t 
 {
     for (size_t i = 0; i < log->n; i++) {
         uint64_t key;
-        uint8_t value[CHANGE_PACKED];
+        uint8_t value[CHANGE_LONG];
         put_be64 (&key, log->v[i].seq);
-        pack (&log->v[i], value);
-        int rc =
-            kv_put (kv, txn, INDEX_CHANGES, &key, sizeof key, value, sizeof value, err);
+        size_t len = pack (&log->v[i], value);
+        int rc = kv_put (kv, txn, INDEX_CHANGES, &key, sizeof key, value, len, err);
         if (rc < 0)
             return rc;
     }

@@ -90,16 +90,16 @@ static int write_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
     entry_t *entry;
     while (entry_table_next (self->cold, &pos, &key, &entry)) {
         uint8_t packed[COPYKEY_LEN];
-        uint8_t value[ENTRY_PACKED];
+        uint8_t value[ENTRY_PACKED_SHARD];
         copykey_pack (&key, packed);
-        entry_pack (entry, packed, value);
+        size_t len = entry_pack (entry, packed, value);
         int rc = write_row (self, txn, packed, entry, err);
         if (rc < 0)
             return rc;
         rc = entry->state == ENTRY_NONE
                  ? kv_del (self->kv, txn, INDEX_CHUNKS, packed, sizeof packed, err)
                  : kv_put (self->kv, txn, INDEX_CHUNKS, packed, sizeof packed, value,
-                           sizeof value, err);
+                           len, err);
         if (rc < 0)
             return rc;
     }

@@ -16,15 +16,16 @@ uint64_t entry_bytes (const entry_t *entry)
                               : (uint64_t)entry->head_len + entry->stored_len;
 }
 
-static uint32_t value_crc (const uint8_t *key, const uint8_t *value)
+static uint32_t value_crc (const uint8_t *key, const uint8_t *value, size_t len)
 {
     uint32_t crc = digest_crc32c (0, key, COPYKEY_LEN);
-    return digest_crc32c (crc, value, ENTRY_PACKED - 4);
+    return digest_crc32c (crc, value, len - 4);
 }
 
-void entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN],
-                 uint8_t out[ENTRY_PACKED])
+size_t entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN], uint8_t *out)
 {
+    size_t len = entry->stripe.id ? ENTRY_PACKED_SHARD : ENTRY_PACKED;
+
     out[0] = entry->state;
     out[1] = entry->encoding;
     put_le16 (out + 2, entry->flags);
@@ -45,14 +46,20 @@ void entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN],
     put_le16 (out + 84, entry->history.day);
     out[86] = entry->history.bits;
     out[87] = 0;
-    put_le32 (out + 88, value_crc (key, out));
+    if (entry->stripe.id) {
+        put_le64 (out + 88, entry->stripe.id);
+        put_le32 (out + 96, entry->stripe.length);
+    }
+    put_le32 (out + len - 4, value_crc (key, out, len));
+    return len;
 }
 
 int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
                   entry_t *entry)
 {
     const uint8_t *p = data;
-    if (len != ENTRY_PACKED || get_le32 (p + 88) != value_crc (key, p))
+    if ((len != ENTRY_PACKED && len != ENTRY_PACKED_SHARD) ||
+        get_le32 (p + len - 4) != value_crc (key, p, len))
         return DFS_EDAMAGED;
     *entry = (entry_t){
         .state = p[0],
@@ -73,6 +80,8 @@ int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
         .verified = get_le64 (p + 76),
         .history = {.day = get_le16 (p + 84), .bits = p[86]},
     };
+    if (len == ENTRY_PACKED_SHARD)
+        entry->stripe = (stripe_label_t){get_le64 (p + 88), get_le32 (p + 96)};
     if (entry->state < ENTRY_LIVE || entry->state > ENTRY_GHOST ||
         entry->stored_len > CHUNK_MAX || entry->head_len > RECORD_HEAD_MAX)
         return DFS_EDAMAGED;

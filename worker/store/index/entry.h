@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "msgs/copykey.h"
+#include "msgs/frames/stripe.h"
 #include "worker/store/index/read_history.h"
 
 enum entry_state {
@@ -37,16 +38,17 @@ typedef struct entry {
     uint64_t dropped;  /* wall clock ns when it went into quarantine */
     uint64_t verified; /* wall clock ns of the last whole check */
     read_history_t history;
+    stripe_label_t stripe;
 } entry_t;
 
 /* Bytes it takes at VOLUME/OFFSET. */
 uint64_t entry_bytes (const entry_t *entry);
 
-#define ENTRY_PACKED 92
+#define ENTRY_PACKED       92  /* a replica */
+#define ENTRY_PACKED_SHARD 104 /* with the stripe label */
 /* The value ends in a CRC32C over KEY and value: a flipped bit in the index is found.
- */
-void entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN],
-                 uint8_t out[ENTRY_PACKED]);
+ * Returns the length. OUT needs ENTRY_PACKED_SHARD bytes only for a shard. */
+size_t entry_pack (const entry_t *entry, const uint8_t key[COPYKEY_LEN], uint8_t *out);
 /* 0 or DFS_EDAMAGED. */
 int entry_unpack (const void *data, size_t len, const uint8_t key[COPYKEY_LEN],
                   entry_t *entry);

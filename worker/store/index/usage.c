@@ -15,6 +15,22 @@
 #define USAGE_CRC    (USAGE_ROWS + FORMS * USAGE_ROW)
 #define USAGE_PACKED (USAGE_CRC + 4)
 
+/* The data shards of a stripe share the chunk's true length in proportion to their
+ * lengths, so that they add up to it exactly. Parity shards have no share. */
+static uint64_t true_bytes (const copykey_t *key, const entry_t *entry)
+{
+    stripe_t stripe = {.length = entry->stripe.length};
+    unsigned index;
+
+    if (key->part == 0)
+        return entry->true_len;
+    if (!stripe_split_part (key->part, &stripe.k, &index) || index >= stripe.k ||
+        stripe.length == 0)
+        return 0;
+    return entry->true_len * stripe_shard_offset (&stripe, index + 1) / stripe.length -
+           entry->true_len * stripe_shard_offset (&stripe, index) / stripe.length;
+}
+
 void index_usage_count (index_t *self, const copykey_t *key, const entry_t *entry,
                         int sign)
 {
@@ -24,7 +40,7 @@ void index_usage_count (index_t *self, const copykey_t *key, const entry_t *entr
                                        : entry->encoding ? FORM_COMPRESSED
                                                          : FORM_PLAIN];
     usage->copies += (uint64_t)sign;
-    usage->true_bytes += (uint64_t)sign * entry->true_len;
+    usage->true_bytes += (uint64_t)sign * true_bytes (key, entry);
     usage->stored_bytes += (uint64_t)sign * entry->stored_len;
 }
 

@@ -25,6 +25,7 @@ static record_t record_of (const copykey_t *key, const entry_t *entry)
                     .key = *key,
                     .stored_len = entry->stored_len,
                     .true_len = entry->true_len,
+                    .stripe = entry->stripe,
                     .birth = entry->birth,
                     .seq = entry->seq,
                     .time = entry->verified,
@@ -93,8 +94,7 @@ static volume_t *choose (disk_t *disk, unsigned live_percent, uint32_t below)
 static int add (disk_t *disk, const record_t *rec, const uint32_t *crcs,
                 const void *payload, volume_t *vol, dfs_error_t *err)
 {
-    int rc = commit_wait_room (
-        disk, record_head_len (rec->n_crcs) + record_payload (rec), err);
+    int rc = commit_wait_room (disk, record_head_len (rec) + record_payload (rec), err);
     if (rc < 0)
         return rc;
     batch_add (&disk->fill, rec, crcs, payload)->volume = vol;

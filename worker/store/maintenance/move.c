@@ -123,7 +123,7 @@ static int seal_copy (moves_t *self, move_t *move, const record_t *rec,
                       dfs_error_t *err)
 {
     disk_t *to = move->to;
-    size_t len = record_head_len (rec->n_crcs) + record_payload (rec);
+    size_t len = record_head_len (rec) + record_payload (rec);
 
     pthread_mutex_lock (&self->lock);
     pthread_mutex_lock (&to->lock);
@@ -202,6 +202,7 @@ static int copy_chunk (moves_t *self, move_t *move, dfs_error_t *err)
                     .key = move->key,
                     .stored_len = entry->stored_len,
                     .true_len = entry->true_len,
+                    .stripe = entry->stripe,
                     .birth = entry->birth,
                     .n_crcs = (uint32_t)chunk_blocks (entry->stored_len)};
     rc = entry->seal_volume ? copy_extent (self, move, chunk, &rec, err)
@@ -324,6 +325,20 @@ static int update_target (move_t *move, const entry_t *source, dfs_error_t *err)
     return rc;
 }
 
+/* Removes the copy on the target, because a shard of another stripe has replaced its
+ * source. */
+static int discard_target (move_t *move, dfs_error_t *err)
+{
+    entry_t entry;
+
+    pthread_mutex_lock (&move->to->lock);
+    int rc = find_for_record (move->to, &move->key, &entry, err);
+    if (rc == DFS_OK && entry.seq == move->seq)
+        rc = commit_release (move->to, &move->key, &entry, err);
+    pthread_mutex_unlock (&move->to->lock);
+    return rc < 0 ? rc : DFS_ECANCELED;
+}
+
 /* Queues the source's `gone` record if the leader knows a copy on the target that is at
  * least as new. The caller holds the lock of the batch, which keeps drops out. */
 static int try_release (moves_t *self, move_t *move, dfs_error_t *err)
@@ -344,6 +359,11 @@ static int try_release (moves_t *self, move_t *move, dfs_error_t *err)
         return DFS_OK;
     pthread_mutex_lock (&from->lock);
     rc = find_for_record (from, &move->key, &source, err);
+    if (rc == DFS_OK && source.birth > target.birth &&
+        disk_newest_stripe (from, &move->key, &source) != target.stripe.id) {
+        pthread_mutex_unlock (&from->lock);
+        return discard_target (move, err);
+    }
     if (rc == DFS_OK && source.birth <= target.birth) {
         atomic_fetch_add (&self->store->releases, 1);
         rc = commit_release (from, &move->key, &source, err);

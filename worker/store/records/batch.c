@@ -56,7 +56,7 @@ batch_item_t *batch_add (batch_t *self, const record_t *rec, const uint32_t *crc
                          const void *payload)
 {
     size_t bytes = record_payload (rec);
-    grow (self, record_head_len (rec->n_crcs) + bytes);
+    grow (self, record_head_len (rec) + bytes);
     batch_item_t *item = &self->items[self->n++];
     *item = (batch_item_t){.rec = *rec, .at = self->len};
     item->rec.head_len =

@@ -163,7 +163,7 @@ size_t record_pack (const record_t *rec, const uint32_t *crcs, uint32_t seed,
                     uint8_t *out)
 {
     assert (rec->n_crcs <= CHUNK_BLOCKS_MAX);
-    size_t len = record_head_len (rec->n_crcs);
+    size_t len = record_head_len (rec);
     memset (out, 0, RECORD_HEAD_MIN);
     put_le32 (out, RECORD_MAGIC);
     out[8] = VOLUME_VERSION;
@@ -181,8 +181,12 @@ size_t record_pack (const record_t *rec, const uint32_t *crcs, uint32_t seed,
     put_le64 (out + 80, rec->place_offset);
     put_le32 (out + 88, rec->place_volume);
     put_le64 (out + 92, rec->time);
+    if (rec->stripe.id) {
+        put_le64 (out + RECORD_HEAD_MIN, rec->stripe.id);
+        put_le32 (out + RECORD_HEAD_MIN + 8, rec->stripe.length);
+    }
     for (size_t i = 0; i < rec->n_crcs; i++)
-        put_le32 (out + RECORD_HEAD_MIN + 4 * i, crcs[i]);
+        put_le32 (out + len - 4 * (rec->n_crcs - i), crcs[i]);
     seal_record (out, seed);
     return len;
 }
@@ -220,8 +224,12 @@ int record_unpack (const void *data, size_t len, uint32_t seed, record_t *rec)
     rec->place_volume = get_le32 (p + 88);
     rec->time = get_le64 (p + 92);
     rec->crcs = p + head_len - 4 * (size_t)rec->n_crcs;
-    if (rec->n_crcs > CHUNK_BLOCKS_MAX || record_head_len (rec->n_crcs) > head_len)
+    rec->stripe = (stripe_label_t){0};
+    if (rec->n_crcs > CHUNK_BLOCKS_MAX || record_head_len (rec) > head_len)
         return DFS_EDAMAGED;
+    if (rec->key.part && record_head_len (rec) + RECORD_STRIPE <= head_len)
+        rec->stripe = (stripe_label_t){get_le64 (p + RECORD_HEAD_MIN),
+                                       get_le32 (p + RECORD_HEAD_MIN + 8)};
     bool chunk = rec->type == RECORD_CHUNK || rec->type == RECORD_SEAL;
     if (chunk && rec->n_crcs != chunk_blocks (rec->stored_len))
         return DFS_EDAMAGED;

@@ -13,6 +13,7 @@
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "msgs/copykey.h"
+#include "msgs/frames/stripe.h"
 
 #define VOLUME_VERSION   1
 #define VOLUME_ALIGN     4096 /* batches and extents start at multiples of it */
@@ -124,6 +125,7 @@ typedef struct record {
     copykey_t key;
     uint32_t stored_len;
     uint32_t true_len;
+    stripe_label_t stripe;
     uint64_t birth;
     uint64_t seq;
     uint32_t place_volume;
@@ -134,18 +136,20 @@ typedef struct record {
 } record_t;
 
 #define RECORD_HEAD_MIN 104
+#define RECORD_STRIPE   12 /* the label of a shard, which precedes the CRCs */
 #define RECORD_HEAD_MAX (RECORD_HEAD_MIN + 4 * CHUNK_BLOCKS_MAX)
 
-static inline size_t record_head_len (size_t n_crcs)
+static inline size_t record_head_len (const record_t *rec)
 {
-    return RECORD_HEAD_MIN + 4 * n_crcs;
+    return RECORD_HEAD_MIN + (rec->stripe.id ? RECORD_STRIPE : 0U) +
+           4 * (size_t)rec->n_crcs;
 }
 
 /* The CRC of a record starts from a SEED made of the disk's id, so that bytes inside a
  * chunk cannot pass for a record of this disk when damage makes a scan search for one.
  */
 uint32_t record_seed (const uint8_t disk_id[16]);
-/* Packs into OUT (record_head_len (n_crcs) bytes); CRCS are host numbers and replace
+/* Packs into OUT (record_head_len bytes); CRCS are host numbers and replace
  * rec->crcs. Returns the length. */
 size_t record_pack (const record_t *rec, const uint32_t *crcs, uint32_t seed,
                     uint8_t *out);

@@ -14,10 +14,12 @@
 
 #define ROUNDS_FOR (5 * SEC) /* disks are asked again */
 #define OTHER_CLASS 1000      /* exceeds the fullness of any disk that accepts chunks */
+#define SIBLING     10 /* does so too, but 16 of them are less than OTHER_CLASS */
 
-/* DFS_OK when the bytes are wanted; else as store_begin says. */
+/* DFS_OK when the bytes are wanted; else as store_begin says. If they replace a shard
+ * of another stripe, *HOME receives the disk of that shard. */
 static int check_present (store_t *self, const store_new_t *what, uint64_t cookie,
-                          dfs_error_t *err)
+                          disk_t **home, dfs_error_t *err)
 {
     disk_t *disk;
     entry_t entry;
@@ -31,12 +33,20 @@ static int check_present (store_t *self, const store_new_t *what, uint64_t cooki
     int rc = commit_wait_room (disk, RECORD_HEAD_MIN, err);
     /* It may be leaving since it was looked at: then the bytes are wanted. */
     bool there = rc == DFS_OK && disk_find (disk, &what->key, &entry, NULL) == 1;
+    bool other_stripe =
+        there && (entry.stripe.id != what->stripe.id ||
+                  disk_newest_stripe (disk, &what->key, &entry) != what->stripe.id);
+    if (other_stripe) {
+        pthread_mutex_unlock (&disk->lock);
+        *home = disk;
+        return DFS_OK;
+    }
     if (there)
         rc = commit_note (disk, RECORD_RENEWED, &what->key, &entry, what->birth,
                           what->upload, &cookie, err);
     pthread_mutex_unlock (&disk->lock);
     if (rc == DFS_OK && !there && atomic_load (&self->releases) != releases)
-        return check_present (self, what, cookie, err); /* it may have moved */
+        return check_present (self, what, cookie, home, err); /* it may have moved */
     if (rc < 0 || !there)
         return rc;
     return fail (err, DFS_EAGAIN,
@@ -56,7 +66,8 @@ static double fullness (disk_t *disk)
 }
 
 /* Sorts the disks in the order in which they should take KEY. SSDs come first for a
- * replica, and HDDs for a shard. Within a class, the emptiest disk comes first. */
+ * replica, and HDDs for a shard. Within a class, the disks with the fewest other
+ * shards of the chunk come first, and among those the emptiest. */
 static void order_disks (store_t *self, const copykey_t *key, disk_t **order)
 {
     int preferred = key->part == 0 ? DISK_SSD : DISK_HDD;
@@ -65,6 +76,8 @@ static void order_disks (store_t *self, const copykey_t *key, disk_t **order)
         double f = self->n > 1 ? fullness (self->disks[i]) : 0;
         if (self->disks[i]->disk_class != preferred)
             f += OTHER_CLASS;
+        if (key->part && self->n > 1)
+            f += SIBLING * shards_on_disk (self, self->disks[i], key);
         size_t at = i;
         for (; at > 0 && full[at - 1] > f; at--) {
             full[at] = full[at - 1];
@@ -107,6 +120,7 @@ static record_t record_of (const store_new_t *what)
                     .key = what->key,
                     .stored_len = (uint32_t)what->stored_len,
                     .true_len = (uint32_t)what->true_len,
+                    .stripe = what->stripe,
                     .birth = what->birth,
                     .n_crcs = (uint32_t)chunk_blocks (what->stored_len)};
     return rec;
@@ -127,7 +141,8 @@ static int reserve (disk_t *disk, store_append_t *append, dfs_error_t *err)
     int rc = reserve_lock (disk, err);
     if (rc < 0)
         return rc;
-    rc = disk_room (disk, append->rec.stored_len + RECORD_HEAD_MIN + 4, false, err);
+    rc = disk_room (disk, append->rec.stored_len + record_head_len (&append->rec),
+                    false, err);
     pthread_mutex_unlock (&disk->lock);
     return rc;
 }
@@ -135,7 +150,8 @@ static int reserve (disk_t *disk, store_append_t *append, dfs_error_t *err)
 store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t cookie,
                              dfs_error_t *err)
 {
-    if (check_new (what, err) < 0 || check_present (self, what, cookie, err) < 0)
+    disk_t *home = NULL;
+    if (check_new (what, err) < 0 || check_present (self, what, cookie, &home, err) < 0)
         return NULL;
     store_append_t *append = calloc (1, sizeof *append);
     assert (append);
@@ -151,6 +167,8 @@ store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t co
         slow = false;
         order_disks (self, &what->key, order);
         for (size_t i = 0; rc < 0 && i < self->n; i++) {
+            if (home && order[i] != home)
+                continue;
             rc = reserve (order[i], append, &mine);
             slow = slow || was_slow (order[i], rc);
         }
@@ -160,6 +178,8 @@ store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t co
         free (append);
         return NULL;
     }
+    if (what->key.part)
+        shards_remember (self, append->disk, &what->key);
     append->crcs = calloc (append->rec.n_crcs + 1, sizeof *append->crcs);
     assert (append->crcs);
     if (!append->volume) {
@@ -192,12 +212,14 @@ void append_finish (store_append_t *append)
     disk_t *disk = append->disk;
     const store_config_t *config = disk->config;
     bool seal = append->state == APPEND_SEALED;
-    size_t len = record_head_len (append->rec.n_crcs);
+    size_t len = record_head_len (&append->rec);
     len += append->bytes ? append->rec.stored_len : 0;
     int rc = seal ? append->failed : DFS_ECANCELED;
     append_taken (append, append->promised);
     if (rc == DFS_OK)
         rc = commit_wait_room (disk, len, NULL);
+    if (rc == DFS_OK && append->rec.key.part)
+        rc = shards_claim (disk, &append->rec);
     if (rc == DFS_OK) {
         batch_item_t *item =
             batch_add (&disk->fill, &append->rec, append->crcs, append->bytes);
@@ -304,7 +326,7 @@ static int pack_into (disk_t *disk, const store_new_t *what, const record_t *rec
                       const void *data, const uint32_t *crcs, uint64_t cookie,
                       dfs_error_t *err)
 {
-    size_t len = record_head_len (rec->n_crcs) + rec->stored_len;
+    size_t len = record_head_len (rec) + rec->stored_len;
     int rc = reserve_lock (disk, err);
     if (rc < 0)
         return rc;
@@ -348,8 +370,9 @@ int store_put (store_t *self, const store_new_t *what, const void *data,
                const uint32_t *crcs, uint64_t cookie, dfs_error_t *err)
 {
     int rc = check_new (what, err);
-    if (rc == DFS_OK && what->stored_len <= PACK_MAX) {
-        rc = check_present (self, what, cookie, err);
+    if (rc == DFS_OK && what->stored_len <= PACK_MAX && what->key.part == 0) {
+        disk_t *home = NULL;
+        rc = check_present (self, what, cookie, &home, err);
         return rc < 0 ? rc : put_packed (self, what, data, crcs, cookie, err);
     }
     if (rc < 0)

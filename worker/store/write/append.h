@@ -52,6 +52,17 @@ int reserve_extent (disk_t *disk, const record_t *rec, extent_place_t *place,
 /* Gives it back; its promise is the caller's. Locked. */
 void reserve_free (disk_t *disk, const record_t *rec, const extent_place_t *place);
 
+/* --- shards.c --- */
+
+/* Returns the number of other shards of KEY's chunk that DISK has or is receiving, or
+ * -1 if DISK is receiving KEY itself. NOT locked. */
+int shards_on_disk (store_t *store, disk_t *disk, const copykey_t *key);
+/* Records that DISK is receiving the shard KEY. */
+void shards_remember (store_t *store, const disk_t *disk, const copykey_t *key);
+/* Must precede the queuing of a shard's record. Returns DFS_EEXIST if DISK has or has
+ * queued a shard of another stripe that is at least as new. Locked. */
+int shards_claim (disk_t *disk, const record_t *rec);
+
 /* --- stage.c --- */
 
 /* Copies N bytes and checks them by the CRC of each block, one after the other, so that

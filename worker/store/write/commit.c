@@ -90,7 +90,7 @@ static int queue_note (disk_t *self, int type, const copykey_t *key,
                        const entry_t *entry, uint64_t birth, uint64_t upload,
                        const uint64_t *cookie, uint64_t time, dfs_error_t *err)
 {
-    int rc = commit_wait_room (self, RECORD_HEAD_MIN, err);
+    int rc = commit_wait_room (self, RECORD_HEAD_MIN + RECORD_STRIPE, err);
     if (rc < 0)
         return rc;
     record_t rec = {.type = (uint8_t)type,
@@ -99,6 +99,7 @@ static int queue_note (disk_t *self, int type, const copykey_t *key,
                     .key = *key,
                     .stored_len = entry->stored_len,
                     .true_len = entry->true_len,
+                    .stripe = entry->stripe,
                     .birth = birth,
                     .place_volume = entry->volume,
                     .place_offset = entry->offset,
@@ -168,7 +169,8 @@ static void arrived (disk_t *self, const batch_item_t *item)
     const copykey_t *key = &item->rec.key;
     if (item->rec.type == RECORD_GONE || item->rec.type == RECORD_DAMAGED)
         entry_table_del (self->leaving, key);
-    if (item->rec.type != RECORD_RENEWED && item->rec.type != RECORD_BACK)
+    if (item->rec.type != RECORD_RENEWED && item->rec.type != RECORD_BACK &&
+        !(key->part && item->answer))
         return;
     const entry_t *newest = entry_table_get (self->renewing, key);
     if (newest && newest->birth <= item->rec.birth)

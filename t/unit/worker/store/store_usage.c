@@ -138,6 +138,10 @@ static copykey_t put_form (storetest_t *t, uint64_t seed, size_t len, uint8_t en
     int64_t cookie = storetest_cookie (t);
 
     what.key.part = part;
+    if (part) { /* a quarter of its chunk */
+        what.true_len = encoding ? 8 * MIB : 4 * MIB;
+        what.stripe = (stripe_label_t){.id = seed, .length = 4 * MIB};
+    }
     assert_int_equal (store_put (t->store, &what, data, crcs, (uint64_t)cookie, NULL),
                       0);
     assert_int_equal (storetest_wait (t, cookie), 0);
@@ -159,7 +163,7 @@ static void counters_survive_restart_and_rebuild (void **state)
     static const form_usage_t expected[FORMS] = {
         [FORM_PLAIN] = {2, LARGE + SMALL, LARGE + SMALL},
         [FORM_COMPRESSED] = {1, 2 * SMALL, SMALL},
-        [FORM_SHARD] = {2, LARGE + 2 * SMALL, LARGE + SMALL}};
+        [FORM_SHARD] = {2, 3 * MIB, LARGE + SMALL}};
     storetest_t t;
     dfs_error_t err;
 
