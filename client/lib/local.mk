@@ -139,6 +139,9 @@ t_unit_client_lib_lib_put_source_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS
 UNIT_TESTS += t/unit/client/lib/lib_get
 t_unit_client_lib_lib_get_SOURCES = t/unit/client/lib/lib_get.c $(lib_fake)
 t_unit_client_lib_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_stored_forms
+t_unit_client_lib_lib_stored_forms_SOURCES = t/unit/client/lib/lib_stored_forms.c $(lib_fake)
+t_unit_client_lib_lib_stored_forms_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_file
 t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c \
 	t/unit/client/lib/lib_model.h $(lib_fake)

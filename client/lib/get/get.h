@@ -58,6 +58,7 @@ typedef struct get_attempt {
 typedef struct get_stream {
     uint64_t attempt;
     uint64_t offset; /* of the next frame */
+    uint64_t stored_len;
     cells_stream_t *cells;
     const struct get_frame *input; /* the frame that CELLS is reading */
 } get_stream_t;
@@ -98,6 +99,7 @@ struct get_piece {
     digest_t *digest;  /* of a chunk that comes in several frames */
     get_frame_t *work; /* to check */
     get_frame_t *held; /* came too early, by offset */
+    get_frame_t *held_compressed; /* the same, by offset in the stored form */
     get_frame_t *kept; /* checked, for a stream, in order */
     get_stream_t streams[2]; /* for the first and the second worker, in any order */
     int code;          /* what the job found */
@@ -299,8 +301,8 @@ void get_second_done (get_piece_t *piece);
 /* Decodes FRAME in place, and verifies it unless PIECE is a whole chunk. */
 int get_decode_frame (const get_piece_t *piece, get_frame_t *frame, dfs_error_t *err);
 /* Takes the next cell from the compressed frame at the head of the piece's work, and
- * removes that frame when it is used up. Returns 1 and the cell as a new *FRAME, 0 if
- * no cell is complete yet, or an error. */
+ * removes that frame when it is used up or early. Returns 1 and the cell as a new
+ * *FRAME, 0 if no cell is complete yet, or an error. */
 int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err);
 /* Forgets the state of decompression. This must precede the loss of a frame in work or
  * in the inbox. */
@@ -309,6 +311,9 @@ void get_decode_reset (get_piece_t *piece);
 int get_decode_verify (const get_piece_t *piece, digest_t *digest, dfs_error_t *err);
 
 /* get_check.c */
+/* Takes FRAME, which came early, into one of the lists of PIECE. A list holds at most
+ * twice the length of the piece, and at most 32 MiB. */
+void get_hold_frame (const get_piece_t *piece, get_frame_t **list, get_frame_t *frame);
 /* BYTES of PIECE can be hashed beside those of others. */
 bool get_goes_beside (const get_piece_t *piece, uint64_t bytes);
 /* Makes the job of PIECE one that checks `work`, or a part of it. */

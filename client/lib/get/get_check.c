@@ -8,7 +8,6 @@
 
 #include "client/lib/get/get.h"
 
-#define HELD_MAX 32 /* out-of-order frames of one piece */
 /* Less data than this is not worth hashing in a batch. */
 #define BATCH_BYTES_MIN (256 * 1024)
 
@@ -79,21 +78,48 @@ static void keep_frame (get_piece_t *piece, get_frame_t *frame)
     *at = frame;
 }
 
-/* Holds an out-of-order frame in a list that is sorted by offset. Too many such frames
- * indicate a fault, so all are dropped, and the piece will time out. */
-static void hold_early_frame (get_piece_t *piece, get_frame_t *frame)
+static void drop_other_attempts (get_frame_t **list, uint64_t attempt)
 {
-    get_frame_t **at = &piece->held;
-    size_t n = 0;
-
-    while (*at && (*at)->offset < frame->offset) {
-        at = &(*at)->next;
-        n++;
+    while (*list) {
+        get_frame_t *frame = *list;
+        if (frame->attempt == attempt) {
+            list = &frame->next;
+            continue;
+        }
+        *list = frame->next;
+        frame->next = NULL;
+        get_frames_free (&frame);
     }
-    frame->next = *at;
-    *at = frame;
-    if (n > HELD_MAX)
-        get_frames_free (&piece->held);
+}
+
+/* The shards of a chunk come from several workers, so nearly a complete piece may be
+ * early. The limit leaves space for two attempts. If FRAME is dropped and no other
+ * attempt has its bytes, the piece times out. */
+void get_hold_frame (const get_piece_t *piece, get_frame_t **list, get_frame_t *frame)
+{
+    uint64_t length = piece->end - piece->begin;
+    uint64_t limit = 2 * (length < STRIPE_BYTES_MAX ? length : STRIPE_BYTES_MAX);
+    uint64_t all = frame->length, own = frame->length;
+    bool duplicate = false;
+
+    for (const get_frame_t *held = *list; held; held = held->next) {
+        all += held->length;
+        if (held->attempt != frame->attempt)
+            continue;
+        own += held->length;
+        duplicate |= held->offset == frame->offset && held->length >= frame->length;
+    }
+    frame->next = NULL;
+    if (duplicate || own > limit) {
+        get_frames_free (&frame);
+        return;
+    }
+    if (all > limit)
+        drop_other_attempts (list, frame->attempt);
+    while (*list && (*list)->offset < frame->offset)
+        list = &(*list)->next;
+    frame->next = *list;
+    *list = frame;
 }
 
 /* Returns the thread's digest if the chunk arrives in one frame, and the piece's own
@@ -190,7 +216,7 @@ static bool next_bytes (check_t *self)
         else if (!(frame = next_cell (self)))
             continue;
         if (frame->offset > piece->next) {
-            hold_early_frame (piece, frame);
+            get_hold_frame (piece, &piece->held, frame);
             continue;
         }
         frame->next = NULL;

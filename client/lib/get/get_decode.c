@@ -5,7 +5,8 @@
  *
  * A whole chunk is verified by its SHA-256, and a part of a chunk by the CRC32C of each
  * block. Workers send only whole chunks compressed. Those are turned into one
- * uncompressed frame for each cell, so the rest of the engine sees only such frames. */
+ * uncompressed frame for each cell, so the rest of the engine sees only such frames.
+ * The frames of one attempt may come from several workers, so early ones are held. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,27 +59,41 @@ void get_decode_reset (get_piece_t *piece)
 {
     stream_clear (&piece->streams[0]);
     stream_clear (&piece->streams[1]);
+    get_frames_free (&piece->held_compressed);
 }
 
-/* Returns the stream that FRAME continues or starts, or NULL if the frame is left over
- * from an attempt that was given up. A new attempt replaces the oldest one. */
+/* Returns the stream of FRAME's attempt, or NULL if the first frame of that attempt has
+ * not arrived. A new attempt replaces the oldest one. */
 static get_stream_t *find_stream (get_piece_t *piece, const get_frame_t *frame)
 {
     get_stream_t *streams = piece->streams;
 
     for (get_stream_t *stream = streams; stream < streams + 2; stream++)
         if (stream->attempt == frame->attempt)
-            return stream->input == frame ||
-                           (!stream->input && stream->offset == frame->offset)
-                       ? stream
-                       : NULL;
+            return stream;
     if (frame->offset != 0)
         return NULL;
     get_stream_t *oldest = &streams[streams[1].attempt < streams[0].attempt];
     stream_clear (oldest);
     oldest->attempt = frame->attempt;
+    oldest->stored_len = frame->stored_len;
     oldest->cells = cells_stream_new (piece->chunk_length, frame->stored_len);
     return oldest;
+}
+
+/* Moves the held frame that continues STREAM, if there is one, to the head of the work.
+ */
+static void resume_stream (get_piece_t *piece, const get_stream_t *stream)
+{
+    for (get_frame_t **at = &piece->held_compressed; *at; at = &(*at)->next) {
+        get_frame_t *frame = *at;
+        if (frame->attempt == stream->attempt && frame->offset == stream->offset) {
+            *at = frame->next;
+            frame->next = piece->work;
+            piece->work = frame;
+            return;
+        }
+    }
 }
 
 static int next_cell (const get_piece_t *piece, get_stream_t *stream,
@@ -107,9 +122,18 @@ int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err)
 {
     get_frame_t *input = piece->work;
     get_stream_t *stream = find_stream (piece, input);
-    int rc = stream ? get_decode_frame (piece, input, err) : 0;
 
-    if (stream && rc == 0) {
+    if (!stream || input->offset > stream->offset) {
+        piece->work = input->next;
+        get_hold_frame (piece, &piece->held_compressed, input);
+        return 0;
+    }
+    bool is_next = input->offset == stream->offset; /* otherwise it is a duplicate */
+    int rc = is_next ? get_decode_frame (piece, input, err) : 0;
+    if (rc == 0 && input->stored_len != stream->stored_len)
+        rc = fail (err, DFS_EDAMAGED,
+                   "the frames disagree about the chunk's stored length");
+    if (is_next && rc == 0) {
         if (!stream->input)
             cells_stream_feed (stream->cells, zmq_msg_data (&input->bytes),
                                input->length);
@@ -120,11 +144,13 @@ int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err)
         stream->input = NULL;
         stream->offset += input->length;
     }
-    if (rc < 0)
-        stream_clear (stream);
     piece->work = input->next;
     input->next = NULL;
     get_frames_free (&input);
+    if (rc < 0)
+        stream_clear (stream);
+    else if (is_next)
+        resume_stream (piece, stream);
     return rc;
 }
 

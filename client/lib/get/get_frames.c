@@ -81,7 +81,9 @@ static bool bad_of_two (get_piece_t *piece)
     return true;
 }
 
-/* Frames that the job did not come to are first in the next one. */
+/* Frames that the job did not come to are first in the next one. One of them may have
+ * been held since an earlier job. WORK_BYTES then wraps, which adds that frame to the
+ * queued bytes again. */
 static void leave (get_piece_t *piece)
 {
     get_frame_t **end = &piece->work;

@@ -176,6 +176,7 @@ static void place (fake_t *self, const Dfs__Envelope *asked)
             items[i].code = DFS_EUNAVAIL;
             continue;
         }
+        items[i].has_compress = items[i].compress = self->knobs.compress;
         items[i].has_grant = true;
         items[i].grant.data = grant;
         items[i].grant.len = sizeof grant;

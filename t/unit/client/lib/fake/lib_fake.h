@@ -22,7 +22,7 @@
 typedef struct fake_chunk {
     copykey_t key;
     uint8_t *bytes; /* NULL: on its way, or forgotten */
-    uint64_t length, got;
+    uint64_t length, got; /* GOT counts bytes of the stored form */
     uint32_t worker; /* it was granted to */
     uint64_t upload;
     uint32_t *crcs;
@@ -89,6 +89,12 @@ typedef struct fake_knobs {
     atomic_uint old;         /* its program is of release 1 */
     atomic_uint hold; /* the first answer to the change of this number gets lost… */
     atomic_uint hold_ahead; /* … and all of them until others are that far ahead */
+    atomic_uint compress;   /* grants ask for compression */
+    atomic_uint spread;     /* each worker sends a third of the frames of a piece */
+    /* These have a bit for each worker: */
+    atomic_uint compressed; /* it sends whole chunks compressed */
+    atomic_uint hostile;    /* its cell tables are wrong, under correct CRCs */
+    atomic_uint stall;      /* it sends only the first frame of a piece */
 } fake_knobs_t;
 
 typedef struct fake_counts {

@@ -9,6 +9,7 @@
 
 #include "common/error.h"
 #include "msgs/check.h"
+#include "msgs/frames/cells.h"
 #include "msgs/transport/sock.h"
 #include "t/unit/client/lib/fake/lib_fake.h"
 
@@ -57,13 +58,31 @@ static bool take (atomic_uint *knob)
     return n > 0 && atomic_compare_exchange_strong (knob, &n, n - 1);
 }
 
+/* Replaces the compressed bytes of CHUNK, and their CRCs, by the uncompressed ones. */
+static void decompress (fake_chunk_t *chunk)
+{
+    cells_stream_t *cells = cells_stream_new (chunk->length, chunk->got);
+    uint8_t *plain = malloc (chunk->length);
+
+    cells_stream_feed (cells, chunk->bytes, chunk->got);
+    for (uint64_t at = 0; at < chunk->length; at += CELL_SIZE) {
+        int length = cells_stream_next (cells, plain + at, NULL);
+        assert (length > 0);
+    }
+    cells_stream_destroy (&cells);
+    free (chunk->bytes);
+    chunk->bytes = plain;
+    digest_blocks (plain, chunk->length, chunk->crcs);
+}
+
 static void take_frame (fake_t *self, const frame_t *frame, const uint8_t *data)
 {
     fake_chunk_t *chunk = fake_chunk (self, frame->key.digest, false);
     uint8_t digest[32];
 
     assert (chunk && frame->session == self->session);
-    assert (frame->stored_len == chunk->length && frame->true_len == chunk->length);
+    assert (frame->true_len == chunk->length);
+    assert (frame->encoding == ENCODING_PLAIN || self->knobs.compress);
     assert (frame_check (frame, data, frame->length, NULL) == 0);
     if (chunk->whole)
         return; /* sent again after a reconnection */
@@ -76,18 +95,20 @@ static void take_frame (fake_t *self, const frame_t *frame, const uint8_t *data)
     }
     if (!chunk->bytes || frame->offset != chunk->got)
         return;
-    if (self->knobs.credit > 0 && chunk->length > self->knobs.credit &&
+    if (self->knobs.credit > 0 && frame->stored_len > self->knobs.credit &&
         !(frame->flags & FRAME_CREDIT))
         self->counts.credit_violations++;
     memcpy (chunk->bytes + frame->offset, data, frame->length);
     memcpy (chunk->crcs + frame->offset / DIGEST_BLOCK, frame->crcs, 4 * frame->n_crcs);
     chunk->got += frame->length;
-    assert (((frame->flags & FRAME_LAST) != 0) == (chunk->got == chunk->length));
-    if (chunk->got < chunk->length) {
+    assert (((frame->flags & FRAME_LAST) != 0) == (chunk->got == frame->stored_len));
+    if (chunk->got < frame->stored_len) {
         if (self->knobs.credit > 0)
             notify (self, chunk, 0, false, chunk->got);
         return;
     }
+    if (frame->encoding == ENCODING_CELLS)
+        decompress (chunk);
     digest_sha256 (chunk->bytes, chunk->length, digest);
     assert (memcmp (digest, chunk->key.digest, 32) == 0);
     if (take (&self->knobs.refuse_chunk))
@@ -161,8 +182,9 @@ static void push (void *sock, const frame_t *frame, const uint8_t *data)
     zmq_send (sock, data, frame->length, ZMQ_DONTWAIT);
 }
 
-static void send_piece (fake_t *self, int w, uint64_t id, const fake_chunk_t *chunk,
-                        uint64_t offset, uint64_t length)
+/* CHUNK has the bytes and CRCs of a stored form of STORED_LEN bytes. */
+static void send_frames (fake_t *self, int w, uint64_t id, const fake_chunk_t *chunk,
+                         uint64_t stored_len, uint64_t offset, uint64_t length)
 {
     uint64_t size = self->knobs.frame_size ? self->knobs.frame_size : FRAME_MAX;
     size_t n = (length + size - 1) / size;
@@ -170,7 +192,7 @@ static void send_piece (fake_t *self, int w, uint64_t id, const fake_chunk_t *ch
 
     if (self->knobs.silent & bit)
         return;
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < (self->knobs.stall & bit ? 1 : n); i++) {
         uint64_t at = offset + (self->knobs.reverse ? n - 1 - i : i) * size;
         frame_t frame = {.kind = FRAME_DATA,
                          .session = self->session,
@@ -178,7 +200,8 @@ static void send_piece (fake_t *self, int w, uint64_t id, const fake_chunk_t *ch
                          .key = chunk->key,
                          .offset = at,
                          .true_len = chunk->length,
-                         .stored_len = chunk->length};
+                         .encoding = stored_len < chunk->length,
+                         .stored_len = stored_len};
         uint64_t left = offset + length - at;
         frame.length = (uint32_t)(left < size ? left : size);
         frame.flags = at + frame.length == offset + length ? FRAME_LAST : 0;
@@ -195,11 +218,36 @@ static void send_piece (fake_t *self, int w, uint64_t id, const fake_chunk_t *ch
         memcpy (copy, chunk->bytes + at, frame.length);
         if (self->knobs.damage & bit || self->knobs.spoil-- > 0)
             copy[frame.length / 2] ^= 1;
-        push (self->stream[w], &frame, copy);
+        int sender = self->knobs.spread ? (int)(i * FAKE_WORKERS / n) : w;
+        if (!self->stream[sender])
+            open_stream (self, sender);
+        push (self->stream[sender], &frame, copy);
         if (self->knobs.twice)
-            push (self->stream[w], &frame, copy);
+            push (self->stream[sender], &frame, copy);
         free (copy);
     }
+}
+
+static void send_piece (fake_t *self, int w, uint64_t id, const fake_chunk_t *chunk,
+                        uint64_t offset, uint64_t length)
+{
+    fake_chunk_t packed = {.key = chunk->key, .length = chunk->length};
+    size_t stored_len;
+
+    if (self->knobs.compressed & 1u << w && length == chunk->length)
+        packed.bytes =
+            cells_compress (&(struct iovec){chunk->bytes, length}, 1, &stored_len);
+    if (!packed.bytes) {
+        send_frames (self, w, id, chunk, chunk->length, offset, length);
+        return;
+    }
+    if (self->knobs.hostile & 1u << w)
+        packed.bytes[6] = 0x7f;
+    packed.crcs = malloc ((stored_len / DIGEST_BLOCK + 1) * sizeof *packed.crcs);
+    digest_blocks (packed.bytes, stored_len, packed.crcs);
+    send_frames (self, w, id, &packed, stored_len, 0, stored_len);
+    free (packed.bytes);
+    free (packed.crcs);
 }
 
 static uint32_t pick (fake_t *self, const Dfs__Piece *piece)
