@@ -5,11 +5,14 @@ worker_libworker_a_SOURCES = \
 	worker/worker.c worker/worker.h \
 	worker/flow/admit.c worker/flow/admit.h \
 	worker/flow/assemble.c worker/flow/assemble.h \
+	worker/flow/chunk_cache.c worker/flow/chunk_cache.h worker/flow/chunk_source.h \
 	worker/flow/forward.c worker/flow/forward.h \
 	worker/flow/hasher.c worker/flow/hasher.h worker/flow/single_frame.c worker/flow/single_frame.h \
 	worker/flow/ingest.c worker/flow/ingest.h \
 	worker/flow/orders.c worker/flow/orders.h \
 	worker/flow/plain_reader.c worker/flow/plain_reader.h \
+	worker/flow/recode.c worker/flow/recode.h worker/flow/recode_private.h \
+	worker/flow/recode_gather.c worker/flow/recode_input.c worker/flow/recode_output.c \
 	worker/flow/stream_keys.c worker/flow/stream_keys.h \
 	worker/flow/session.c worker/flow/session.h \
 	worker/flow/session_private.h worker/flow/session_send.c \
@@ -23,6 +26,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/broker_link.c worker/links/broker_link.h \
 	worker/links/directory.c worker/links/directory.h \
 	worker/links/epoch.c worker/links/epoch.h \
+	worker/links/hot_list.c worker/links/hot_list.h \
 	worker/links/link_changes.c worker/links/link_handlers.c \
 	worker/links/link_orders.c \
 	worker/links/link_peer.c worker/links/link_private.h \
@@ -70,6 +74,15 @@ t_unit_worker_links_worker_refused_LDADD = $(worker_rig_libs)
 t_unit_worker_flow_worker_encryption_SOURCES = t/unit/worker/flow/worker_encryption.c \
 	t/unit/worker/worker_tcp.c $(worker_rig)
 t_unit_worker_flow_worker_encryption_LDADD = $(worker_rig_libs)
+UNIT_TESTS += t/unit/worker/flow/worker_recode t/unit/worker/flow/worker_shards \
+	t/unit/worker/flow/worker_compressed
+worker_coded = t/unit/worker/worker_coded.c t/unit/worker/worker_coded.h $(worker_rig)
+t_unit_worker_flow_worker_recode_SOURCES = t/unit/worker/flow/worker_recode.c $(worker_coded)
+t_unit_worker_flow_worker_recode_LDADD = $(worker_rig_libs)
+t_unit_worker_flow_worker_shards_SOURCES = t/unit/worker/flow/worker_shards.c $(worker_coded)
+t_unit_worker_flow_worker_shards_LDADD = $(worker_rig_libs)
+t_unit_worker_flow_worker_compressed_SOURCES = t/unit/worker/flow/worker_compressed.c $(worker_coded)
+t_unit_worker_flow_worker_compressed_LDADD = $(worker_rig_libs)
 
 # Not run by itself: prints figures (t/bench).
 check_PROGRAMS += t/bench/worker_bench

@@ -28,6 +28,8 @@ struct worker {
     settler_t *settler;
     store_t *store;
     forward_t *forward;
+    chunk_cache_t *cache;
+    recoder_t *recoder;
     stream_server_t *streams;
     orders_t *orders;
     ingest_t *ingest;
@@ -187,10 +189,23 @@ static uint16_t sealed_port (const worker_t *self)
     return many ? node->stream_hi : 0;
 }
 
+static void stop_flows (void *ctx)
+{
+    worker_t *self = ctx;
+    orders_destroy (&self->orders);
+    stream_server_destroy (&self->streams);
+    recoder_stop (self->recoder);
+    settler_set_forward (self->settler, NULL);
+    forward_destroy (&self->forward);
+    recoder_destroy (&self->recoder);
+    chunk_cache_destroy (&self->cache);
+}
+
 static int start_flows (void *ctx, dfs_error_t *err)
 {
     worker_t *self = ctx;
     const cluster_node_t *node = self->node;
+    self->cache = chunk_cache_new (CHUNK_CACHE_BYTES);
     forward_config_t forward = {.ctx = self->ctx,
                                 .identity = &self->identity,
                                 .directory = self->directory,
@@ -201,34 +216,33 @@ static int start_flows (void *ctx, dfs_error_t *err)
         .identity = &self->identity,
         .zap = self->zap,
         .store = self->store,
+        .cache = self->cache,
         .notes = self->notes,
         .bind = node->bind,
         .port_lo = node->stream_lo,
         .port_hi = sealed_port (self) ? sealed_port (self) - 1 : node->stream_hi};
     self->forward = forward_new (&forward, err);
-    self->streams = self->forward ? stream_server_new (&streams, err) : NULL;
+    recoder_config_t recoder = {.store = self->store,
+                                .notes = self->notes,
+                                .directory = self->directory,
+                                .settler = self->settler,
+                                .forward = self->forward,
+                                .cache = self->cache};
+    self->recoder = self->forward ? recoder_new (&recoder, err) : NULL;
+    self->streams = self->recoder ? stream_server_new (&streams, err) : NULL;
     orders_config_t orders = {.store = self->store,
                               .notes = self->notes,
                               .directory = self->directory,
                               .forward = self->forward,
+                              .recoder = self->recoder,
                               .streams = self->streams};
     self->orders = self->streams ? orders_new (&orders, err) : NULL;
     if (self->orders) {
         settler_set_forward (self->settler, self->forward);
         return DFS_OK;
     }
-    stream_server_destroy (&self->streams);
-    forward_destroy (&self->forward);
+    stop_flows (self);
     return err->code;
-}
-
-static void stop_flows (void *ctx)
-{
-    worker_t *self = ctx;
-    orders_destroy (&self->orders);
-    stream_server_destroy (&self->streams);
-    settler_set_forward (self->settler, NULL);
-    forward_destroy (&self->forward);
 }
 
 static int start_ingest (void *ctx, dfs_error_t *err)
@@ -246,7 +260,8 @@ static int start_ingest (void *ctx, dfs_error_t *err)
                                .secure = self->identity.secure},
                      .store = self->store,
                      .notes = self->notes,
-                     .settler = self->settler},
+                     .settler = self->settler,
+                     .recoder = self->recoder},
     };
     self->ingest = ingest_new (&config, err);
     return self->ingest ? DFS_OK : err->code;

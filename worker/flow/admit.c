@@ -54,11 +54,21 @@ static int check_epoch (const admit_t *self, const grant_t *grant, uint64_t now,
     return DFS_OK;
 }
 
-int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *sender,
-                 uint64_t now, grant_t *grant, dfs_error_t *err)
+int admit_open_grant (directory_t *directory, const uint8_t *data, size_t len,
+                      grant_t *grant, dfs_error_t *err)
 {
     uint32_t key_id;
     uint8_t key[32];
+    if (grant_key_id (data, len, &key_id) < 0)
+        return fail (err, DFS_EPROTO, "malformed upload grant");
+    if (!directory_key (directory, key_id, key))
+        return fail (err, DFS_EAUTH, "the upload grant is signed with an unknown key");
+    return grant_unpack (data, len, key, grant, err);
+}
+
+int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *sender,
+                 uint64_t now, grant_t *grant, dfs_error_t *err)
+{
     if (frame->grant_len == 0 || frame->offset != 0)
         return fail (err, DFS_EPROTO,
                      "the first frame of the chunk has no upload grant");
@@ -66,11 +76,8 @@ int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *send
     if (worker == 0 || directory_n_keys (self->directory) == 0)
         return fail (err, DFS_EUNAVAIL,
                      "this worker has not registered with a broker yet");
-    if (grant_key_id (frame->grant, frame->grant_len, &key_id) < 0)
-        return fail (err, DFS_EPROTO, "malformed upload grant");
-    if (!directory_key (self->directory, key_id, key))
-        return fail (err, DFS_EAUTH, "the upload grant is signed with an unknown key");
-    int rc = grant_unpack (frame->grant, frame->grant_len, key, grant, err);
+    int rc =
+        admit_open_grant (self->directory, frame->grant, frame->grant_len, grant, err);
     if (rc < 0)
         return rc;
     if (frame->hop >= grant->n_targets || grant->targets[frame->hop] != worker)
@@ -80,14 +87,18 @@ int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *send
     if (grant->length != frame->true_len || frame->stored_len == 0)
         return fail (err, DFS_EAUTH,
                      "the upload grant is for a different chunk length");
-    if (frame->key.part != 0)
-        return fail (err, DFS_EVERSION, "chunk part %u is not supported by this worker",
-                     frame->key.part);
+    /* No worker can check a shard against the chunk's name, so no client may send one.
+     */
+    if (frame->key.part != 0 && grant->order == 0)
+        return fail (err, DFS_EAUTH, "only a worker with an order may send a shard");
+    if (grant->gather && frame->key.part == 0)
+        return fail (err, DFS_EPROTO, "only shards can be gathered");
     /* The sender tries again, because the news of an upgrade may still be on its way.
      */
-    if (frame->encoding != ENCODING_PLAIN && directory_level (self->directory) < 3)
-        return fail (err, DFS_EAGAIN,
-                     "this worker accepts compressed chunks only at format level 3");
+    if ((frame->encoding != ENCODING_PLAIN || frame->key.part != 0) &&
+        directory_level (self->directory) < 3)
+        return fail (err, DFS_EAGAIN, "this worker accepts %s only at format level 3",
+                     frame->key.part ? "shards" : "compressed chunks");
     rc = check_epoch (self, grant, now, err);
     return rc < 0 ? rc : check_sender (self, frame, grant, sender, err);
 }
@@ -104,6 +115,7 @@ store_new_t admit_describe (const frame_t *frame, const grant_t *grant)
                          .stored_len = frame->stored_len,
                          .birth = grant->birth,
                          .upload = grant->upload,
+                         .stripe = frame->stripe,
                          .encoding = frame->encoding,
                          .more = frame->flags & FRAME_MORE};
 }

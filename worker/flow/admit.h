@@ -29,6 +29,9 @@ typedef struct admit {
     bool secure; /* every sender has proved a key */
 } admit_t;
 
+/* Checks the signature of a packed grant, and unpacks it. */
+int admit_open_grant (directory_t *directory, const uint8_t *data, size_t len,
+                      grant_t *grant, dfs_error_t *err);
 /* FRAME begins a chunk. Returns 0 and fills GRANT, or DFS_EAUTH (no grant, forged, for
  * somebody else), DFS_ESTALE (expired, an older cluster), DFS_EUNAVAIL (no broker has
  * told this worker who it is), DFS_EPROTO. */

@@ -52,6 +52,7 @@ typedef struct arrival {
     uint64_t position; /* of the next byte */
     uint64_t upload;
     uint64_t trace;
+    uint64_t gather; /* the Recode that takes the frames instead of the store, or 0 */
     bool whole;  /* all has come, and waits to be hashed: no frame is its any more */
     bool lost;   /* its connection is gone */
     bool credit; /* sender waits for credits */
@@ -232,6 +233,11 @@ static int begin (assemble_t *self, arrival_t *arrival, const frame_t *frame,
         return fail (err, DFS_EAGAIN,
                      "the worker is receiving too many chunks at once");
     arrival->upload = grant->upload;
+    if (grant->gather) {
+        arrival->gather = grant->order;
+        arrival->step = CREDIT_STEP;
+        return DFS_OK;
+    }
     arrival->settle = settle_arriving (self->config.settler, frame, grant);
     arrival->what = admit_describe (frame, grant);
     if (admit_must_hash (frame, grant)) {
@@ -274,6 +280,8 @@ static int proved (assemble_t *self, arrival_t *arrival, dfs_error_t *err)
 /* All bytes are there, and are the right ones. */
 static int finish (assemble_t *self, arrival_t *arrival, dfs_error_t *err)
 {
+    if (arrival->gather)
+        return DFS_OK;
     if (arrival->state == PROVING)
         return proved (self, arrival, err);
     self->appends--;
@@ -320,6 +328,8 @@ static int receive (assemble_t *self, arrival_t *arrival, const frame_t *frame,
                  ? store_write (arrival->append, frame->offset, data, frame->length,
                                 frame->crcs, err)
                  : frame_check (frame, data, zmq_msg_size (body), err);
+    if (rc == DFS_OK && arrival->gather)
+        rc = recoder_receive (self->config.recoder, arrival->gather, frame, data, err);
     if (rc < 0)
         return rc;
     if (arrival->hash)
@@ -376,7 +386,7 @@ static arrival_t *first_frame (assemble_t *self, const frame_t *frame,
     int rc = admit_frame (&self->config.admit, frame, sender, now, &grant, err);
     /* A large chunk is hashed next to others, even if it was compressed into one frame.
      */
-    if (rc == DFS_OK && frame->length == frame->stored_len &&
+    if (rc == DFS_OK && frame->length == frame->stored_len && !grant.gather &&
         (frame->true_len <= FRAME_MAX || !admit_must_hash (frame, &grant))) {
         rc = single_frame_store (&self->config, self->digest, frame, &grant, body, err);
         if (rc < 0)

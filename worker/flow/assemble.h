@@ -7,6 +7,7 @@
 #include <zmq.h>
 
 #include "worker/flow/admit.h"
+#include "worker/flow/recode.h"
 #include "worker/flow/settle.h"
 #include "worker/links/notes.h"
 #include "worker/store/store.h"
@@ -21,6 +22,7 @@ typedef struct assemble_config {
     store_t *store;
     notes_t *notes;
     settler_t *settler;
+    recoder_t *recoder; /* takes the shards that are gathered */
 } assemble_config_t;
 
 assemble_t *assemble_new (const assemble_config_t *config);

@@ -108,7 +108,9 @@ static void item_failed (forward_item_t *item, int code, const char *text, void 
     char chunk[COPYKEY_TEXT];
     log_info ("forward_failed", "req=%016" PRIx64 " chunk=%s peer=%u err=%d",
               item->trace, copykey_text (&item->key, chunk), item->target, code);
-    if (item->order)
+    if (item->ended)
+        item->ended (item, code, text);
+    else if (item->order)
         notes_order (self->config.notes, item->orderer, item->order, item->trace, code,
                      text);
     else

@@ -33,6 +33,12 @@ typedef struct forward_body {
     uint32_t crcs[FRAME_BLOCKS];
 } forward_body_t;
 
+struct forward_item;
+/* Reports that ITEM was sent completely (DFS_OK) or has failed. An item that was sent
+ * may still fail later. The function runs on the forward thread. */
+typedef void (forward_ended_f) (const struct forward_item *item, int code,
+                                const char *text);
+
 /* One chunk to send to one worker. */
 typedef struct forward_item {
     uint32_t target;  /* member id */
@@ -50,6 +56,13 @@ typedef struct forward_item {
     uint8_t grant[FRAME_GRANT_MAX];
     uint8_t encoding;
     uint64_t true_len, stored_len;
+    stripe_label_t stripe;
+    /* For bytes that are not in the store: DATA is borrowed until the first call of
+     * ENDED, and is NULL after it. ENDED replaces the failure report to the orderer. */
+    const uint8_t *data;
+    forward_ended_f *ended;
+    void *ended_arg;
+    uint64_t ended_id;
     /* The frames as they came, while there is room for them; else it is read from the
      * store. */
     size_t reserved; /* bytes of the budget */

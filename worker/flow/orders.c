@@ -10,6 +10,7 @@
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/auth/grant.h"
+#include "worker/flow/admit.h"
 #include "worker/flow/orders.h"
 
 #define REPORT_NS (500 * MS)
@@ -175,17 +176,13 @@ static void on_scrub (void *arg)
 static int check_replicate (orders_t *self, const link_replicate_t *order,
                             grant_t *grant, dfs_error_t *err)
 {
-    uint32_t key_id;
-    uint8_t key[32];
-    if (grant_key_id (order->grant, order->grant_len, &key_id) < 0)
-        return fail (err, DFS_EPROTO, "the replication order has no upload grant");
-    if (!directory_key (self->config.directory, key_id, key))
-        return fail (err, DFS_EAUTH, "the upload grant is signed with an unknown key");
-    int rc = grant_unpack (order->grant, order->grant_len, key, grant, err);
+    int rc = admit_open_grant (self->config.directory, order->grant, order->grant_len,
+                               grant, err);
     if (rc < 0)
         return rc;
+    /* The grant of a gathered shard names the Recode, which may have another ID. */
     if (grant->n_targets == 0 || copykey_cmp (&grant->key, &order->key) != 0 ||
-        grant->order != order->order)
+        (grant->order != order->order && !grant->gather))
         return fail (err, DFS_EPROTO,
                      "the upload grant does not match the replication order");
     return DFS_OK;
@@ -216,7 +213,20 @@ static void on_replicate (const link_replicate_t *order, void *arg)
     forward_queue (self->config.forward, &item);
 }
 
+static void on_recode (const link_recode_t *order, void *arg)
+{
+    orders_t *self = arg;
+    recoder_order (self->config.recoder, order);
+}
+
 /* --- streams --- */
+
+/* No other worker has the same shard or decoded chunk, so such a piece is not yielded.
+ */
+static bool must_keep (const link_piece_t *piece)
+{
+    return piece->keep || piece->gathered || piece->key.part != 0;
+}
 
 static void on_send (const link_send_t *order, void *arg)
 {
@@ -234,7 +244,8 @@ static void on_send (const link_send_t *order, void *arg)
                                             .key = order->pieces[i].key,
                                             .offset = order->pieces[i].offset,
                                             .length = order->pieces[i].length,
-                                            .keep = order->pieces[i].keep,
+                                            .keep = must_keep (&order->pieces[i]),
+                                            .gathered = order->pieces[i].gathered,
                                             .stored = order->stored,
                                             .trace = order->trace,
                                             .traced = order->traced,
@@ -304,6 +315,7 @@ link_orders_t orders_callbacks (orders_t *self)
                            .cancel = on_cancel,
                            .yield = on_yield,
                            .replicate = on_replicate,
+                           .recode = on_recode,
                            .verify = on_verify,
                            .drop = on_drop,
                            .scrub = on_scrub,

@@ -5,6 +5,7 @@
 #define WORKER_FLOW_ORDERS_H
 
 #include "worker/flow/forward.h"
+#include "worker/flow/recode.h"
 #include "worker/flow/stream_server.h"
 #include "worker/links/broker_link.h"
 
@@ -15,6 +16,7 @@ typedef struct orders_config {
     notes_t *notes;
     directory_t *directory;
     forward_t *forward;
+    recoder_t *recoder;
     stream_server_t *streams;
 } orders_config_t;
 

@@ -40,8 +40,8 @@ void plain_reader_destroy (plain_reader_t **self_p)
 }
 
 /* Makes the stored bytes [FROM, TO) available in the buffer. */
-static int load (plain_reader_t *self, store_chunk_t *chunk, uint64_t from, uint64_t to,
-                 dfs_error_t *err)
+static int load (plain_reader_t *self, const chunk_source_t *chunk, uint64_t from,
+                 uint64_t to, dfs_error_t *err)
 {
     if (from >= self->stored_from && to <= self->stored_to)
         return DFS_OK;
@@ -50,15 +50,16 @@ static int load (plain_reader_t *self, store_chunk_t *chunk, uint64_t from, uint
     if (to > self->replica.stored_len)
         to = self->replica.stored_len;
     int rc =
-        store_read (chunk, from, self->stored, (size_t)(to - from), NULL, true, err);
+        chunk_source_read (chunk, from, self->stored, (size_t)(to - from), NULL, err);
     self->stored_from = from;
     self->stored_to = rc < 0 ? from : to;
     return rc;
 }
 
-static int select_replica (plain_reader_t *self, store_chunk_t *chunk, dfs_error_t *err)
+static int select_replica (plain_reader_t *self, const chunk_source_t *chunk,
+                           dfs_error_t *err)
 {
-    const store_info_t *info = store_chunk_info (chunk);
+    const store_info_t *info = chunk_source_info (chunk);
 
     if (self->has_table && info->disk == self->replica.disk &&
         info->seq == self->replica.seq &&
@@ -75,8 +76,8 @@ static int select_replica (plain_reader_t *self, store_chunk_t *chunk, dfs_error
     return rc;
 }
 
-static int decode (plain_reader_t *self, store_chunk_t *chunk, size_t i, uint8_t *out,
-                   dfs_error_t *err)
+static int decode (plain_reader_t *self, const chunk_source_t *chunk, size_t i,
+                   uint8_t *out, dfs_error_t *err)
 {
     const uint32_t *offsets = self->table.offsets;
     int rc = load (self, chunk, offsets[i], offsets[i + 1], err);
@@ -88,8 +89,8 @@ static int decode (plain_reader_t *self, store_chunk_t *chunk, size_t i, uint8_t
 }
 
 /* Copies LEN bytes from offset SKIP of cell I to OUT. */
-static int read_cell (plain_reader_t *self, store_chunk_t *chunk, size_t i, size_t skip,
-                      uint8_t *out, size_t len, dfs_error_t *err)
+static int read_cell (plain_reader_t *self, const chunk_source_t *chunk, size_t i,
+                      size_t skip, uint8_t *out, size_t len, dfs_error_t *err)
 {
     if (i != self->cached) {
         if (len == cells_true_length (&self->table, i))
@@ -104,12 +105,13 @@ static int read_cell (plain_reader_t *self, store_chunk_t *chunk, size_t i, size
     return DFS_OK;
 }
 
-int plain_reader_read (plain_reader_t *self, store_chunk_t *chunk, uint64_t offset,
-                       void *buf, size_t len, uint32_t *crcs, dfs_error_t *err)
+int plain_reader_read (plain_reader_t *self, const chunk_source_t *chunk,
+                       uint64_t offset, void *buf, size_t len, uint32_t *crcs,
+                       dfs_error_t *err)
 {
     int rc = select_replica (self, chunk, err);
 
-    assert (offset + len <= store_chunk_info (chunk)->true_len);
+    assert (offset + len <= chunk_source_info (chunk)->true_len);
     for (size_t done = 0, part; rc == DFS_OK && done < len; done += part) {
         size_t i = (size_t)((offset + done) / CELL_SIZE),
                skip = (offset + done) % CELL_SIZE;

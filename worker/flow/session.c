@@ -88,6 +88,8 @@ void session_close (session_t **self_p, int code)
     if (!self)
         return;
     refuse_all (self, code);
+    while (self->n)
+        piece_done (self);
     if (self->monitor)
         sock_monitor_close (self->socket, &self->monitor);
     sock_close (&self->socket);
@@ -118,25 +120,28 @@ int session_queue (session_t *self, const stream_piece_t *piece, int orderer,
     }
     if (!session_active (self))
         self->progress = now;
-    *piece_at (self, self->n++) = *piece;
+    stream_piece_t *queued = piece_at (self, self->n++);
+    *queued = *piece;
+    queued->cached =
+        piece->gathered ? chunk_cache_find (self->config->cache, &piece->key) : NULL;
     self->queued += piece->length;
     return DFS_OK;
 }
 
 void session_cancel (session_t *self, uint64_t piece)
 {
-    for (size_t i = 0; i < self->n; i++) {
+    for (size_t i = self->n; i-- > 0;) {
         if (piece_at (self, i)->piece != piece)
             continue;
         if (i == 0) {
             piece_done (self);
             return;
         }
+        cached_chunk_release (&piece_at (self, i)->cached);
         self->queued -= piece_at (self, i)->length;
         for (size_t k = i; k + 1 < self->n; k++)
             *piece_at (self, k) = *piece_at (self, k + 1);
         self->n--;
-        return;
     }
 }
 

@@ -29,6 +29,8 @@ typedef struct stream_piece {
     uint64_t queued_at;
     bool keep; /* was somebody else's: not given back */
     bool stored; /* the client accepts a whole chunk in its stored form */
+    bool gathered;          /* the chunk comes from the cache */
+    cached_chunk_t *cached; /* its entry there, or NULL; set by session_queue */
 } stream_piece_t;
 
 typedef struct session_config {
@@ -36,6 +38,7 @@ typedef struct session_config {
     const sock_identity_t *identity;
     zap_t *zap;
     store_t *store;
+    chunk_cache_t *cache;
     plain_reader_t *plain_reader;
     window_t *window;
     notes_t *notes;
@@ -63,6 +66,7 @@ void session_close (session_t **self_p, int code);
 /* Queues; DFS_EAGAIN when too many wait. ORDERER: link to answer through. */
 int session_queue (session_t *self, const stream_piece_t *piece, int orderer,
                    uint64_t now);
+/* Removes every piece with this number; a direct read has one for each shard. */
 void session_cancel (session_t *self, uint64_t piece);
 /* Gives back pieces that are not begun, the last first, at most BYTES of them and never
  * the only one; returns their bytes. ORDERER hears which. */

@@ -51,6 +51,7 @@ struct session {
     bool decompress; /* POSITION and END refer to the uncompressed bytes of the replica
                       */
     uint64_t started_at;
+    uint64_t base; /* the offset of a shard in its chunk's stored form, or 0 */
     uint64_t position;
     uint64_t end;
     store_chunk_t *chunk; /* the last chunk read, kept open for further pieces */
@@ -78,6 +79,7 @@ static inline void drop_delivered (session_t *self)
 
 static inline void piece_done (session_t *self)
 {
+    cached_chunk_release (&piece_at (self, 0)->cached);
     self->queued -= piece_at (self, 0)->length;
     self->head = (self->head + 1) % SESSION_PIECES;
     self->n--;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Sends the queued pieces of a session, on the streams thread. Each frame is read into
  * a buffer of the send window, encrypted if required, and sent. Pieces and refusals
- * leave in the order of the queue. */
+ * leave in the order of the queue, except that a piece whose chunk is still being
+ * gathered lets the others pass. */
 #include <inttypes.h>
 
 #include "common/clock.h"
@@ -15,6 +16,15 @@
 
 #define BUNDLE_BYTES ((size_t)256 * 1024) /* one of the window's buffer sizes */
 
+/* Clients know only chunks, so the frames of a shard carry the key of its chunk. */
+static copykey_t chunk_key (const stream_piece_t *piece)
+{
+    copykey_t key = piece->key;
+
+    key.part = 0;
+    return key;
+}
+
 static enum session_result send_refusal (session_t *self, uint64_t now)
 {
     const stream_piece_t *piece = piece_at (self, 0);
@@ -24,7 +34,7 @@ static enum session_result send_refusal (session_t *self, uint64_t now)
                      .session = self->id,
                      .seq = piece->piece,
                      .trace = piece->trace,
-                     .key = piece->key};
+                     .key = chunk_key (piece)};
     zmq_msg_t body;
     zmq_msg_init (&body);
     if (frame_send (self->socket, self->aead, &frame, &body, false) < 0) {
@@ -41,21 +51,55 @@ static enum session_result send_refusal (session_t *self, uint64_t now)
     return SESSION_SENT;
 }
 
+static chunk_source_t head_source (session_t *self)
+{
+    return (chunk_source_t){.stored = self->chunk,
+                            .cached = piece_at (self, 0)->cached};
+}
+
+static int open_piece (session_t *self, dfs_error_t *err)
+{
+    const stream_piece_t *piece = piece_at (self, 0);
+
+    if (piece->gathered)
+        return piece->cached && cached_chunk_state (piece->cached) == CACHED_READY
+                   ? DFS_OK
+                   : fail (err, DFS_ENOENT, "this worker has not decoded the chunk");
+    if (self->chunk &&
+        copykey_cmp (&store_chunk_info (self->chunk)->key, &piece->key) != 0)
+        store_close_chunk (&self->chunk);
+    if (!self->chunk)
+        self->chunk = store_open_chunk (self->config->store, &piece->key, err);
+    return self->chunk ? DFS_OK : err->code;
+}
+
+/* Finds the range [*FIRST, *LIMIT) that a piece may request from the copy INFO. For a
+ * shard, the range is in the stored form of the chunk, and is empty for parity. */
+static void readable_range (const store_info_t *info, uint64_t *first, uint64_t *limit)
+{
+    stripe_t stripe = {.length = info->stripe.length};
+    unsigned index;
+
+    *first = 0;
+    *limit = info->key.part ? 0 : info->true_len;
+    if (stripe_split_part (info->key.part, &stripe.k, &index) && index < stripe.k) {
+        *first = stripe_shard_offset (&stripe, index);
+        *limit = *first + info->stored_len;
+    }
+}
+
 /* Opens the chunk of the first queued piece, and rounds the piece's range to blocks. */
 static int start_piece (session_t *self, dfs_error_t *err)
 {
     const stream_piece_t *piece = piece_at (self, 0);
-    if (self->chunk &&
-        copykey_cmp (&store_chunk_info (self->chunk)->key, &piece->key) != 0)
-        store_close_chunk (&self->chunk);
-    if (!self->chunk) {
-        self->chunk = store_open_chunk (self->config->store, &piece->key, err);
-        if (!self->chunk)
-            return err->code;
-    }
-    const store_info_t *info = store_chunk_info (self->chunk);
-    uint64_t size = info->true_len;
-    if (piece->length == 0 || piece->offset >= size ||
+    int rc = open_piece (self, err);
+    if (rc < 0)
+        return rc;
+    const chunk_source_t source = head_source (self);
+    const store_info_t *info = chunk_source_info (&source);
+    uint64_t size;
+    readable_range (info, &self->base, &size);
+    if (piece->length == 0 || piece->offset < self->base || piece->offset >= size ||
         piece->length > size - piece->offset)
         return fail (err, DFS_EINVAL, "the requested range is outside the chunk");
     uint64_t end = piece->offset + piece->length;
@@ -63,11 +107,14 @@ static int start_piece (session_t *self, dfs_error_t *err)
     self->end = (end + DIGEST_BLOCK - 1) / DIGEST_BLOCK * DIGEST_BLOCK;
     if (self->end > size)
         self->end = size;
-    bool as_stored = piece->stored && self->position == 0 && self->end == size;
-    self->decompress = info->encoding == ENCODING_CELLS && !as_stored;
+    bool shard = info->key.part != 0;
+    bool as_stored =
+        !shard && piece->stored && self->position == 0 && self->end == size;
+    self->decompress = info->encoding == ENCODING_CELLS && !as_stored && !shard;
     if (as_stored)
         self->end = info->stored_len;
-    store_mark_read (self->chunk);
+    if (!piece->gathered)
+        notes_client_read (self->config->notes, self->chunk);
     self->started = true;
     self->started_at = clock_mono ();
     if (piece->trace && log_get_level () >= LOG_DEBUG) {
@@ -100,11 +147,37 @@ static void report_timing (session_t *self, const stream_piece_t *piece)
     }
 }
 
-/* Returns true if a piece is queued and has had no read error so far. */
+static bool is_waiting (const stream_piece_t *piece)
+{
+    return piece->cached && cached_chunk_state (piece->cached) == CACHED_PENDING;
+}
+
+/* Moves the first piece that is not waiting for a Recode to the head of the queue.
+ * Returns false if there is no such piece. */
+static bool skip_waiting (session_t *self)
+{
+    size_t i = 0;
+
+    while (i < self->n && is_waiting (piece_at (self, i)))
+        i++;
+    if (i == self->n)
+        return false;
+    if (i == 0)
+        return true;
+    stream_piece_t piece = *piece_at (self, i);
+    for (; i > 0; i--)
+        *piece_at (self, i) = *piece_at (self, i - 1);
+    *piece_at (self, 0) = piece;
+    return true;
+}
+
+/* Returns true if a piece can be sent and has had no read error so far. */
 static bool head_is_ready (session_t *self)
 {
     dfs_error_t err = {0};
 
+    if (!skip_waiting (self))
+        return false;
     if (self->n > 0 && !self->started && !self->failed)
         self->failed = start_piece (self, &err);
     return self->n > 0 && !self->failed;
@@ -115,27 +188,28 @@ static bool head_is_ready (session_t *self)
 static bool read_frame (session_t *self, void *buf, size_t len, frame_t *frame)
 {
     const stream_piece_t *piece = piece_at (self, 0);
-    const store_info_t *info = store_chunk_info (self->chunk);
+    const chunk_source_t source = head_source (self);
+    const store_info_t *info = chunk_source_info (&source);
+    uint64_t form_len = info->key.part ? info->stripe.length : info->stored_len;
     dfs_error_t err = {0};
 
-    *frame =
-        (frame_t){.kind = FRAME_DATA,
-                  .flags = self->position + len == self->end ? FRAME_LAST : 0,
-                  .encoding = self->decompress ? ENCODING_PLAIN : info->encoding,
-                  .session = self->id,
-                  .seq = piece->piece,
-                  .trace = piece->trace,
-                  .key = piece->key,
-                  .offset = self->position,
-                  .length = (uint32_t)len,
-                  .true_len = info->true_len,
-                  .stored_len = self->decompress ? info->true_len : info->stored_len,
-                  .n_crcs = (uint32_t)((len + DIGEST_BLOCK - 1) / DIGEST_BLOCK)};
+    *frame = (frame_t){.kind = FRAME_DATA,
+                       .flags = self->position + len == self->end ? FRAME_LAST : 0,
+                       .encoding = self->decompress ? ENCODING_PLAIN : info->encoding,
+                       .session = self->id,
+                       .seq = piece->piece,
+                       .trace = piece->trace,
+                       .key = chunk_key (piece),
+                       .offset = self->position,
+                       .length = (uint32_t)len,
+                       .true_len = info->true_len,
+                       .stored_len = self->decompress ? info->true_len : form_len,
+                       .n_crcs = (uint32_t)((len + DIGEST_BLOCK - 1) / DIGEST_BLOCK)};
     int rc = self->decompress
-                 ? plain_reader_read (self->config->plain_reader, self->chunk,
+                 ? plain_reader_read (self->config->plain_reader, &source,
                                       self->position, buf, len, frame->crcs, &err)
-                 : store_read (self->chunk, self->position, buf, len, frame->crcs, true,
-                               &err);
+                 : chunk_source_read (&source, self->position - self->base, buf, len,
+                                      frame->crcs, &err);
     if (rc == DFS_OK)
         return true;
     store_close_chunk (&self->chunk);
@@ -216,6 +290,12 @@ enum session_result session_send (session_t *self, size_t frame_limit, size_t sh
         return SESSION_IDLE;
     if (!session_writable (self))
         return SESSION_FULL;
+    if (!skip_waiting (self)) {
+        /* The Recode has its own timeout, and the client is not the one that stalls. */
+        if (share_held (self->share) == 0)
+            self->progress = now;
+        return SESSION_IDLE;
+    }
     if (!head_is_ready (self))
         return send_refusal (self, now);
     uint64_t left = self->end - self->position;

@@ -106,6 +106,7 @@ settle_t *settle_arriving (settler_t *owner, const frame_t *frame, const grant_t
     item->more = frame->flags & FRAME_MORE;
     item->key = frame->key;
     item->encoding = frame->encoding;
+    item->stripe = frame->stripe;
     item->true_len = frame->true_len;
     item->stored_len = frame->stored_len;
     item->grant_len = frame->grant_len;

@@ -258,6 +258,8 @@ static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool 
     items[n++] =
         (zmq_pollitem_t){.fd = mailbox_fd (self->orders), .events = ZMQ_POLLIN};
     items[n++] = (zmq_pollitem_t){.fd = window_fd (self->window), .events = ZMQ_POLLIN};
+    items[n++] = (zmq_pollitem_t){.fd = chunk_cache_fd (self->config.cache),
+                                  .events = ZMQ_POLLIN};
     for (size_t i = 0; i < self->n; i++) {
         items[n++] = sock_monitor_item (session_monitor (self->sessions[i]));
         if (full[i])
@@ -272,7 +274,9 @@ static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool 
         return -1;
     if (rc > 0 && items[2].revents)
         window_calm (self->window);
-    for (size_t i = 3; rc > 0 && i < n; i++)
+    if (rc > 0 && items[3].revents)
+        chunk_cache_clear_fd (self->config.cache);
+    for (size_t i = 4; rc > 0 && i < n; i++)
         if (items[i].revents && items[i].events == ZMQ_POLLIN)
             self->next_watch = 0;
     return 0;
@@ -282,7 +286,7 @@ static void run (void *pipe, void *arg)
 {
     stream_server_t *self = arg;
     bool *full = calloc (SESSIONS_MAX, sizeof *full);
-    self->items = calloc (2 * SESSIONS_MAX + 3, sizeof *self->items);
+    self->items = calloc (2 * SESSIONS_MAX + 4, sizeof *self->items);
     assert (full && self->items);
     self->now = clock_mono ();
     bool busy = false;
@@ -322,6 +326,7 @@ stream_server_t *stream_server_new (const stream_server_config_t *config,
                                       .identity = config->identity,
                                       .zap = config->zap,
                                       .store = config->store,
+                                      .cache = config->cache,
                                       .window = self->window,
                                       .notes = config->notes,
                                       .bind = self->bind,

@@ -13,6 +13,7 @@ typedef struct stream_server_config {
     const sock_identity_t *identity;
     zap_t *zap;
     store_t *store;
+    chunk_cache_t *cache;
     notes_t *notes;
     const char *bind;
     uint16_t port_lo; /* 0: the kernel picks */

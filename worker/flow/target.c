@@ -218,13 +218,18 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
         memcpy (frame->crcs, kept->crcs, kept->n_crcs * sizeof *frame->crcs);
         return TARGET_SENT;
     }
-    if (!item->chunk) {
+    if (item->ended && !item->data) {
+        fail (err, DFS_EUNAVAIL, "the connection to the next worker was lost");
+        return TARGET_IDLE;
+    }
+    if (!item->chunk && !item->data) {
         item->chunk = store_open_chunk (self->config->store, &item->key, err);
         if (!item->chunk)
             return TARGET_IDLE;
         /* The replica here may have another form than the frames that arrived. */
         const store_info_t *info = store_chunk_info (item->chunk);
         item->encoding = info->encoding;
+        item->stripe = info->stripe;
         item->true_len = info->true_len;
         item->stored_len = info->stored_len;
         item->next_body = 0;
@@ -237,8 +242,11 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
     lease_t *lease = window_take (self->window, self->share, want, want);
     if (!lease)
         return TARGET_NO_ROOM;
-    if (store_read (item->chunk, item->sent, lease_data (lease), want, frame->crcs,
-                    true, err) < 0) {
+    if (item->data) {
+        memcpy (lease_data (lease), item->data + item->sent, want);
+        digest_blocks (lease_data (lease), want, frame->crcs);
+    } else if (store_read (item->chunk, item->sent, lease_data (lease), want,
+                           frame->crcs, true, err) < 0) {
         lease_return (&lease);
         return TARGET_IDLE;
     }
@@ -254,6 +262,9 @@ static void fly (target_t *self, uint64_t now)
     forward_item_t *item = list_take (&self->waiting, &self->waiting.head);
     store_close_chunk (&item->chunk);
     forward_item_drop_bodies (item);
+    if (item->ended)
+        item->ended (item, DFS_OK, NULL);
+    item->data = NULL;
     item->sent_at = now;
     list_add (&self->flying, item);
 }
@@ -301,6 +312,7 @@ enum target_result target_send (target_t *self, size_t share, uint64_t *seq,
     if (result != TARGET_SENT)
         return result;
     frame.encoding = item->encoding;
+    frame.stripe = item->stripe;
     frame.true_len = item->true_len;
     frame.stored_len = item->stored_len;
     if (item->sent == 0) {

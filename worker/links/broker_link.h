@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/daemon/fatal.h"
+#include "msgs/auth/grant.h"
 #include "msgs/config/cluster.h"
 #include "msgs/transport/sock.h"
 #include "worker/links/access.h"
@@ -28,6 +29,7 @@ typedef struct link_piece {
     uint64_t offset;
     uint64_t length;
     bool keep; /* not to be given back */
+    bool gathered; /* the chunk comes from the cache of decoded chunks */
 } link_piece_t;
 
 /* A broker's order, as plain values. */
@@ -51,6 +53,30 @@ typedef struct link_replicate {
     const uint8_t *grant;
     size_t grant_len;
 } link_replicate_t;
+
+#define LINK_OUTPUTS (STRIPE_SHARDS_MAX + REPLICAS_MAX) /* of one Recode, at most */
+
+typedef struct link_grant {
+    uint32_t length;
+    uint8_t bytes[GRANT_LEN_MAX];
+} link_grant_t;
+
+/* A Recode whose fields are consistent. Its grants are not checked yet. */
+typedef struct link_recode {
+    int link;
+    uint64_t order;
+    uint64_t trace;
+    copykey_t key;
+    uint64_t true_len;
+    unsigned k;
+    stripe_label_t from; /* its ID is 0 for a split */
+    uint8_t encoding;    /* of FROM */
+    unsigned shards;     /* one bit for each index to expect */
+    uint64_t new_stripe;
+    bool compress, check, keep;
+    size_t n_grants;
+    link_grant_t grants[LINK_OUTPUTS];
+} link_recode_t;
 
 typedef struct link_verify {
     int link;
@@ -93,6 +119,7 @@ typedef struct link_orders {
     /* Others are idle: give back pieces that wait, so many bytes at most. */
     void (*yield) (int link, uint64_t bytes, void *arg);
     void (*replicate) (const link_replicate_t *order, void *arg);
+    void (*recode) (const link_recode_t *order, void *arg);
     void (*verify) (const link_verify_t *order, void *arg);
     void (*drop) (const link_drop_t *order, void *arg);
     void (*scrub) (void *arg); /* begin a pass */

@@ -35,6 +35,7 @@ static int send_changes (broker_link_t *self, peer_t *peer, size_t disk, uint64_
     Dfs__LocationChange items[SEQUENCE_PAGE];
     Dfs__LocationChange *pointers[SEQUENCE_PAGE];
     Dfs__CopyKey keys[SEQUENCE_PAGE];
+    Dfs__Stripe stripes[SEQUENCE_PAGE];
     assert (n <= SEQUENCE_PAGE);
     for (size_t i = 0; i < n; i++) {
         dfs__location_change__init (&items[i]);
@@ -47,6 +48,15 @@ static int send_changes (broker_link_t *self, peer_t *peer, size_t disk, uint64_
         items[i].length = changes[i].length;
         items[i].has_upload = changes[i].upload != 0;
         items[i].upload = changes[i].upload;
+        items[i].has_stored_length = true;
+        items[i].stored_length = changes[i].stored_len;
+        if (changes[i].stripe.id) {
+            dfs__stripe__init (&stripes[i]);
+            stripes[i].id = changes[i].stripe.id;
+            stripes[i].encoding = changes[i].encoding;
+            stripes[i].length = changes[i].stripe.length;
+            items[i].stripe = &stripes[i];
+        }
         pointers[i] = &items[i];
     }
     const store_disk_t *d = &self->disks[disk];
@@ -70,6 +80,18 @@ static int send_changes (broker_link_t *self, peer_t *peer, size_t disk, uint64_
     return peer_send (self, peer, &env);
 }
 
+static store_change_t stored_change (const store_info_t *info)
+{
+    return (store_change_t){.seq = info->seq,
+                            .kind = DFS__LOCATION_KIND__LOCATION_STORED,
+                            .key = info->key,
+                            .birth = info->birth,
+                            .length = info->true_len,
+                            .stored_len = (uint32_t)info->stored_len,
+                            .encoding = info->encoding,
+                            .stripe = info->stripe};
+}
+
 void changes_again (broker_link_t *self, const note_t *note)
 {
     store_info_t info;
@@ -77,12 +99,8 @@ void changes_again (broker_link_t *self, const note_t *note)
     if (store_find (self->config.store, &note->key, &info, &err) != 1 ||
         info.disk >= self->n_disks)
         return;
-    store_change_t change = {.seq = info.seq,
-                             .kind = DFS__LOCATION_KIND__LOCATION_STORED,
-                             .key = note->key,
-                             .birth = info.birth,
-                             .length = info.true_len,
-                             .upload = note->upload};
+    store_change_t change = stored_change (&info);
+    change.upload = note->upload;
     for (size_t i = 0; i < self->n; i++)
         if (self->peers[i].welcomed)
             send_changes (self, &self->peers[i], info.disk, info.seq, &change, 1, false,
@@ -209,11 +227,7 @@ static void read_listing (broker_link_t *self, result_t *job)
     job->n = n < 0 ? 0 : (size_t)n;
     job->end = job->n < SEQUENCE_PAGE;
     for (size_t i = 0; i < job->n; i++)
-        job->changes[i] = (store_change_t){.seq = infos[i].seq,
-                                           .kind = DFS__LOCATION_KIND__LOCATION_STORED,
-                                           .key = infos[i].key,
-                                           .birth = infos[i].birth,
-                                           .length = infos[i].true_len};
+        job->changes[i] = stored_change (&infos[i]);
     if (job->n)
         job->after = infos[job->n - 1].key;
     free (infos);

@@ -251,6 +251,7 @@ static const struct {
     {DFS__ENVELOPE__BODY_CANCEL_ORDER, link_order_cancel, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_YIELD_ORDER, link_order_yield, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_REPLICATE, link_order_replicate, NEEDS_EPOCH},
+    {DFS__ENVELOPE__BODY_RECODE, link_order_recode, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_VERIFY_ORDER, link_order_verify, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_DROP_ORDER, link_order_drop, NEEDS_EPOCH},
     {DFS__ENVELOPE__BODY_SCRUB_ORDER, link_order_scrub, NEEDS_EPOCH},
@@ -272,6 +273,8 @@ static int check_epoch (broker_link_t *self, peer_t *peer, const Dfs__Envelope *
         return rc;
     if (env->body_case == DFS__ENVELOPE__BODY_REPLICATE)
         order = env->replicate->order;
+    else if (env->body_case == DFS__ENVELOPE__BODY_RECODE)
+        order = env->recode->order;
     else if (env->body_case == DFS__ENVELOPE__BODY_VERIFY_ORDER)
         order = env->verify_order->order;
     else if (env->body_case == DFS__ENVELOPE__BODY_DROP_ORDER)

@@ -4,6 +4,7 @@
 #include "common/log.h"
 #include "msgs/auth/grant.h"
 #include "msgs/check.h"
+#include "msgs/frames/cells.h"
 #include "worker/links/link_private.h"
 
 enum { PIECES_MAX = 4096, KEYS_MAX = 4096 };
@@ -31,6 +32,7 @@ int link_order_send (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env
         pieces[i].offset = p->offset;
         pieces[i].length = p->length;
         pieces[i].keep = p->has_keep && p->keep;
+        pieces[i].gathered = p->has_gathered && p->gathered;
         rc = check_copykey (p->key, &pieces[i].key, err);
     }
     if (rc < 0)
@@ -86,6 +88,84 @@ int link_order_replicate (broker_link_t *self, peer_t *peer, const Dfs__Envelope
                    order->grant.len);
     if (rc == DFS_OK)
         self->config.orders.replicate (&plain, self->config.orders.arg);
+    return rc;
+}
+
+static int read_source (const Dfs__Recode *order, link_recode_t *plain,
+                        dfs_error_t *err)
+{
+    const Dfs__Stripe *from = order->from;
+
+    if (!from)
+        return order->new_stripe == 0 || order->n_shards > 0 || order->check
+                   ? fail (
+                         err, DFS_EINVAL,
+                         "a split needs a stripe ID, and cannot expect or check shards")
+                   : DFS_OK;
+    bool lengths_agree = from->encoding == ENCODING_PLAIN
+                             ? from->length == order->length
+                             : from->length < order->length;
+    if (from->id == 0 || from->encoding > ENCODING_CELLS || !lengths_agree ||
+        from->length < STRIPE_BYTES_MIN || from->length > STRIPE_BYTES_MAX)
+        return fail (err, DFS_EINVAL, "the recode order names an invalid stripe");
+    plain->from = (stripe_label_t){from->id, from->length};
+    plain->encoding = (uint8_t)from->encoding;
+    for (size_t i = 0; i < order->n_shards; i++) {
+        if (order->shards[i] >= plain->k + STRIPE_PARITY_MAX)
+            return fail (err, DFS_EINVAL, "the stripe has no shard %u",
+                         order->shards[i]);
+        plain->shards |= 1U << order->shards[i];
+    }
+    if ((unsigned)__builtin_popcount (plain->shards) < plain->k)
+        return fail (err, DFS_EINVAL, "the recode order expects fewer than %u shards",
+                     plain->k);
+    return DFS_OK;
+}
+
+static int read_recode (const Dfs__Recode *order, link_recode_t *plain,
+                        dfs_error_t *err)
+{
+    int rc = check_copykey (order->key, &plain->key, err);
+
+    if (rc == DFS_OK)
+        rc = stripe_check_code (order->data_shards, 1, err);
+    if (rc < 0)
+        return rc;
+    if (order->order == 0 || plain->key.part != 0 ||
+        order->length > CELLS_MAX * CELL_SIZE || order->n_grants > LINK_OUTPUTS)
+        return fail (
+            err, DFS_EINVAL,
+            "the recode order has an invalid ID, key, length or number of grants");
+    for (size_t i = 0; i < order->n_grants; i++) {
+        if (order->grants[i].len == 0 || order->grants[i].len > GRANT_LEN_MAX)
+            return fail (err, DFS_EPROTO, "malformed upload grant");
+        plain->grants[i].length = (uint32_t)order->grants[i].len;
+        memcpy (plain->grants[i].bytes, order->grants[i].data, order->grants[i].len);
+    }
+    return read_source (order, plain, err);
+}
+
+int link_order_recode (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
+                       dfs_error_t *err)
+{
+    const Dfs__Recode *order = env->recode;
+    link_recode_t plain = {.link = peer->index,
+                           .order = order->order,
+                           .trace = env->trace,
+                           .true_len = order->length,
+                           .k = order->data_shards,
+                           .new_stripe = order->new_stripe,
+                           .compress = order->compress,
+                           .check = order->check,
+                           .keep = order->keep,
+                           .n_grants = order->n_grants};
+    int rc = read_recode (order, &plain, err);
+
+    if (rc == DFS_OK)
+        self->config.orders.recode (&plain, self->config.orders.arg);
+    else
+        notes_order (self->config.notes, peer->index, order->order, env->trace, rc,
+                     err->text);
     return rc;
 }
 

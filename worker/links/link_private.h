@@ -17,6 +17,7 @@
 #include "msgs/transport/envelope.h"
 #include "worker/links/actor.h"
 #include "worker/links/broker_link.h"
+#include "worker/links/hot_list.h"
 #include "worker/links/metadata_backup.h"
 #include "worker/links/pulse.h"
 #include "worker/links/sequence.h"
@@ -65,6 +66,7 @@ struct broker_link {
     size_t n;
     char leader[64]; /* name; empty: not known */
     arena_t *arena;
+    hot_list_t hot;
     pulse_t *pulse;
     metadata_backup_t *names;
     thread_pool_t *dial;    /* looks names up */
@@ -156,6 +158,8 @@ int link_order_yield (broker_link_t *self, peer_t *peer, const Dfs__Envelope *en
                       dfs_error_t *err);
 int link_order_replicate (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
                           dfs_error_t *err);
+int link_order_recode (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
+                       dfs_error_t *err);
 int link_order_verify (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
                        dfs_error_t *err);
 int link_order_drop (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,

@@ -230,6 +230,7 @@ void send_heartbeat (broker_link_t *self, bool all)
     beat.cache_misses = flow.cache_misses;
     char trouble[200];
     fill_scrub (self, &scrub, &beat);
+    hot_list_fill (&self->hot, &beat);
     if (describe_trouble (self, trouble, sizeof trouble))
         beat.trouble = trouble;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
@@ -444,6 +445,9 @@ void send_note (broker_link_t *self, const note_t *note)
     switch (note->kind) {
     case NOTE_REFUSED:
         send_refused (self, note);
+        break;
+    case NOTE_HOT:
+        hot_list_add (&self->hot, &note->key);
         break;
     case NOTE_CREDIT:
         send_credit (self, note);

@@ -66,7 +66,7 @@ static bool droppable (const note_t *note)
 {
     return note->kind == NOTE_REFUSED || note->kind == NOTE_CREDIT ||
            note->kind == NOTE_STREAM_READY || note->kind == NOTE_TRACED ||
-           note->kind == NOTE_SEND_REFUSED;
+           note->kind == NOTE_SEND_REFUSED || note->kind == NOTE_HOT;
 }
 
 void notes_push (notes_t *self, note_t **note_p)
@@ -119,6 +119,17 @@ void notes_credit (notes_t *self, uint64_t session, uint64_t upload,
     note->upload = upload;
     note->key = *key;
     note->consumed = consumed;
+    notes_push (self, &note);
+}
+
+void notes_client_read (notes_t *self, store_chunk_t *chunk)
+{
+    const copykey_t *key = &store_chunk_info (chunk)->key;
+
+    if (!store_mark_read (chunk) || key->part == 0)
+        return;
+    note_t *note = note_new (NOTE_HOT, NOTE_TO_LEADER);
+    note->key = *key;
     notes_push (self, &note);
 }
 

@@ -24,6 +24,7 @@ enum note_kind {
     NOTE_ORDER_RESULT,
     NOTE_STORED_AGAIN, /* a copy that was there is offered as stored */
     NOTE_CHANGED,      /* durable changes of a disk */
+    NOTE_HOT,          /* a shard has become hot */
     NOTE_STATE,        /* condition may have changed: send a heartbeat now */
 };
 
@@ -105,6 +106,8 @@ void notes_refused (notes_t *self, uint64_t session, uint64_t upload, uint64_t t
                     const copykey_t *key, uint32_t worker, int code, const char *text);
 void notes_credit (notes_t *self, uint64_t session, uint64_t upload,
                    const copykey_t *key, uint64_t consumed);
+/* Records a client's read of CHUNK, and reports a shard that is hot. */
+void notes_client_read (notes_t *self, store_chunk_t *chunk);
 /* TO: link, or NOTE_TO_LEADER. */
 void notes_traced (notes_t *self, int to, uint64_t session, uint64_t trace,
                    const note_step_t *steps, size_t n);

@@ -39,7 +39,7 @@ struct store {
     pthread_mutex_t lock;
     pthread_cond_t work;
     pthread_t thread;
-    bool ending;
+    bool ending, hot;
     chunk_t *chunks[CHUNKS];
     size_t n;
     store_change_t changes[CHANGES];
@@ -76,7 +76,10 @@ static store_change_t change (store_t *self, int kind, const chunk_t *c,
                          .key = c->info.key,
                          .birth = c->info.birth,
                          .length = c->info.true_len,
-                         .upload = upload};
+                         .upload = upload,
+                         .stored_len = (uint32_t)c->info.stored_len,
+                         .encoding = c->info.encoding,
+                         .stripe = c->info.stripe};
     assert (self->last_seq < CHANGES);
     self->changes[self->last_seq] = ch;
     return ch;
@@ -113,6 +116,8 @@ static void commit (store_t *self, store_append_t *a)
         c->info = (store_info_t){.key = a->what.key,
                                  .true_len = a->what.true_len,
                                  .stored_len = a->what.stored_len,
+                                 .encoding = a->what.encoding,
+                                 .stripe = a->what.stripe,
                                  .birth = a->what.birth};
         ch = change (self, DFS__LOCATION_KIND__LOCATION_STORED, c, a->what.upload);
         c->info.seq = ch.seq;
@@ -331,8 +336,10 @@ int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
     memcpy (buf, c->data + offset, len);
     uint32_t sums[1024];
     size_t n = digest_blocks (buf, len, sums);
-    memcpy (crcs, c->crcs + offset / DIGEST_BLOCK, n * sizeof *crcs);
-    if (check && memcmp (sums, crcs, n * sizeof *crcs) != 0)
+    const uint32_t *stored = c->crcs + offset / DIGEST_BLOCK;
+    if (crcs)
+        memcpy (crcs, stored, n * sizeof *crcs);
+    if (check && memcmp (sums, stored, n * sizeof *crcs) != 0)
         return fail (err, DFS_EDAMAGED, "damaged");
     return DFS_OK;
 }
@@ -386,12 +393,14 @@ void store_scrub_state (store_t *self, store_scrub_t *out)
     *out = (store_scrub_t){0};
 }
 
-void store_mark_read (store_chunk_t *chunk)
+bool store_mark_read (store_chunk_t *chunk)
 {
     pthread_mutex_lock (&chunk->store->lock);
     chunk->chunk->info.read_day = FAKE_TODAY;
     chunk->chunk->info.read_days = 1;
+    bool hot = chunk->store->hot;
     pthread_mutex_unlock (&chunk->store->lock);
+    return hot;
 }
 
 void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
@@ -503,6 +512,11 @@ void fake_fail_begin (store_t *self, int code)
 void fake_condition (store_t *self, int condition)
 {
     LOCKED (self->condition = condition);
+}
+
+void fake_make_hot (store_t *self)
+{
+    LOCKED (self->hot = true);
 }
 
 void fake_trim (store_t *self, uint64_t seq)

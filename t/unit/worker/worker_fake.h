@@ -15,6 +15,8 @@ void fake_fail_commit (store_t *self, int code);
 void fake_fail_begin (store_t *self, int code);
 /* Flips a bit of the stored bytes. */
 void fake_damage (store_t *self, const copykey_t *key);
+/* From now on, store_mark_read says that every copy is hot. */
+void fake_make_hot (store_t *self);
 /* Changes before SEQ are gone. */
 void fake_trim (store_t *self, uint64_t seq);
 /* Makes and commits a tiny chunk, as if it came from somewhere. */

@@ -45,6 +45,10 @@ typedef struct seen {
     uint64_t birth;
     uint32_t read_day; /* of a VerifyResult */
     uint32_t read_days;
+    int order_code;                 /* of the OrderResult that has this VerifyResult */
+    uint64_t length, stored_length; /* of a change */
+    stripe_label_t stripe;
+    uint32_t encoding;
     copykey_t key;
     int kind;
     int code;
@@ -78,6 +82,7 @@ typedef struct rig {
     bool mute;                      /* no acknowledgements of changes */
     bool shunned;                   /* hellos are not answered */
     uint64_t term;
+    uint32_t level; /* told in the next Welcome; 0: none */
     seen_t *seen;
     size_t n_seen;
     void *sockets[RIG_SOCKETS];         /* of the client */
@@ -86,6 +91,7 @@ typedef struct rig {
     aead_key_t stream;                  /* of the last stream that was ready */
     size_t heartbeats;
     int condition; /* of the last heartbeat */
+    copykey_t hot; /* the last key that a heartbeat named */
 } rig_t;
 
 rig_t *rig_new (bool secure);
@@ -136,6 +142,8 @@ typedef struct upload {
     size_t from;   /* frames that went before */
     size_t frames; /* send only so many; 0: all */
     bool forge;    /* sealed with another key */
+    uint8_t encoding; /* if this or STRIPE is set, the grant has the true length */
+    stripe_label_t stripe;
 } upload_t;
 void rig_send (rig_t *self, void *push, const grant_t *grant, const uint8_t *data,
                size_t len, const upload_t *how);

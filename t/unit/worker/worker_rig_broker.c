@@ -97,6 +97,8 @@ void rig_welcome (rig_t *self, int i)
     w.leader = (char *)(uintptr_t) "b1";
     w.has_log_time_ns = true;
     w.log_time_ns = 1000 * SEC;
+    w.has_level = self->level > 0;
+    w.level = self->level;
     w.has_worker = true;
     w.worker = rig_id (i);
     w.n_grant_keys = 1;
@@ -134,6 +136,13 @@ static void see_changes (rig_t *self, const Dfs__Envelope *env, int worker)
         s->kind = c->changes[i]->kind;
         s->birth = c->changes[i]->birth;
         s->upload = c->changes[i]->upload;
+        s->length = c->changes[i]->length;
+        s->stored_length = c->changes[i]->stored_length;
+        const Dfs__Stripe *stripe = c->changes[i]->stripe;
+        if (stripe) {
+            s->stripe = (stripe_label_t){stripe->id, stripe->length};
+            s->encoding = stripe->encoding;
+        }
         s->seq = c->first_seq + (c->inventory ? 0 : i);
         s->inventory = c->inventory;
         s->inventory_end = c->inventory_end;
@@ -222,13 +231,14 @@ static void see (rig_t *self, Dfs__Envelope *env, int worker)
             s->order = env->order_result->order;
             take_key (env->order_result->verified[i]->key, &s->key);
             s->code = env->order_result->verified[i]->code;
+            s->order_code = env->order_result->code;
             s->read_day = env->order_result->verified[i]->read_day;
             s->read_days = env->order_result->verified[i]->read_days;
         }
         if (env->order_result->n_verified == 0) {
             s = add_seen (self, env, worker);
             s->order = env->order_result->order;
-            s->code = env->order_result->code;
+            s->code = s->order_code = env->order_result->code;
         }
         break;
     case DFS__ENVELOPE__BODY_PING: /* it is quiet, and wants to be known */
@@ -286,6 +296,8 @@ void rig_pump (rig_t *self, int ms)
         assert_int_equal (from.topic, 'H');
         self->heartbeats++;
         self->condition = (int)env->heartbeat->condition;
+        for (size_t i = 0; i < env->heartbeat->n_hot; i++)
+            take_key (env->heartbeat->hot[i], &self->hot);
     }
     arena_destroy (&arena);
 }

@@ -118,7 +118,9 @@ void rig_send (rig_t *self, void *push, const grant_t *grant, const uint8_t *dat
                      .key = grant->key,
                      .offset = at,
                      .length = (uint32_t)part,
-                     .true_len = len,
+                     .encoding = how->encoding,
+                     .stripe = how->stripe,
+                     .true_len = how->encoding || how->stripe.id ? grant->length : len,
                      .stored_len = len};
         f.n_crcs = (uint32_t)digest_blocks (copy, part, f.crcs);
         if (at + part == len)
