@@ -79,6 +79,7 @@ UNIT_TESTS += t/unit/worker/flow/worker_recode t/unit/worker/flow/worker_shards 
 worker_coded = t/unit/worker/worker_coded.c t/unit/worker/worker_coded.h $(worker_rig)
 t_unit_worker_flow_worker_recode_SOURCES = t/unit/worker/flow/worker_recode.c $(worker_coded)
 t_unit_worker_flow_worker_recode_LDADD = $(worker_rig_libs)
+EXTRA_t_unit_worker_flow_worker_recode_DEPENDENCIES = worker/dfs-worker$(EXEEXT)
 t_unit_worker_flow_worker_shards_SOURCES = t/unit/worker/flow/worker_shards.c $(worker_coded)
 t_unit_worker_flow_worker_shards_LDADD = $(worker_rig_libs)
 t_unit_worker_flow_worker_compressed_SOURCES = t/unit/worker/flow/worker_compressed.c $(worker_coded)

@@ -8,10 +8,8 @@
 
 #define LONG_MS 600000
 
-int coded_setup (void **state)
+void coded_upgrade (rig_t *rig)
 {
-    rig_t *rig = *state = rig_new (true);
-
     rig->level = 3;
     for (int i = 0; i < RIG_WORKERS; i++) {
         Dfs__VerifyOrder order = DFS__VERIFY_ORDER__INIT;
@@ -24,6 +22,12 @@ int coded_setup (void **state)
         rig_order (rig, i, &env);
         rig_wait (rig, ORDER_RESULT, i, NULL);
     }
+}
+
+int coded_setup (void **state)
+{
+    *state = rig_new (true);
+    coded_upgrade (*state);
     return 0;
 }
 

@@ -37,6 +37,8 @@ typedef struct recode {
     grant_t grants[STRIPE_SHARDS_MAX];
 } recode_t;
 
+/* Tells the workers that the cluster is at format level 3. */
+void coded_upgrade (rig_t *rig);
 /* Starts a secure rig at format level 3. */
 int coded_setup (void **state);
 /* Makes a chunk that compresses to about half. */

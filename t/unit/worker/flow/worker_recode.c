@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Recode orders on worker 0, with worker 1 as the holder and the target of shards. */
+#include <stdio.h>
+
 #include "t/unit/worker/worker_coded.h"
 
 #define PLAIN ENCODING_PLAIN
@@ -303,6 +305,53 @@ static void a_gathered_piece_waits_and_lets_others_pass (void **state)
     coded_free (&chunk);
 }
 
+static int start_processes (void **state)
+{
+    static char program[4096];
+    const char *build = getenv ("builddir");
+
+    snprintf (program, sizeof program, "%s/worker/dfs-worker", build ? build : ".");
+    *state = rig_new_processes (true, program);
+    coded_upgrade (*state);
+    return 0;
+}
+
+static void real_workers_split_and_gather (void **state)
+{
+    rig_t *rig = *state;
+    coded_t plain = coded_new (8 * MIB + 1, 1, 0, PLAIN),
+            chunk = coded_new (8 * MIB + 1, 1, 4, CELLS);
+    grant_t upload = coded_grant (rig, &plain, -1, 0, 0);
+    recode_t recode = {.order = 1, .compress = true};
+
+    rig_send (rig, rig_push (rig, &rig->client, 0), &upload, plain.form, plain.true_len,
+              &(upload_t){.session = CLIENT});
+    rig_wait (rig, CHANGES, 0, &plain.key);
+    for (int i = 0; i < 6; i++)
+        add_output (rig, &chunk, &recode, i, i % 2);
+    coded_recode (rig, &chunk, &recode);
+    assert_int_equal (coded_result (rig, 1), DFS_OK);
+    for (int i = 0; i < 6; i++) {
+        copykey_t key = coded_key (&chunk, i);
+        const seen_t *change = rig_wait (rig, CHANGES, i % 2, &key);
+        assert_int_equal (change->stripe.id, STRIPE_ID);
+        assert_int_equal (change->encoding, CELLS);
+        assert_int_equal (change->stored_length,
+                          stripe_shard_length (&chunk.stripe, (unsigned)i));
+    }
+    coded_recode (rig, &chunk, &(recode_t){.order = 2, .shards = 0x3f, .check = true});
+    coded_send_shards (rig, &chunk, 0x2a, 2);
+    assert_int_equal (coded_result (rig, 2), DFS_OK);
+    coded_recode (rig, &chunk, &(recode_t){.order = 3, .shards = 0x3a, .keep = true});
+    coded_send_shards (rig, &chunk, 0x2a, 3);
+    coded_read (rig, &chunk,
+                &(read_order_t){1, 0, chunk.true_len, -1, .gathered = true});
+    coded_expect_piece (rig, rig_stream (rig, 0, CLIENT), &chunk, 1, PLAIN, 0,
+                        chunk.true_len);
+    coded_free (&plain);
+    coded_free (&chunk);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -319,6 +368,8 @@ int main (void)
         CODED (missing_shards_time_out),
         CODED (the_largest_chunks_fit_one_at_a_time),
         CODED (a_gathered_piece_waits_and_lets_others_pass),
+        cmocka_unit_test_setup_teardown (real_workers_split_and_gather, start_processes,
+                                         rig_drop),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

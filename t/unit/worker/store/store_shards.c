@@ -8,6 +8,7 @@
 #include "common/hash/digest.h"
 #include "t/lib/iofault.h"
 #include "t/unit/worker/store/tier_fixture.h"
+#include "worker/store/disk/store_private.h"
 
 /* With 12 data shards, shard 0 is packed into a batch, and shard 2 has an extent. */
 enum { K = 12, FORM = 1024 * 1024 + 5, TRUE_LEN = 3000001, PACKED = 0, EXTENT = 2 };
@@ -318,10 +319,14 @@ static void a_replaced_source_discards_its_move (void **state)
 
     (void)state;
     start_with_shard_on_ssd (&t);
-    resize_ssd (&t, 310 * KIB); /* the second extent fills it enough for a move */
+    resize_ssd (&t, 64 * MIB);
     int64_t cookie = storetest_cookie (&t);
     store_append_t *newer = begin (&t, EXTENT, 8, 11, cookie, &err);
     assert_non_null (newer);
+    disk_t *ssd = t.store->disks[SSD];
+    pthread_mutex_lock (&ssd->lock);
+    ssd->capacity = RESERVE + 150 * KIB;
+    pthread_mutex_unlock (&ssd->lock);
     assert_int_equal (store_move (t.store, &err), 1);
     store_seal (&newer);
     assert_int_equal (storetest_wait (&t, cookie), 0);
