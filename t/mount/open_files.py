@@ -67,6 +67,30 @@ def changes_become_visible():
     assert os.pread(fd, 99, 0) == b"new"
 
 
+def truncate_does_not_renew_the_cache():
+    write(A + "/f", b"old content")
+    fd = os.open(B + "/f", os.O_RDWR)
+    assert os.pread(fd, 3, 0) == b"old"
+    with open(A + "/f", "r+b") as file:
+        file.write(b"new")
+    outlast_cache()
+    os.ftruncate(fd, 5)
+    assert os.pread(fd, 3, 0) == b"new"
+
+
+def utime_does_not_hide_a_change():
+    write(A + "/f", b"old content")
+    fd = os.open(B + "/f", os.O_RDWR)
+    assert os.pread(fd, 3, 0) == b"old"
+    with open(A + "/f", "r+b") as file:
+        file.write(b"new")
+    outlast_cache()
+    os.lseek(fd, 0, os.SEEK_DATA)  # the mount learns of the change, but the kernel does not
+    os.utime(fd)
+    outlast_cache()
+    assert os.pread(fd, 3, 0) == b"new"
+
+
 def removed_while_open():
     def rename_over():
         write(A + "/new", b"other")

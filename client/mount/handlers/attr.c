@@ -153,6 +153,8 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
         rc = open_files_commit (open, &request->err);
     if (rc == 0)
         rc = dfs_file_stat (open->file, attr, &request->err);
+    if (rc == 0)
+        node_table_note_setattr (request->mount->nodes, request->node, attr->version);
     return rc;
 }
 
@@ -167,6 +169,8 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     int set = parse_setattr (st, to_set, &to);
     open_file_t *open = open_files_find (request.mount->open_files, request.node);
     set = add_setid_change (&request, open, at, &to, set);
+    /* A change to an open file does not ask the cluster for other clients' changes. */
+    uint64_t validated_at = open ? open->validated_at : request.started_at;
     if (open) {
         rc = setattr_open (&request, open, &to, set, fi ? handle_of (fi->fh) : NULL,
                            &attr);
@@ -175,7 +179,7 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
         rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, at.inode);
     name_cache_invalidate (request.mount->name_cache, at.inode);
-    reply_attr (&request, rc, &attr, request.started_at, false);
+    reply_attr (&request, rc, &attr, validated_at, false);
 }
 
 /* Quotas and policies belong to directories, so a file reports the values of the

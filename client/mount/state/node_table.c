@@ -34,7 +34,7 @@ typedef struct entry {
     bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
     uint64_t generation;     /* of the open file */
     uint64_t cached_version; /* see node_table_set_cached */
-    uint64_t silent_change;  /* the last version that changed neither size nor mtime */
+    uint64_t silent_change;  /* the last version that the kernel did not notice */
     char *target;
 } entry_t;
 
@@ -352,6 +352,14 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
     }
     pthread_mutex_unlock (&self->lock);
     return result;
+}
+
+void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version)
+{
+    pthread_mutex_lock (&self->lock);
+    if (entry_of (node)->version != version)
+        entry_of (node)->silent_change = version;
+    pthread_mutex_unlock (&self->lock);
 }
 
 void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr)

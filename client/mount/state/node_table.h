@@ -91,6 +91,9 @@ enum report {
  * node's open file. */
 enum report node_table_report_attr (node_table_t *self, node_t *node,
                                     const dfs_attr_t *attr, bool from_file);
+/* Records that the reply to a setattr will report VERSION of an open file. The kernel
+ * keeps its pages after that reply even if the mtime has changed. */
+void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version);
 /* Fills in the mode, owner, size, times and version that were reported last. */
 void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr);
 /* Records that NODE has an open file of GENERATION, or no open file if OPEN is
