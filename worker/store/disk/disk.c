@@ -240,16 +240,25 @@ int disk_load_incarnation (disk_t *self, dfs_error_t *err)
 
 /* --- lookups --- */
 
-/* The disk was pulled, or the file cut short; a start with the disk makes it anew. */
 void disk_check_index (disk_t *self)
 {
-    if (!index_broken (self->index) || self->index_lost)
-        return;
-    self->index_lost = self->index_bad = true;
-    char bad[512];
-    snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
-    io_replace (bad, "", 0, 0600, NULL);
-    disk_fail (self, DFS_EIO, "cannot read the index: the disk is missing or damaged");
+    bool broken = index_broken (self->index);
+
+    if (!self->index_bad && (broken || index_damaged (self->index))) {
+        self->index_bad = true;
+        char bad[512];
+        snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
+        io_replace (bad, "", 0, 0600, NULL);
+        log_error ("index_damaged", "disk=%s action=rebuild-at-next-start", self->dir);
+        if (self->condition == CONDITION_OK)
+            snprintf (self->trouble, sizeof self->trouble,
+                      "the index is damaged; restart the worker to rebuild it");
+    }
+    if (broken && !self->index_lost) { /* the disk was pulled, or the file truncated */
+        self->index_lost = true;
+        disk_fail (self, DFS_EIO,
+                   "cannot read the index: the disk is missing or damaged");
+    }
 }
 
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err)
@@ -260,12 +269,8 @@ int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *
     if (entry_table_size (self->leaving) && entry_table_get (self->leaving, key))
         return 0;
     int rc = index_get (self->index, key, entry, err);
-    if (rc == DFS_EIO)
+    if (rc < 0)
         disk_check_index (self);
-    if (rc == DFS_EDAMAGED && !self->index_bad) {
-        self->index_bad = true;
-        log_error ("index_damaged", "disk=%s action=rebuild-at-next-start", self->dir);
-    }
     if (rc == 1 && entry->state != ENTRY_LIVE)
         return entry->state == ENTRY_DAMAGED
                    ? fail (err, DFS_EDAMAGED, "the replica is damaged")

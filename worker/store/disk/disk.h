@@ -209,7 +209,8 @@ int disk_writable (const disk_t *self, dfs_error_t *err);
 void disk_try_change (disk_t *self);
 /* The entry of a copy that may be served: 1, 0, negative. Locked. */
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
-/* Fails the disk when its index cannot be read any more. Locked. */
+/* Marks a damaged index for a rebuild at the next start, and fails the disk if its
+ * index cannot be read any more. Locked. */
 void disk_check_index (disk_t *self);
 /* Reads the incarnation, or starts a new one if the state file is missing or damaged.
  * NOT locked. */

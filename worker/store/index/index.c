@@ -60,6 +60,17 @@ bool index_broken (const index_t *self)
     return atomic_load (&self->broken);
 }
 
+bool index_damaged (const index_t *self)
+{
+    return atomic_load (&self->damaged);
+}
+
+static int fail_damaged (index_t *self, const char *part, dfs_error_t *err)
+{
+    atomic_store (&self->damaged, true);
+    return fail (err, DFS_EDAMAGED, "index %s is damaged", part);
+}
+
 /* The file is mapped here, and read for the first time. */
 static int open_env (index_t *self, const char *dir, dfs_error_t *err)
 {
@@ -229,7 +240,7 @@ static int get_cold (index_t *self, MDB_txn *txn, const copykey_t *key, entry_t 
     int rc =
         kv_get (self->kv, txn, INDEX_CHUNKS, packed, sizeof packed, &value, &len, err);
     if (rc == 1 && entry_unpack (value, len, packed, entry) < 0)
-        rc = fail (err, DFS_EDAMAGED, "index entry is damaged");
+        rc = fail_damaged (self, "entry", err);
     return rc;
 }
 
@@ -427,17 +438,20 @@ static int walk_stored (index_t *self, const copykey_t *after, copykey_t *keys,
     }
     for (; rc == 0 && n < (int)max; rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT)) {
         if (k.mv_size != COPYKEY_LEN) {
-            bad = fail (err, DFS_EDAMAGED, "index key is damaged");
+            bad = fail_damaged (self, "key", err);
             break;
         }
         copykey_unpack (k.mv_data, &keys[n]);
+        /* LMDB has no checksums. A search for each key finds the damaged pages that
+         * would hide an entry from a reader. */
         const entry_t *newer = get_memory (self, &keys[n]);
-        if (newer)
-            entries[n] = *newer;
-        else if (entry_unpack (v.mv_data, v.mv_size, k.mv_data, &entries[n]) < 0) {
-            bad = fail (err, DFS_EDAMAGED, "index entry is damaged");
+        int found = newer ? 1 : get_cold (self, txn, &keys[n], &entries[n], err);
+        if (found != 1) {
+            bad = found < 0 ? found : fail_damaged (self, "key", err);
             break;
         }
+        if (newer)
+            entries[n] = *newer;
         n++;
     }
     mdb_cursor_close (cur);

@@ -37,6 +37,8 @@ void index_close (index_t **self_p);
 /* Its file cannot be read any more (the disk went away): every call fails. Any thread.
  */
 bool index_broken (const index_t *self);
+/* Returns true once a call has found a damaged key or entry. Any thread. */
+bool index_damaged (const index_t *self);
 /* Removes the files of a closed index. */
 int index_wipe (const char *dir, dfs_error_t *err);
 

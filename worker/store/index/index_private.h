@@ -21,6 +21,7 @@ struct index {
     uint8_t disk_id[16];
     position_t position; /* of the checkpoint */
     atomic_bool broken;  /* its file cannot be read any more: LMDB is not touched */
+    atomic_bool damaged; /* a key or an entry has failed its check */
 
     entry_table_t *hot; /* newer than the frozen one */
     change_log_t hot_log;

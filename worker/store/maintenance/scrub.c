@@ -16,6 +16,7 @@ static int next_page (disk_t *disk, copykey_t *keys, entry_t *entries, dfs_error
     pthread_mutex_lock (&disk->lock);
     int n = index_walk (disk->index, disk->scrub_resumes ? &disk->scrub_after : NULL,
                         keys, entries, PAGE, err);
+    disk_check_index (disk);
     pthread_mutex_unlock (&disk->lock);
     return n;
 }

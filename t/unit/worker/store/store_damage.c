@@ -22,6 +22,7 @@
 #include "common/rng.h"
 #include "msgs/node.h"
 #include "t/lib/storetest.h"
+#include "worker/store/index/entry.h"
 
 #define KIB 1024
 #define MIB (1024 * 1024)
@@ -110,6 +111,58 @@ static void flipped_bits_in_volumes_are_found (void **state)
     assert_true (hurt >= rounds (12, 500));
 }
 
+/* Stores N chunks, closes the store, and flips a bit in each copy of a random chunk's
+ * index entry: in its key if IN_KEY is true, and otherwise in its value. A key can also
+ * occur without a value, in a branch page. Returns the number of the chunk. */
+static uint64_t damage_index (storetest_t *t, bool in_key, rng_t *rng)
+{
+    static uint8_t map[4 * MIB];
+    char path[512];
+    copykey_t key;
+    uint8_t packed[COPYKEY_LEN];
+    entry_t entry;
+    size_t hits = 0;
+
+    storetest_init (t, 1);
+    storetest_open (t);
+    for (uint64_t i = 0; i < N; i++)
+        storetest_put (t, i, size_of (i), 1);
+    storetest_wait_all (t);
+    storetest_close (t);
+    snprintf (path, sizeof path, "%s/index/data.mdb", t->dirs[0]);
+    int fd = open (path, O_RDWR);
+    ssize_t len = pread (fd, map, sizeof map, 0);
+    assert_true (len > 0);
+    uint64_t victim = rng_below (rng, N);
+    free (storetest_chunk (victim, size_of (victim), &key, NULL));
+    copykey_pack (&key, packed);
+    for (off_t at = 0; at + COPYKEY_LEN + ENTRY_PACKED <= len; at++) {
+        if (memcmp (map + at, packed, sizeof packed) != 0)
+            continue;
+        bool has_value =
+            entry_unpack (map + at + COPYKEY_LEN, ENTRY_PACKED, packed, &entry) == 0;
+        if (!in_key && !has_value)
+            continue;
+        off_t in = in_key ? (off_t)rng_below (rng, COPYKEY_LEN)
+                          : COPYKEY_LEN + (off_t)rng_below (rng, ENTRY_PACKED);
+        uint8_t b = (uint8_t)(map[at + in] ^ 16);
+        assert_int_equal (pwrite (fd, &b, 1, at + in), 1);
+        hits += has_value;
+    }
+    close (fd);
+    assert_true (hits > 0);
+    return victim;
+}
+
+static void expect_all_after_restart (storetest_t *t)
+{
+    storetest_close (t);
+    storetest_open (t);
+    for (uint64_t i = 0; i < N; i++)
+        assert_int_equal (storetest_check (t, i, size_of (i)), 0);
+    storetest_end (t);
+}
+
 /* Values of the index carry a CRC; a bad one is never taken for a place, and the next
  * start makes the index anew. */
 static void flipped_bits_in_the_index_are_found (void **state)
@@ -119,42 +172,31 @@ static void flipped_bits_in_the_index_are_found (void **state)
     rng_seed (&rng, 12);
     for (uint64_t r = 0; r < rounds (6, 200); r++) {
         storetest_t t;
-        storetest_init (&t, 1);
-        storetest_open (&t);
-        for (uint64_t i = 0; i < N; i++)
-            storetest_put (&t, i, size_of (i), 1);
-        storetest_wait_all (&t);
-        storetest_close (&t);
-        char path[512];
-        snprintf (path, sizeof path, "%s/index/data.mdb", t.dirs[0]);
-        /* Somewhere in an entry's value: its key's domain and digest come before. */
-        int fd = open (path, O_RDWR);
-        static uint8_t map[4 * MIB];
-        ssize_t len = pread (fd, map, sizeof map, 0);
-        assert_true (len > 0);
-        copykey_t key;
-        uint8_t packed[COPYKEY_LEN];
-        uint64_t victim = rng_below (&rng, N);
-        free (storetest_chunk (victim, size_of (victim), &key, NULL));
-        copykey_pack (&key, packed);
-        size_t hits = 0;
-        for (ssize_t at = 0; at + 200 < len; at++)
-            if (memcmp (map + at, packed, sizeof packed) == 0) {
-                size_t in = COPYKEY_LEN + (size_t)rng_below (&rng, 80);
-                uint8_t b = (uint8_t)(map[at + (ssize_t)in] ^ 16);
-                assert_int_equal (pwrite (fd, &b, 1, at + (off_t)in), 1);
-                hits++;
-            }
-        close (fd);
-        assert_true (hits > 0);
+        uint64_t victim = damage_index (&t, false, &rng);
         storetest_open (&t);
         int rc = storetest_check (&t, victim, size_of (victim));
         assert_true (rc == DFS_OK || rc == DFS_EDAMAGED);
-        storetest_close (&t);
+        expect_all_after_restart (&t);
+    }
+}
+
+/* A read cannot tell a damaged key from an absent chunk, so the scrubber must. */
+static void the_scrubber_finds_damaged_index_keys (void **state)
+{
+    (void)state;
+    rng_t rng;
+    rng_seed (&rng, 13);
+    for (uint64_t r = 0; r < rounds (6, 200); r++) {
+        storetest_t t;
+        store_disk_t disk;
+        dfs_error_t err;
+        damage_index (&t, true, &rng);
         storetest_open (&t);
-        for (uint64_t i = 0; i < N; i++)
-            assert_int_equal (storetest_check (&t, i, size_of (i)), 0);
-        storetest_end (&t);
+        assert_int_equal (store_scrub (t.store, UINT64_MAX, UINT64_MAX, &err),
+                          DFS_EDAMAGED);
+        store_disks (t.store, &disk, 1);
+        assert_non_null (strstr (disk.trouble, "restart the worker"));
+        expect_all_after_restart (&t);
     }
 }
 
@@ -383,6 +425,7 @@ int main (void)
         cmocka_unit_test (kills_lose_nothing), /* first: it forks */
         cmocka_unit_test (flipped_bits_in_volumes_are_found),
         cmocka_unit_test (flipped_bits_in_the_index_are_found),
+        cmocka_unit_test (the_scrubber_finds_damaged_index_keys),
         cmocka_unit_test (a_torn_tail_is_cut_and_the_rest_kept),
         cmocka_unit_test (a_volume_that_is_gone_is_told),
         cmocka_unit_test (a_bad_sector_takes_only_its_own),
