@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Simulates the reclaim of chunks that only the history needs, on virtual time. Files
- * are created, deleted and restored, history is pruned, and snapshots of the present
- * and the past are created and removed. Meanwhile workers die, disks are lost, leaders
- * change, and replicas are repaired, rebalanced and reclaimed.
+ * are created, deleted and restored, history is pruned, and snapshots of current and
+ * earlier states are created and removed. Meanwhile workers die, disks are lost,
+ * leaders change, and replicas are repaired, rebalanced and reclaimed.
  *
  * No chunk that a retained point in time needs may be dropped, and no other chunk may
  * remain. SIM_BUG plants a bug from enum planted_history. */
