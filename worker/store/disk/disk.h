@@ -228,7 +228,8 @@ uint16_t disk_today (const disk_t *self);
 /* Replaces the read history of the live copy of KEY. The history is only a hint, so
  * this does nothing while checkpoints fail or lag. Locked. */
 void disk_set_history (disk_t *self, const copykey_t *key, read_history_t history);
-/* Fails the disk when its index cannot be read any more. Locked. */
+/* Marks a damaged index for a rebuild at the next start, and fails the disk if its
+ * index cannot be read any more. Locked. */
 void disk_check_index (disk_t *self);
 /* Reads the incarnation, or starts a new one if the state file is missing or damaged.
  * NOT locked. */
