@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #define COPYKEY_LEN 38 /* packed: domain, digest, part; big-endian, so it sorts */
+#define COPYKEY_CHUNK_LEN 36 /* the prefix that all parts of a chunk share */
 
 #define REPLICAS_MAX 8 /* copies of a chunk that a policy may ask for */
 
@@ -15,6 +16,15 @@ typedef struct copykey {
     uint8_t digest[32];
     uint16_t part;
 } copykey_t;
+
+/* Returns the key of the chunk that KEY belongs to, which has part 0. */
+static inline copykey_t copykey_chunk (const copykey_t *key)
+{
+    copykey_t chunk = *key;
+
+    chunk.part = 0;
+    return chunk;
+}
 
 void copykey_pack (const copykey_t *key, uint8_t out[COPYKEY_LEN]);
 void copykey_unpack (const uint8_t in[COPYKEY_LEN], copykey_t *key);

@@ -265,6 +265,11 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "recode", 3},
     {&dfs__location_change__descriptor, "stripe", 3},
     {&dfs__send_piece__descriptor, "gathered", 3},
+    {&dfs__drop_item__descriptor, "keep_parts", 3},
+    {&dfs__replica__descriptor, "part", LEVEL_FIRST},
+    {&dfs__replica__descriptor, "stripe", LEVEL_FIRST},
+    {&dfs__replica__descriptor, "stored_length", LEVEL_FIRST},
+    {&dfs__reclaim_copy__descriptor, "part", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

@@ -116,9 +116,9 @@ hello liveness directory
 eligible policies credit
 sessions placement health
 chunks drops walk
-verify
+verify recode
 repair
-sweep balance
+sweep balance convert
 reclaim
 route
 uploads grants place

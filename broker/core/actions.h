@@ -12,6 +12,7 @@ enum action_type {
     ACTION_WELCOME = 1,  /* welcome: reply to the hello on that connection */
     ACTION_CHANGES_ACK,  /* ack */
     ACTION_REPLICATE,    /* replicate */
+    ACTION_RECODE,       /* recode */
     ACTION_VERIFY_ORDER, /* verify_order */
     ACTION_DROP_ORDER,   /* drop_order: yields EVENT_ORDER_RESULT for each key */
     ACTION_SEND_ORDER,   /* send */
@@ -57,6 +58,22 @@ typedef struct action_replicate {
     grant_t grant;   /* the reactor sets key_id before it signs the grant */
     const core_address_t *target;
 } action_replicate_t;
+
+/* The members are those of Recode in control.proto. */
+typedef struct action_recode {
+    uint64_t order;
+    uint32_t worker;
+    copykey_t key;
+    uint64_t length;
+    uint32_t k;
+    chunk_stripe_t from; /* ID 0: split the worker's replica */
+    uint32_t shards;     /* a bit for each index to expect */
+    uint64_t new_stripe;
+    bool compress, check, keep;
+    const grant_t *grants; /* one for each output */
+    const core_address_t *targets;
+    size_t n;
+} action_recode_t;
 
 typedef struct action_verify_order {
     uint64_t order;
@@ -207,6 +224,7 @@ typedef struct action {
         action_welcome_t welcome;
         action_ack_t ack;
         action_replicate_t replicate;
+        action_recode_t recode;
         action_verify_order_t verify_order;
         action_send_t send;
         action_cancel_t cancel;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/balance.h"
+#include "broker/core/chunks/convert.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/changes.h"
 #include "broker/core/chunks/drops.h"
@@ -36,6 +37,7 @@ static core_config_t with_defaults (const core_config_t *given)
         or_else (given->reclaim_grace_ns, config.upload_timeout_ns);
     config.pass_ns = or_else (given->pass_ns, 3600 * SEC);
     config.trim_delay_ns = or_else (given->trim_delay_ns, 60 * SEC);
+    config.stripe_check_ns = or_else (given->stripe_check_ns, SEC * 3600 * 24 * 91);
     config.ingest_window = or_else (given->ingest_window, 96 * MIB);
     config.max_pins = (uint32_t)or_else (given->max_pins, 131072);
     config.max_waiting = (uint32_t)or_else (given->max_waiting, 65536);
@@ -59,7 +61,7 @@ static const struct {
     PART (members), PART (changes), PART (policies), PART (sessions), PART (chunks),
     PART (uploads), PART (place),   PART (grants),   PART (care),     PART (copying),
     PART (sweep),   PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
-    PART (unknown), PART (balance), PART (entries),
+    PART (unknown), PART (balance), PART (convert),  PART (gathers),  PART (entries),
 };
 
 static void begin_part (core_t *core, size_t i)
@@ -167,6 +169,7 @@ static void on_role (core_t *core, const event_t *event)
         drops_wake (core);
         reclaim_begin (core);
         balance_begin (core);
+        convert_wake (core);
     }
     if (other)
         members_role (core);
@@ -179,8 +182,13 @@ static void on_policy (core_t *core, const event_t *event)
     const core_policy_t *policy = &event->u.policy;
     const core_policy_t *old = policies_find (core, policy->id);
     uint32_t before = old ? old->replicas : 0;
+    const chunk_code_t code = old ? old->code : (chunk_code_t){0};
 
     policies_set (core, policy);
+    core->any_lost |= old && (code.k != policy->code.k || code.m != policy->code.m);
+    if (code.k != policy->code.k || code.m != policy->code.m ||
+        code.after_ns != policy->code.after_ns)
+        convert_wake (core);
     /* More copies of what is there already, or some that are too many now. */
     if (before > 0 && before != policies_find (core, policy->id)->replicas)
         core->any_lost = true;
@@ -251,7 +259,7 @@ static void on_proposed (core_t *core, const event_t *event)
 }
 
 /* Who hears of an event, in this order. */
-static core_event_f *const hearers[][2] = {
+static core_event_f *const hearers[][3] = {
     [EVENT_ROLE] = {on_role},
     [EVENT_MEMBER] = {members_member},
     [EVENT_POLICY] = {on_policy},
@@ -267,7 +275,7 @@ static core_event_f *const hearers[][2] = {
     [EVENT_SESSION_OPEN] = {sessions_open},
     [EVENT_SESSION_GONE] = {on_session_gone},
     [EVENT_PLACE] = {place_event},
-    [EVENT_COMMITTED] = {sweep_committed, uploads_committed},
+    [EVENT_COMMITTED] = {sweep_committed, uploads_committed, convert_committed},
     [EVENT_FETCH] = {route_fetch},
     [EVENT_CANCEL] = {route_cancel},
     [EVENT_VERIFY] = {verify_event},
@@ -276,6 +284,7 @@ static core_event_f *const hearers[][2] = {
     [EVENT_PROPOSED] = {on_proposed},
     [EVENT_REPAIR_RESUME] = {sweep_resume},
     [EVENT_REBALANCE] = {balance_request},
+    [EVENT_HOT] = {convert_hot},
 };
 
 static void on_event (core_t *core, const event_t *event)
@@ -284,7 +293,7 @@ static void on_event (core_t *core, const event_t *event)
     if (event->type == EVENT_WORKER_HEARD ||
         (event->type >= EVENT_CHANGES && event->type <= EVENT_YIELDED))
         members_seen (core, event->u.worker.id);
-    for (size_t i = 0; i < 2 && hearers[event->type][i]; i++)
+    for (size_t i = 0; i < 3 && hearers[event->type][i]; i++)
         hearers[event->type][i](core, event);
 }
 
@@ -321,6 +330,7 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     sweep_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core);
+    convert_worker_changed (core);
     repair_worker_changed (core, worker);
     core_ring (core, TIMER_PLACE);
 }
@@ -389,6 +399,7 @@ void core_step (core_t *self, const event_t *event, actions_t *actions)
     repair_trim (self);
     reclaim_flush (self);
     balance_flush (self);
+    convert_flush (self);
     sweep_flush (self);
     repair_dispatch (self);
     hand_out (self);

@@ -22,6 +22,8 @@ typedef struct core_config {
     uint64_t reclaim_grace_ns;     /* of condemned chunks; 0: upload_timeout_ns */
     uint64_t pass_ns;              /* between two looks at all chunks; 0: 1 h */
     uint64_t trim_delay_ns;        /* before a surplus copy is looked at; 0: 1 min */
+    uint64_t shard_delay_ns;       /* a stripe may wait so long for a dead worker */
+    uint64_t stripe_check_ns;      /* between two checks of a stripe; 0: 91 days */
     uint64_t repair_bandwidth;     /* bytes/s over the cluster, 0: no bound */
     uint64_t ingest_window;        /* bytes per worker; 0: 96 MiB */
     /* bounds of memory */
@@ -135,6 +137,14 @@ typedef struct core_status {
     uint64_t reads;  /* pieces ordered from workers */
     uint64_t reads_hedged;
     uint64_t reads_stolen;
+    /* Erasure coding. The queued and blocked chunks are those of the last scan. */
+    uint64_t coding_queued;
+    uint64_t coding_running;
+    uint64_t coding_done;
+    uint64_t coding_bytes;      /* the true length of the chunks that are done */
+    uint64_t coding_no_domains; /* blocked because there are too few failure domains */
+    uint64_t coding_no_room;    /* blocked because the workers are nearly full */
+    uint64_t stripes_degraded;
     /* in memory */
     uint64_t memory_chunks; /* that something is going on with */
     uint64_t memory_timers;

@@ -43,6 +43,8 @@ enum event_type {
     /* of an operator */
     EVENT_REPAIR_RESUME, /* ends a hold of repair */
     EVENT_REBALANCE,     /* begin (or go on) now */
+    /* of reads */
+    EVENT_HOT, /* hot: a coded chunk is read so often that it should have replicas */
 };
 
 typedef struct event_role {
@@ -200,6 +202,7 @@ typedef struct event_fetch {
     uint64_t seq;
     const event_piece_t *pieces;
     size_t n;
+    bool stored; /* the client accepts stored forms, and thus data shards */
 } event_fetch_t;
 
 typedef struct event_cancel {
@@ -253,6 +256,7 @@ typedef struct event {
         event_verify_t verify;
         event_effects_t effects;
         event_proposed_t proposed;
+        copykey_t hot; /* of the chunk or one of its shards */
     } u;
 } event_t;
 

@@ -18,7 +18,8 @@ typedef struct event_extent {
 
 typedef struct core_facts {
     void *arg;
-    /* Looks up the record and the replicas of KEY. Returns DFS_OK or an error. */
+    /* Looks up the record, the replicas and the shards of KEY, whose part is 0.
+     * Returns DFS_OK or an error. */
     int (*chunk) (void *arg, const copykey_t *key, core_chunk_t *out);
     /* Looks up the chunks that hold N pieces of files. Each result has its own code. */
     void (*extents) (void *arg, const event_piece_t *pieces, size_t n,
@@ -33,6 +34,8 @@ typedef struct core_facts {
     bool (*held) (void *arg, uint64_t *index);
     /* Returns the total size of the known replicas on WORKER. */
     uint64_t (*bytes) (void *arg, uint32_t worker);
+    /* Returns the last log index at the log time TIME_NS, or 0 if that is unknown. */
+    uint64_t (*index_at) (void *arg, uint64_t time_ns);
     /* Declares that WORKER has exactly these N stores, and removes its replicas in
      * other stores or other incarnations. MARKS receives the applied sequence number of
      * each store, which is 0 for an unknown store. Returns DFS_OK or an error. */

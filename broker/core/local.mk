@@ -23,6 +23,10 @@ core_sources = \
 	broker/core/chunks/reclaim.h broker/core/chunks/sweep.c broker/core/chunks/sweep.h \
 	broker/core/chunks/reclaim_unknown.c broker/core/chunks/verify.c \
 	broker/core/chunks/verify.h broker/core/chunks/walk.c broker/core/chunks/walk.h \
+	broker/core/chunks/convert.c broker/core/chunks/convert.h broker/core/chunks/health_stripe.c \
+	broker/core/chunks/recode.c broker/core/chunks/recode.h broker/core/chunks/repair_check.c \
+	broker/core/chunks/repair_stripe.c broker/core/cluster/placement_shards.c \
+	broker/core/reads/route_stripe.c \
 	broker/core/reads/route.c broker/core/reads/route.h broker/core/reads/route_steal.c \
 	broker/core/uploads/commits.c broker/core/uploads/grants.c \
 	broker/core/uploads/place.c broker/core/uploads/uploads.c \
@@ -47,6 +51,14 @@ t_sim_core_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim
 	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(core_sources)
 t_sim_core_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+
+UNIT_TESTS += t/sim/core/stripe_sim
+t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.h \
+	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
+	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
+	$(core_sources)
+t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
+t_sim_core_stripe_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 
 core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_place t/unit/broker/core/core_repair t/unit/broker/core/core_route \

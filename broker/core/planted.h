@@ -21,6 +21,11 @@ enum planted_bug {
     BUG_PASSED_OVER,       /* what waited for a worker waits on when it is back */
     BUG_PAGE_MISSING,      /* a listing counts as whole without one of its pages */
     BUG_SHORT_LIMIT,       /* the limit of an order to drop has 32 bits */
+    BUGS_OF_REPLICAS,      /* the following bugs concern stripes */
+    BUG_DROP_UNCHECKED = BUGS_OF_REPLICAS, /* replicas are dropped before the check */
+    BUG_STRIPES_MIXED,  /* shards of different stripes are combined */
+    BUG_SHARD_TWICE,    /* a shard with two holders counts twice */
+    BUG_DOMAIN_CROWDED, /* a failure domain may hold more than m shards */
     BUGS,
 };
 

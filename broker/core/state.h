@@ -25,6 +25,7 @@ enum core_timer {
     TIMER_RECLAIM,
     TIMER_SWEEP,
     TIMER_BALANCE,
+    TIMER_CONVERT,
     TIMER_UPLOADS,  /* the oldest one */
     TIMER_ANNOUNCE, /* news of workers are told again */
     ALARMS,
@@ -96,6 +97,8 @@ struct core {
     struct reclaim *reclaim;
     struct unknown *unknown;
     struct balance *balance;
+    struct convert *convert;
+    struct gathers *gathers;
     struct proposals *entries;
 };
 
@@ -112,7 +115,9 @@ static inline bool is_among (uint32_t id, const uint32_t *ids, size_t n)
 static inline int facts_chunk (const core_t *core, const copykey_t *key,
                                core_chunk_t *out)
 {
-    return core->config.facts.chunk (core->config.facts.arg, key, out);
+    const copykey_t chunk = copykey_chunk (key);
+
+    return core->config.facts.chunk (core->config.facts.arg, &chunk, out);
 }
 
 static inline uint64_t core_id (core_t *core)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/balance.h"
+#include "broker/core/chunks/convert.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/chunks/drops.h"
 #include "broker/core/cluster/members.h"
@@ -70,6 +71,7 @@ void core_status (const core_t *core, core_status_t *out)
     sweep_status (core, out);
     reclaim_status (core, out);
     balance_status (core, out);
+    convert_status (core, out);
     out->memory_chunks = map_count (core->chunks);
     out->memory_timers = timer_heap_size (core->timers);
     out->memory_drops = drops_count (core);

@@ -14,6 +14,7 @@
 #include "msgs/auth/grant.h"
 #include "msgs/copykey.h"
 #include "msgs/counters.h"
+#include "msgs/frames/stripe.h"
 #include "msgs/node.h"
 #include "msgs/usage.h"
 
@@ -24,6 +25,7 @@
 #define CORE_STORES        16 /* disks per worker */
 #define CORE_METRICS       32 /* metrics per heartbeat */
 #define CORE_REPLICAS      32 /* replicas of one chunk that the core considers */
+#define CORE_SHARDS        48 /* shards of one chunk, of all stripes together */
 #define CORE_PLACE_ITEMS   256
 #define CORE_FETCH_PIECES  256
 #define CORE_COMMIT_KEYS   512
@@ -52,6 +54,7 @@ typedef struct core_policy {
     uint32_t replicas;
     uint32_t min_replicas;
     bool compress;
+    chunk_code_t code;
 } core_policy_t;
 
 typedef struct core_store {
@@ -85,6 +88,8 @@ typedef struct core_change {
     uint64_t birth;
     uint64_t length;
     uint64_t upload;
+    uint64_t stored; /* bytes of this replica or shard; 0: LENGTH */
+    chunk_stripe_t stripe;
 } core_change_t;
 
 /* One replica in the location table. */
@@ -92,7 +97,17 @@ typedef struct core_replica {
     uint32_t worker;
     uint64_t birth;
     bool damaged;
+    uint32_t stored; /* the length of its stored form; 0: the chunk's length */
 } core_replica_t;
+
+/* One shard in the location table. */
+typedef struct core_shard {
+    uint32_t worker;
+    uint16_t part;
+    bool damaged;
+    uint64_t birth;
+    chunk_stripe_t stripe;
+} core_shard_t;
 
 /* The state of a chunk according to the namespace and the location table. */
 typedef struct core_chunk {
@@ -107,6 +122,10 @@ typedef struct core_chunk {
      * count as deleted, but their workers have not confirmed the deletion. */
     uint32_t n_dropped;
     core_replica_t copies[CORE_REPLICAS];
+    chunk_code_t code; /* allowed by all referring policies */
+    uint32_t n_shards;
+    uint32_t n_shards_dropped; /* further entries in SHARDS, as for N_DROPPED */
+    core_shard_t shards[CORE_SHARDS];
 } core_chunk_t;
 
 /* One row of a proposed log entry or of a drop order. */
@@ -118,6 +137,9 @@ typedef struct core_reclaim {
     bool trim;      /* a surplus replica; else the chunk is marked for deletion */
     uint32_t n_keep;
     uint32_t keep[CORE_REPLICAS]; /* the workers whose replicas a trim relies on */
+    /* > 0: the trim relies on a stripe with so many data shards instead, and KEEP has
+     * the holder of each shard by index. */
+    uint32_t keep_k;
 } core_reclaim_t;
 
 typedef struct core_verified {
@@ -128,6 +150,8 @@ typedef struct core_verified {
     uint64_t bytes;
     uint64_t verified_at; /* by the worker's wall clock; 0: never or unknown */
     uint32_t wanted;      /* the required number of replicas; set by the core */
+    uint32_t read_day;    /* of a peek: the UTC day of the last read; 0: none */
+    uint32_t read_days;   /* bit i means a read on READ_DAY - i */
 } core_verified_t;
 
 typedef struct core_send_piece {
@@ -136,6 +160,7 @@ typedef struct core_send_piece {
     uint64_t offset;
     uint64_t length;
     bool keep; /* in actions: the worker must not yield this piece */
+    bool gathered; /* the chunk comes from a Recode */
 } core_send_piece_t;
 
 #endif

@@ -91,6 +91,38 @@ static void send_replicate (links_t *self, const action_t *action)
     backend_order (self, a->worker, &order.base, NULL);
 }
 
+static void send_recode (links_t *self, const action_t *action)
+{
+    const action_recode_t *a = &action->u.recode;
+    Dfs__Recode order = DFS__RECODE__INIT;
+    Dfs__Stripe from = DFS__STRIPE__INIT;
+    ProtobufCBinaryData grants[STRIPE_SHARDS_MAX];
+    uint32_t shards[STRIPE_SHARDS_MAX];
+
+    order.order = a->order;
+    order.key = links_key (self, &a->key);
+    order.length = a->length;
+    order.data_shards = a->k;
+    from.id = a->from.id;
+    from.encoding = a->from.encoding;
+    from.length = a->from.length;
+    order.from = from.id ? &from : NULL;
+    order.shards = shards;
+    for (uint32_t i = 0; i < STRIPE_SHARDS_MAX; i++)
+        if (a->shards >> i & 1)
+            shards[order.n_shards++] = i;
+    message_tell (&order, new_stripe, a->new_stripe);
+    message_tell (&order, compress, a->compress);
+    message_tell (&order, check, a->check);
+    message_tell (&order, keep, a->keep);
+    order.grants = grants;
+    for (size_t i = 0; i < a->n; i++) {
+        grants[order.n_grants++] = links_grant (self, &a->grants[i]);
+        links_add (self, &order, targets, links_worker (self, &a->targets[i]));
+    }
+    backend_order (self, a->worker, &order.base, NULL);
+}
+
 static void send_verify_order (links_t *self, const action_t *action)
 {
     const action_verify_order_t *a = &action->u.verify_order;
@@ -139,6 +171,7 @@ static void send_send_order (links_t *self, const action_t *action)
         piece->offset = a->pieces[i].offset;
         piece->length = a->pieces[i].length;
         message_tell (piece, keep, a->pieces[i].keep);
+        message_tell (piece, gathered, a->pieces[i].gathered);
     }
     message_tell (&order, cipher, session ? session->cipher : 0);
     message_tell (&order, stored, session && session->decompresses);
@@ -247,6 +280,7 @@ static act_f *const acts[] = {
     [ACTION_WELCOME] = send_welcome,
     [ACTION_CHANGES_ACK] = send_ack,
     [ACTION_REPLICATE] = send_replicate,
+    [ACTION_RECODE] = send_recode,
     [ACTION_VERIFY_ORDER] = send_verify_order,
     [ACTION_DROP_ORDER] = send_drop_order,
     [ACTION_SEND_ORDER] = send_send_order,

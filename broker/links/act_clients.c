@@ -81,6 +81,10 @@ void act_fetching (links_t *self, const action_t *action)
         piece->piece = f->piece;
         piece->worker = f->worker;
         put_code (self, piece, f->code);
+        if (f->code == DFS_ENOTLEADER)
+            piece->text =
+                links_strdup (self, "the chunk must be decoded from its shards, which "
+                                    "only the leader can order");
     }
     message_tell (&env, seq, a->seq);
     if (a->code < 0) {

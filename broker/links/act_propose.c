@@ -37,6 +37,12 @@ static Dfs__DropItem **drop_items (links_t *self, const action_propose_t *a)
         item->birth_limit = a->items[i].limit;
         item->keep = (uint32_t *)(uintptr_t)a->items[i].keep;
         item->n_keep = a->items[i].n_keep;
+        if (a->items[i].keep_k == 0)
+            continue;
+        item->keep_parts = links_alloc (self, item->n_keep * sizeof *item->keep_parts);
+        for (unsigned k = 0; k < item->n_keep; k++)
+            item->keep_parts[item->n_keep_parts++] =
+                stripe_part (a->items[i].keep_k, k);
     }
     return items;
 }

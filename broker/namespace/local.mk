@@ -284,6 +284,11 @@ t_unit_broker_namespace_content_ns_reclaim_SOURCES = t/unit/broker/namespace/con
 	$(ns_fixture)
 t_unit_broker_namespace_content_ns_reclaim_LDADD = $(ns_libs)
 
+UNIT_TESTS += t/unit/broker/namespace/content/ns_stripes
+t_unit_broker_namespace_content_ns_stripes_SOURCES = t/unit/broker/namespace/content/ns_stripes.c \
+	$(ns_fixture)
+t_unit_broker_namespace_content_ns_stripes_LDADD = $(ns_libs)
+
 UNIT_TESTS += t/unit/broker/namespace/replicas/ns_locations
 t_unit_broker_namespace_replicas_ns_locations_SOURCES = \
 	t/unit/broker/namespace/replicas/ns_locations.c

@@ -159,6 +159,7 @@ typedef struct chunk_facts {
     uint32_t replicas;  /* strictest policy that refers to it */
     uint64_t condemned; /* log index, 0: not */
     uint64_t freed;     /* log index from which nothing refers to it */
+    chunk_code_t code;
 } chunk_facts_t;
 /* 1 with FACTS (refs 0: it waits to be reclaimed), 0 no record. */
 int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *facts,
@@ -172,6 +173,8 @@ uint64_t namespace_chunk_since (namespace_t *self, const copykey_t *key,
 int namespace_chunks_between (namespace_t *self, const uint8_t from[32],
                               const uint8_t to[32], copykey_t *out, size_t max,
                               dfs_error_t *err);
+/* Returns the last log index at the log time TIME_NS, or 0 if that is unknown. */
+uint64_t namespace_index_at (namespace_t *self, uint64_t time_ns);
 /* Copies of KEY on WORKER born before this log index count as gone; 0: none does. */
 uint64_t namespace_drop_limit (namespace_t *self, const copykey_t *key,
                                uint32_t worker);

@@ -11,6 +11,21 @@
 
 #include "msgs/copykey.h"
 
+/* The erasure code that a policy, or all policies of a chunk together, ask for. */
+typedef struct chunk_code {
+    uint32_t k; /* data shards; 0: the chunk must be replicated */
+    uint32_t m; /* parity shards */
+    uint64_t after_ns;
+    bool compress;
+} chunk_code_t;
+
+/* Identifies one encoding of a chunk into shards. */
+typedef struct chunk_stripe {
+    uint64_t id;       /* only shards with the same ID may be combined; 0: none */
+    uint32_t encoding; /* of the chunk's stored form */
+    uint32_t length;   /* of that form */
+} chunk_stripe_t;
+
 /* The lists of chunks that can be read in pages. The first three belong to reclaim. The
  * rows of the last two have only a key. */
 enum chunk_list {
@@ -18,7 +33,7 @@ enum chunk_list {
     LIST_CONDEMNED, /* chunks marked for deletion, oldest mark first */
     LIST_DROPS,     /* replica deletions that no worker has confirmed yet */
     LIST_CHUNKS,    /* chunks that files refer to */
-    LIST_COPIES,    /* the replicas on one worker */
+    LIST_COPIES,    /* the replicas and shards on one worker */
 };
 
 typedef struct reclaim_row {

@@ -11,6 +11,12 @@
 #define EXTENTS_ARENA (64 * 1024 * 1024)
 #define ROWS_MAX      256 /* of one question */
 
+/* Returns whether FOUND is better than a copy on another disk of its worker. */
+static bool supersedes (const location_t *found, uint64_t birth, bool damaged)
+{
+    return !found->damaged && (damaged || birth < found->birth);
+}
+
 /* Copies on two disks of one worker are one copy: they are lost together. */
 static void add_copy (core_replica_t *copies, uint32_t *n, uint32_t most,
                       const location_t *found)
@@ -22,13 +28,43 @@ static void add_copy (core_replica_t *copies, uint32_t *n, uint32_t most,
     if (at == most)
         return;
     if (at == *n)
-        copies[(*n)++] = (core_replica_t){
-            .worker = found->worker, .birth = found->birth, .damaged = found->damaged};
-    else if (!found->damaged &&
-             (copies[at].damaged || copies[at].birth < found->birth)) {
-        copies[at].birth = found->birth;
-        copies[at].damaged = false;
-    }
+        ++*n;
+    else if (!supersedes (found, copies[at].birth, copies[at].damaged))
+        return;
+    copies[at] = (core_replica_t){.worker = found->worker,
+                                  .birth = found->birth,
+                                  .damaged = found->damaged,
+                                  .stored = (uint32_t)found->stored};
+}
+
+static void add_shard (core_shard_t *shards, uint32_t *n, uint32_t most,
+                       const location_t *found)
+{
+    uint32_t at = 0;
+
+    while (at < *n &&
+           (shards[at].worker != found->worker || shards[at].part != found->part))
+        at++;
+    if (at == most)
+        return;
+    if (at == *n)
+        ++*n;
+    else if (!supersedes (found, shards[at].birth, shards[at].damaged))
+        return;
+    shards[at] = (core_shard_t){.worker = found->worker,
+                                .part = found->part,
+                                .damaged = found->damaged,
+                                .birth = found->birth,
+                                .stripe = found->stripe};
+}
+
+bool lookup_is_dropped (tables_t *tables, const copykey_t *chunk,
+                        const location_t *found)
+{
+    copykey_t key = *chunk;
+
+    key.part = found->part;
+    return found->birth < namespace_drop_limit (tables->ns, &key, found->worker);
 }
 
 int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
@@ -47,6 +83,7 @@ int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
         out->refs = facts.refs;
         out->length = facts.length;
         out->replicas = facts.replicas;
+        out->code = facts.code;
         out->condemned = facts.condemned;
     } else {
         /* Copies of before may be of what was forgotten: their workers' word that they
@@ -58,18 +95,26 @@ int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
         return n;
     int dropped = 0;
     for (int i = 0; i < n; i++) {
-        if (found[i].birth < namespace_drop_limit (tables->ns, key, found[i].worker)) {
+        if (lookup_is_dropped (tables, key, &found[i])) {
             found[dropped++] = found[i];
             continue;
         }
-        add_copy (out->copies, &out->n_copies, CORE_REPLICAS, &found[i]);
+        if (found[i].part > 0) {
+            add_shard (out->shards, &out->n_shards, CORE_SHARDS, &found[i]);
+        } else {
+            add_copy (out->copies, &out->n_copies, CORE_REPLICAS, &found[i]);
+        }
         /* What is stored was hashed: it knows better than who committed first. */
         if (found[i].length > 0 && !found[i].damaged)
             out->length = found[i].length;
     }
     for (int i = 0; i < dropped; i++)
-        add_copy (out->copies + out->n_copies, &out->n_dropped,
-                  CORE_REPLICAS - out->n_copies, &found[i]);
+        if (found[i].part > 0)
+            add_shard (out->shards + out->n_shards, &out->n_shards_dropped,
+                       CORE_SHARDS - out->n_shards, &found[i]);
+        else
+            add_copy (out->copies + out->n_copies, &out->n_dropped,
+                      CORE_REPLICAS - out->n_copies, &found[i]);
     return DFS_OK;
 }
 
@@ -107,6 +152,14 @@ static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
     return DFS_OK;
 }
 
+static location_report_t report_of (const core_change_t *change)
+{
+    return (location_report_t){.birth = change->birth,
+                               .length = change->length,
+                               .stored = change->stored,
+                               .stripe = change->stripe};
+}
+
 static int apply_inventory (tables_t *tables, const event_changes_t *said,
                             dfs_error_t *err)
 {
@@ -117,8 +170,9 @@ static int apply_inventory (tables_t *tables, const event_changes_t *said,
                                         said->incarnation, err);
     for (size_t i = 0; rc == DFS_OK && i < said->n; i++) {
         const core_change_t *c = &said->items[i];
+        const location_report_t report = report_of (c);
         rc = locations_inventory_copy (tables->locations, said->worker, said->store,
-                                       &c->key, c->birth, c->length, err);
+                                       &c->key, &report, err);
     }
     if (rc == DFS_OK && said->inventory_end)
         rc = locations_inventory_end (tables->locations, said->worker, said->store,
@@ -141,11 +195,12 @@ static int apply_changes (tables_t *tables, const event_changes_t *said,
         mark = 0;
     for (size_t i = 0; i < said->n; i++) {
         const core_change_t *c = &said->items[i];
+        const location_report_t report = report_of (c);
         if (said->first_seq + i <= mark)
             continue; /* sent again after a reconnect */
         int rc = locations_change (tables->locations, said->worker, said->store,
                                    said->incarnation, said->first_seq + i, c->kind,
-                                   &c->key, c->birth, c->length, err);
+                                   &c->key, &report, err);
         if (rc < 0)
             return rc;
     }
@@ -296,6 +351,13 @@ static uint64_t count_bytes (void *arg, uint32_t worker)
     return bytes;
 }
 
+static uint64_t find_index (void *arg, uint64_t time_ns)
+{
+    tables_t *tables = arg;
+
+    return namespace_index_at (tables->ns, time_ns);
+}
+
 core_facts_t lookup_facts (tables_t *tables)
 {
     return (core_facts_t){.arg = tables,
@@ -304,6 +366,7 @@ core_facts_t lookup_facts (tables_t *tables)
                           .rows = find_rows,
                           .held = is_held,
                           .bytes = count_bytes,
+                          .index_at = find_index,
                           .keep = keep_stores,
                           .apply = apply};
 }

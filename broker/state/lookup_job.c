@@ -313,15 +313,24 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
         return NULL;
     for (int i = 0; i < n; i++) {
         size_t k = 0;
-        while (k < c->n_replicas && c->replicas[k]->worker != found[i].worker)
+        while (k < c->n_replicas && (c->replicas[k]->worker != found[i].worker ||
+                                     c->replicas[k]->part != found[i].part))
             k++; /* two disks of one worker are one replica */
         if (found[i].damaged || k < c->n_replicas ||
-            found[i].birth < namespace_drop_limit (tables->ns, key, found[i].worker))
+            lookup_is_dropped (tables, key, &found[i]))
             continue;
         Dfs__Replica *r =
             message_add (arena, c, replicas, message_new (arena, replica));
         r->worker = found[i].worker;
         message_set (r, birth, found[i].birth);
+        message_tell (r, part, found[i].part);
+        message_tell (r, stored_length, found[i].stored);
+        if (found[i].part > 0) {
+            r->stripe = message_new (arena, stripe);
+            r->stripe->id = found[i].stripe.id;
+            r->stripe->encoding = found[i].stripe.encoding;
+            r->stripe->length = found[i].stripe.length;
+        }
         message_set (r, state, (uint32_t)core_worker_state (tables->core, r->worker));
     }
     return c;

@@ -52,9 +52,8 @@ static Dfs__ReclaimChunk *explain (tables_t *tables, const job_t *job,
         copy->worker = found[i].worker;
         copy->birth = found[i].birth;
         message_set (copy, damaged, found[i].damaged);
-        message_set (copy, dropped,
-                     found[i].birth <
-                         namespace_drop_limit (tables->ns, key, found[i].worker));
+        message_set (copy, dropped, lookup_is_dropped (tables, key, &found[i]));
+        message_tell (copy, part, found[i].part);
     }
     return out;
 }

@@ -133,5 +133,8 @@ void lookup_change (tables_t *tables, mail_change_t *mail);
 /* Facts and copies of one chunk; OUT->key is KEY in any case. */
 int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
                   dfs_error_t *err);
+/* Returns whether a log entry has dropped FOUND, a replica or shard of CHUNK. */
+bool lookup_is_dropped (tables_t *tables, const copykey_t *chunk,
+                        const location_t *found);
 
 #endif

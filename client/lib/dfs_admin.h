@@ -164,6 +164,10 @@ typedef struct dfs_policy {
 /* The form in which workers store the chunks of a policy. */
 typedef struct dfs_policy_storage {
     bool compress; /* new chunks are compressed if that saves at least an eighth */
+    /* The erasure code of cold chunks: 2 to 12 data shards and 1 to 4 parity shards. If
+     * both are 0, chunks stay replicated. */
+    uint32_t data_shards, parity_shards;
+    uint64_t code_after_ns; /* a chunk is cold after so long; 0: at commit */
 } dfs_policy_storage_t;
 
 /* Reads the storage settings of POLICY. A variant has those of its base. */

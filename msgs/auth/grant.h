@@ -4,6 +4,7 @@
 #ifndef MSGS_AUTH_GRANT_H
 #define MSGS_AUTH_GRANT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/error.h"
@@ -24,6 +25,7 @@ typedef struct grant {
     uint32_t incarnation; /* epoch of the broker that gave it */
     uint64_t term;
     uint64_t order; /* repair and re-placement: the order it belongs to; else 0 */
+    bool gather;    /* the shard goes to the Recode ORDER, and is not stored */
     uint32_t n_targets;
     uint32_t targets[GRANT_TARGETS]; /* member ids of workers */
 } grant_t;

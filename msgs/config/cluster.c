@@ -67,6 +67,8 @@ static const schema_key_t heartbeat_keys[] = {
 
 static const schema_key_t repair_keys[] = {
     {"hold", SCHEMA_DURATION, offsetof (cluster_t, repair_hold_ns), "10m", 0, 0, NULL},
+    {"shard-delay", SCHEMA_DURATION, offsetof (cluster_t, shard_delay_ns), "10m", 0, 0,
+     NULL},
     {"bandwidth", SCHEMA_SIZE, offsetof (cluster_t, repair_bandwidth), "0", 0, 0, NULL},
 };
 

@@ -65,6 +65,7 @@ typedef struct cluster {
     uint64_t heartbeat_ns;
     uint64_t heartbeat_timeout_ns;
     uint64_t repair_hold_ns;
+    uint64_t shard_delay_ns;
     uint64_t repair_bandwidth; /* bytes/s, 0: no bound */
     uint64_t scrub_rate;       /* bytes/s per worker */
     uint64_t cache_size;       /* worker's hot chunks, bytes */

@@ -173,9 +173,9 @@ static void fill (const bench_t *b, uint64_t number, core_chunk_t *out)
     out->recorded = true;
     for (int k = 0; k < COPIES; k++)
         out->copies[out->n_copies++] =
-            (core_replica_t){b->copies[number][k], 50, false};
+            (core_replica_t){b->copies[number][k], 50, false, 0};
     if (b->extra[number])
-        out->copies[out->n_copies++] = (core_replica_t){b->extra[number], 50, false};
+        out->copies[out->n_copies++] = (core_replica_t){b->extra[number], 50, false, 0};
 }
 
 static int find_chunk (void *arg, const copykey_t *key, core_chunk_t *out)
@@ -258,7 +258,7 @@ static void stored (bench_t *b, uint64_t after, uint32_t worker, const copykey_t
     core_change_t *change = malloc (sizeof *change);
     event_t event = {.type = EVENT_CHANGES};
 
-    *change = (core_change_t){CHANGE_STORED, *key, birth, b->length, upload};
+    *change = (core_change_t){CHANGE_STORED, *key, birth, b->length, upload, 0, {0}};
     event.u.changes.worker = worker;
     event.u.changes.conn = worker;
     event.u.changes.store[0] = 1;
@@ -520,7 +520,8 @@ static void begin (bench_t *b)
                                       .bytes = count_bytes,
                                       .keep = keep_stores,
                                       .apply = apply}};
-    event_t event = {.type = EVENT_POLICY, .u.policy = {1, COPIES, 2}};
+    event_t event = {.type = EVENT_POLICY,
+                     .u.policy = {.id = 1, .replicas = COPIES, .min_replicas = 2}};
 
     b->core = core_new (&config);
     b->actions = actions_new ();

@@ -79,19 +79,6 @@ static bool may_start_move (const core_t *core)
            (self->manual || core->now >= self->paced);
 }
 
-static bool clients_busy (const core_t *core)
-{
-    size_t n;
-    worker_t *const *all = members_all (core, &n);
-
-    if (core->uploading > 0)
-        return true;
-    for (size_t i = 0; i < n; i++)
-        if (worker_serving_reads (all[i]))
-            return true;
-    return false;
-}
-
 /* Limits the rate of automatic rebalancing. The next move may start only when LENGTH
  * more bytes would have been transferred at that rate. */
 static void pace (core_t *core, uint64_t length)
@@ -99,7 +86,7 @@ static void pace (core_t *core, uint64_t length)
     balance_t *self = core->balance;
     uint64_t rate = RATE_AUTO * self->n_workers;
 
-    if (clients_busy (core))
+    if (repair_clients_busy (core))
         rate /= BUSY_DIVISOR;
     if (self->paced < core->now)
         self->paced = core->now;
@@ -111,16 +98,16 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
                          const core_chunk_t *found)
 {
     balance_t *self = core->balance;
+    uint64_t bytes;
     uint32_t target;
 
-    (void)row;
     if (self->walk.worker != self->source || !may_start_move (core))
         return false; /* another worker is now the fullest, or a limit is reached */
-    if (found->refs == 0 || found->n_copies != found->replicas ||
-        health_replicas (core, found, FOR_TRIM, NULL) != found->n_copies ||
-        chunks_find (core, &found->key))
+    if (found->refs == 0 || chunks_find (core, &found->key))
         return true;
-    target = balance_target (core, found);
+    target = row->key.part > 0
+                 ? balance_shard_target (core, found, row->key.part, &bytes)
+                 : balance_target (core, found, &bytes);
     if (target == 0)
         return true;
     if (!self->start_logged) {
@@ -131,9 +118,10 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
                   (unsigned long long)core->figures.fill_farthest);
     }
     if (!self->manual)
-        pace (core, found->length);
+        pace (core, bytes);
     self->found_move = true;
-    repair_move (core, chunks_get (core, &found->key), found, self->source, target);
+    repair_move (core, chunks_get (core, &found->key), found, row->key.part, bytes,
+                 self->source, target);
     balance_pick_source (core);
     return true;
 }

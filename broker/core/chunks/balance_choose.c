@@ -3,6 +3,7 @@
  * rebalancing move. The choices account for moves in flight, and never bring replicas
  * closer together. This file runs on the storage thread. */
 #include "broker/core/chunks/balance_private.h"
+#include "broker/core/cluster/placement.h"
 
 static uint64_t permille (uint64_t bytes, uint64_t capacity)
 {
@@ -92,7 +93,7 @@ static uint32_t nearness (const core_t *core, const core_chunk_t *found,
     return most;
 }
 
-uint32_t balance_target (core_t *core, const core_chunk_t *found)
+uint32_t balance_target (core_t *core, const core_chunk_t *found, uint64_t *bytes)
 {
     const worker_t *from = members_find (core, core->balance->source);
     uint64_t left, best_fill = UINT64_MAX;
@@ -100,11 +101,16 @@ uint32_t balance_target (core_t *core, const core_chunk_t *found)
     size_t n;
     worker_t *const *all = members_eligible (core, &n);
 
-    if (!from)
+    if (!from || found->n_copies != found->replicas ||
+        health_replicas (core, found, FOR_TRIM, NULL) != found->n_copies)
         return 0;
-    left = planned (from, -(int64_t)found->length);
+    *bytes = found->length;
+    for (uint32_t i = 0; i < found->n_copies; i++)
+        if (found->copies[i].worker == from->member.id && found->copies[i].stored > 0)
+            *bytes = found->copies[i].stored;
+    left = planned (from, -(int64_t)*bytes);
     for (size_t i = 0; i < n; i++) {
-        uint64_t then = planned (all[i], (int64_t)found->length);
+        uint64_t then = planned (all[i], (int64_t)*bytes);
         uint32_t id = all[i]->member.id;
 
         if (!takes_part (all[i]) || (then > left && !PLANTED (BUG_BALANCE_EVER)) ||
@@ -113,6 +119,41 @@ uint32_t balance_target (core_t *core, const core_chunk_t *found)
                 nearness (core, found, from, from->member.id))
             continue;
         best = id;
+        best_fill = then;
+    }
+    return best;
+}
+
+uint32_t balance_shard_target (core_t *core, const core_chunk_t *found, uint16_t part,
+                               uint64_t *bytes)
+{
+    static const claim_t none = {0};
+    const worker_t *from = members_find (core, core->balance->source);
+    const chunk_health_t health = health_classify (core, found, &none);
+    const stripe_view_t view = health_stripe (core, found, FOR_TRIM);
+    stripe_layout_t layout = health_layout (
+        core, found, &(layout_request_t){.view = &view, .purpose = FOR_TRIM});
+    uint32_t index = part % 256U, best = 0, closeness;
+    uint64_t best_fill;
+    size_t n;
+    worker_t *const *all = members_eligible (core, &n);
+
+    if (!health.coded || health.next != NEXT_NOTHING || !layout.safe ||
+        index >= layout.n || layout.holders[index] != from ||
+        layout.shards[index]->part != part)
+        return 0;
+    *bytes = view_shard_length (&view, index);
+    layout.holders[index] = NULL;
+    closeness = placement_closeness (from, layout.holders);
+    best_fill = planned (from, -(int64_t)*bytes) + 1;
+    for (size_t i = 0; i < n; i++) {
+        uint64_t then = planned (all[i], (int64_t)*bytes);
+
+        if (!takes_part (all[i]) || then >= best_fill ||
+            health_has_shard (core, found, all[i]->member.id, part) ||
+            placement_closeness (all[i], layout.holders) > closeness)
+            continue;
+        best = all[i]->member.id;
         best_fill = then;
     }
     return best;

@@ -50,6 +50,10 @@ void balance_measure (core_t *core);
 void balance_pick_source (core_t *core);
 /* Returns the emptiest worker that may hold FOUND instead of the source, or 0. The
  * target must be no nearer to the other replicas than the source is, and must not end
- * up fuller than the source. */
-uint32_t balance_target (core_t *core, const core_chunk_t *found);
+ * up fuller than the source. *BYTES receives the size of the move. */
+uint32_t balance_target (core_t *core, const core_chunk_t *found, uint64_t *bytes);
+/* Works like balance_target for the source's shard PART of a healthy stripe. */
+uint32_t balance_shard_target (core_t *core, const core_chunk_t *found, uint16_t part,
+                               uint64_t *bytes);
+
 #endif

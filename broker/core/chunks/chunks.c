@@ -14,7 +14,9 @@ const core_part_t chunks_part = {.match = match_chunk, .drop = free};
 
 chunk_t *chunks_find (const core_t *core, const copykey_t *key)
 {
-    return map_find (core->chunks, copykey_hash (key), key);
+    const copykey_t chunk = copykey_chunk (key);
+
+    return map_find (core->chunks, copykey_hash (&chunk), &chunk);
 }
 
 int chunks_lookup (core_t *core, const copykey_t *key, core_chunk_t *out)

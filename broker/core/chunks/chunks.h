@@ -19,6 +19,7 @@ typedef struct chunk {
 
 extern const core_part_t chunks_part; /* chunk_t by key */
 
+/* For chunks_find and chunks_lookup, KEY may also name a shard of the chunk. */
 chunk_t *chunks_find (const core_t *core, const copykey_t *key);
 /* Looks up KEY in the tables. Returns DFS_OK or an error. */
 int chunks_lookup (core_t *core, const copykey_t *key, core_chunk_t *out);

@@ -145,7 +145,12 @@ static bool is_still_stored (core_t *core, const drop_order_t *order,
         return false;
     if (facts_chunk (core, key, &found) != DFS_OK)
         return true; /* the order times out and is repeated */
-    for (uint32_t i = 0; i < found.n_copies + found.n_dropped; i++)
+    for (uint32_t i = 0; i < found.n_shards + found.n_shards_dropped; i++)
+        if (found.shards[i].worker == order->worker &&
+            found.shards[i].part == key->part && !found.shards[i].damaged &&
+            found.shards[i].birth < order->items[at].limit)
+            return true;
+    for (uint32_t i = 0; key->part == 0 && i < found.n_copies + found.n_dropped; i++)
         if (found.copies[i].worker == order->worker && !found.copies[i].damaged &&
             found.copies[i].birth < order->items[at].limit)
             return true;
@@ -252,16 +257,18 @@ static bool order_drop (core_t *core, const reclaim_row_t *row)
     return true;
 }
 
-/* Returns whether the replica in ROW must be kept because no other live worker has a
- * good one. The replica was surplus when the entry was applied, but others may have
- * been lost since. */
+/* Returns whether the replica or shard in ROW must be kept because the live workers
+ * could not restore the chunk without it. It was surplus when the entry was applied,
+ * but others may have been lost since. */
 static bool is_last (core_t *core, const reclaim_row_t *row)
 {
     core_chunk_t found;
 
-    return facts_chunk (core, &row->key, &found) != DFS_OK ||
-           (found.refs > 0 &&
-            health_replicas (core, &found, FOR_HAVE, NULL) <=
+    if (facts_chunk (core, &row->key, &found) != DFS_OK)
+        return true;
+    return found.refs > 0 && health_stripe (core, &found, FOR_HAVE).worth == 0 &&
+           health_replicas (core, &found, FOR_HAVE, NULL) <=
+               (row->key.part == 0 &&
                 health_has_replica (core, &found, FOR_HAVE, row->worker));
 }
 

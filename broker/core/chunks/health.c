@@ -24,7 +24,7 @@ static const struct {
     [FOR_ANY] = {true, true, true, true, true},
 };
 
-static bool counts (const worker_t *worker, enum purpose purpose)
+bool health_worker_counts (const worker_t *worker, enum purpose purpose)
 {
     bool up = worker_live (worker);
 
@@ -47,7 +47,7 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
 
         if (!worker || copy->damaged ||
             (copy->birth < found->condemned && !PLANTED (BUG_STALE)) ||
-            !counts (worker, purpose))
+            !health_worker_counts (worker, purpose))
             continue;
         if (out)
             out[n] = worker;
@@ -70,8 +70,18 @@ bool health_has_replica (const core_t *core, const core_chunk_t *found,
 
 bool health_length_differs (const core_chunk_t *found, uint64_t length)
 {
-    return (found->refs > 0 || found->n_copies > 0) && found->length > 0 &&
-           found->length != length;
+    return (found->refs > 0 || found->n_copies + found->n_shards > 0) &&
+           found->length > 0 && found->length != length;
+}
+
+uint64_t health_codable (const core_t *core, const core_chunk_t *found,
+                         const core_replica_t *copy)
+{
+    uint64_t stored = copy->stored > 0 ? copy->stored : found->length;
+
+    if (copy->damaged || stored < STRIPE_BYTES_MIN || stored > STRIPE_BYTES_MAX)
+        return 0;
+    return health_has_replica (core, found, FOR_HAVE, copy->worker) ? stored : 0;
 }
 
 /* --- failure domains --- */
@@ -117,8 +127,8 @@ static uint32_t larger (uint32_t a, uint32_t b)
     return a > b ? a : b;
 }
 
-chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
-                                const claim_t *claim)
+static chunk_health_t classify_replicas (core_t *core, const core_chunk_t *found,
+                                         const claim_t *claim)
 {
     worker_t *stay[CORE_REPLICAS];
     uint32_t present = health_replicas (core, found, FOR_REPAIR, NULL);
@@ -157,15 +167,39 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
     return health;
 }
 
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
+                                const claim_t *claim)
+{
+    claim_t needed = *claim;
+    chunk_health_t health;
+
+    if (found->n_shards == 0)
+        return classify_replicas (core, found, claim);
+    if (health_stripe (core, found, FOR_REPAIR).worth >= needed.promised)
+        needed.promised = 0;
+    health = classify_replicas (core, found, &needed);
+    health_classify_stripe (core, found, &health);
+    return health;
+}
+
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
                                   uint64_t index)
 {
-    enum next next = found->n_dropped > 0 ? NEXT_WAIT : NEXT_FORGET;
+    enum next next =
+        found->n_dropped + found->n_shards_dropped > 0 ? NEXT_WAIT : NEXT_FORGET;
 
     for (uint32_t i = 0; i < found->n_copies && i < CORE_REPLICAS; i++) {
         if (!members_find (core, found->copies[i].worker) || found->copies[i].damaged)
             continue;
         if (found->copies[i].birth < index)
+            return NEXT_PURGE;
+        if (next == NEXT_FORGET)
+            next = NEXT_CONDEMN;
+    }
+    for (uint32_t i = 0; i < found->n_shards; i++) {
+        if (!members_find (core, found->shards[i].worker) || found->shards[i].damaged)
+            continue;
+        if (found->shards[i].birth < index)
             return NEXT_PURGE;
         if (next == NEXT_FORGET)
             next = NEXT_CONDEMN;

@@ -31,6 +31,84 @@ uint32_t health_count_domains (worker_t *const *workers, uint32_t n, uint32_t le
 /* Returns whether FOUND is known to have a length other than LENGTH. */
 bool health_length_differs (const core_chunk_t *found, uint64_t length);
 
+/* Returns whether an intact replica or shard on WORKER counts for PURPOSE. */
+bool health_worker_counts (const worker_t *worker, enum purpose purpose);
+/* Returns the stored length of COPY if it can be split into shards now, else 0. */
+uint64_t health_codable (const core_t *core, const core_chunk_t *found,
+                         const core_replica_t *copy);
+
+/* --- stripes (health_stripe.c) --- */
+
+static inline uint32_t shard_k (const core_shard_t *shard)
+{
+    return shard->part / 256U;
+}
+
+static inline uint32_t shard_index (const core_shard_t *shard)
+{
+    return shard->part % 256U;
+}
+
+/* One stripe of a chunk, and its shards that count for some purpose. */
+typedef struct stripe_view {
+    chunk_stripe_t stripe;
+    uint32_t k;       /* 0: the chunk has no such shard */
+    uint32_t indexes; /* a bit for each index */
+    uint32_t n;       /* distinct shards */
+    uint32_t worth;   /* equivalent replicas: N - K + 1, or 0 if it cannot be decoded */
+} stripe_view_t;
+
+static inline uint64_t view_shard_length (const stripe_view_t *view, uint32_t index)
+{
+    return stripe_shard_length (&(stripe_t){view->k, view->stripe.length}, index);
+}
+
+/* Returns the holder of SHARD if the shard counts for PURPOSE, else NULL. */
+worker_t *health_shard (const core_t *core, const core_chunk_t *found,
+                        const core_shard_t *shard, enum purpose purpose);
+bool health_in_stripe (const stripe_view_t *view, const core_shard_t *shard);
+/* Returns whether WORKER has an intact shard with that PART, of any stripe. */
+bool health_has_shard (const core_t *core, const core_chunk_t *found, uint32_t worker,
+                       uint16_t part);
+/* Returns the best stripe of FOUND for PURPOSE. */
+stripe_view_t health_stripe (const core_t *core, const core_chunk_t *found,
+                             enum purpose purpose);
+/* Returns the number of replicas or the worth of the best stripe, whichever is higher.
+ */
+uint32_t health_redundancy (const core_t *core, const core_chunk_t *found,
+                            enum purpose purpose);
+/* Returns whether the members, live or not, have enough failure domains for CODE. */
+bool health_code_fits (core_t *core, const chunk_code_t *code);
+
+/* One holder for each of the k + m shards that the chunk's code requires. */
+typedef struct stripe_layout {
+    const core_shard_t *shards[STRIPE_SHARDS_MAX]; /* by index; borrowed from FOUND */
+    worker_t *holders[STRIPE_SHARDS_MAX];
+    uint32_t n;
+    uint32_t missing; /* a bit for each index without a holder */
+    uint32_t load;    /* the most shards in one failure domain */
+    uint32_t crowded; /* the index of a shard in that domain */
+    bool safe;        /* no shard is missing, and LOAD is at most m */
+} stripe_layout_t;
+
+typedef struct layout_request {
+    const stripe_view_t *view;
+    enum purpose purpose;
+    uint32_t leaving; /* a worker to leave out if another holder is as good */
+} layout_request_t;
+
+/* Chooses the holders that spread the stripe best. */
+stripe_layout_t health_layout (const core_t *core, const core_chunk_t *found,
+                               const layout_request_t *request);
+
+static inline bool layout_has (const stripe_layout_t *layout, const core_shard_t *shard)
+{
+    return shard_index (shard) < layout->n &&
+           layout->shards[shard_index (shard)] == shard;
+}
+
+/* --- verdicts --- */
+
 /* The replicas that uploads need, independently of the files that refer to the
  * chunk. */
 typedef struct claim {
@@ -48,6 +126,12 @@ enum next {
     NEXT_PURGE,   /* drop the replicas */
     NEXT_CONDEMN, /* mark the chunk again, because it has newer replicas */
     NEXT_FORGET,  /* remove the record, because no replica is left */
+    /* The following steps create or read shards. */
+    NEXT_SPLIT,   /* encode a replica; only a repair job decides that */
+    NEXT_REBUILD, /* create MISSING shards */
+    NEXT_SPREAD,  /* copy a shard to a better place */
+    NEXT_CHECK,   /* read the stripe back, and drop all other replicas and shards */
+    NEXT_DECODE,  /* create a replica from the shards */
 };
 
 typedef struct health {
@@ -57,6 +141,8 @@ typedef struct health {
     uint32_t live;    /* usable sources; fewer mean a higher priority */
     bool repair;      /* the chunk is under-replicated */
     bool urgent;      /* an upload depends on the repair */
+    bool coded;       /* a stripe is the form in which the chunk is to be kept */
+    bool trim_shards; /* NEXT_TRIM drops all shards instead of a replica */
     /* > 0: a new replica helps only if it shares fewer location components than this
      * with every other replica. */
     uint32_t apart;
@@ -67,6 +153,9 @@ typedef struct health {
 
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim);
+/* Amends HEALTH, the verdict on the replicas of FOUND, for its shards. */
+void health_classify_stripe (core_t *core, const core_chunk_t *found,
+                             chunk_health_t *health);
 /* Returns the next step for a chunk that was marked for deletion at INDEX and whose
  * grace period has ended. NEXT_WAIT means that all replicas are dropped, but the
  * workers have not yet confirmed that. */

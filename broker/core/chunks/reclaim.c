@@ -101,9 +101,9 @@ static bool in_use (const core_t *core, const copykey_t *key)
     return chunk && (!list_empty (&chunk->pins) || repair_in_flight (chunk));
 }
 
-/* Drops the replicas of FOUND that were born before INDEX and are on live workers. The
- * others are dropped when their workers return. Returns false if only those are
- * left. */
+/* Drops the replicas and shards of FOUND that were born before INDEX and are on live
+ * workers. The others are dropped when their workers return. Returns false if only
+ * those are left. */
 static bool drop_replicas (core_t *core, const core_chunk_t *found, uint64_t index)
 {
     bool progress = false;
@@ -120,6 +120,19 @@ static bool drop_replicas (core_t *core, const core_chunk_t *found, uint64_t ind
             add_row (core, PROPOSE_DROP,
                      (core_reclaim_t){
                          .key = found->key, .worker = copy->worker, .limit = index});
+    }
+    for (uint32_t i = 0; i < found->n_shards + found->n_shards_dropped; i++) {
+        const core_shard_t *shard = &found->shards[i];
+        const worker_t *worker = members_find (core, shard->worker);
+        core_reclaim_t row = {
+            .key = found->key, .worker = shard->worker, .limit = index};
+
+        if (!worker || !worker_live (worker) || shard->damaged || shard->birth >= index)
+            continue;
+        progress = true;
+        row.key.part = shard->part;
+        if (i < found->n_shards)
+            add_row (core, PROPOSE_DROP, row);
     }
     return progress;
 }
@@ -218,7 +231,7 @@ static bool check_abandoned (core_t *core)
         self->first = (self->first + 1) % ABANDONED_MAX;
         self->n_abandoned--;
         if (facts_chunk (core, &key, &found) == DFS_OK && !found.recorded &&
-            found.n_copies > 0 && !in_use (core, &key))
+            found.n_copies + found.n_shards > 0 && !in_use (core, &key))
             add_row (core, PROPOSE_CONDEMN,
                      (core_reclaim_t){.key = key, .length = found.length});
     }

@@ -115,28 +115,34 @@ static void end_worker (core_t *core)
     begin_worker (core, next_worker (core, self->walk.worker));
 }
 
-static bool visit_chunk (core_t *core, const reclaim_row_t *row,
-                         const core_chunk_t *chunk)
+/* Counts one replica or shard of CHUNK. */
+static void count_copy (core_t *core, const core_chunk_t *chunk, uint64_t birth)
 {
     unknown_t *self = core->unknown;
 
-    (void)row;
-    for (uint32_t i = 0; i < chunk->n_copies && i < CORE_REPLICAS; i++) {
-        const core_replica_t *copy = &chunk->copies[i];
+    self->visited++;
+    if (birth > core->log_index && birth > self->accepted)
+        self->future++;
+    if (chunk->recorded || birth >= self->old_index || chunks_find (core, &chunk->key))
+        return;
+    self->unexplained += birth > self->accepted;
+    if (self->n_items < COLLECT_MAX)
+        self->items[self->n_items++] =
+            (core_reclaim_t){.key = chunk->key, .length = chunk->length};
+}
 
-        if (copy->worker != self->walk.worker || copy->damaged)
-            continue;
-        self->visited++;
-        if (copy->birth > core->log_index && copy->birth > self->accepted)
-            self->future++;
-        if (chunk->recorded || copy->birth >= self->old_index ||
-            chunks_find (core, &chunk->key))
-            continue;
-        self->unexplained += copy->birth > self->accepted;
-        if (self->n_items < COLLECT_MAX)
-            self->items[self->n_items++] =
-                (core_reclaim_t){.key = chunk->key, .length = chunk->length};
-    }
+static bool visit_chunk (core_t *core, const reclaim_row_t *row,
+                         const core_chunk_t *chunk)
+{
+    uint32_t worker = core->unknown->walk.worker;
+
+    for (uint32_t i = 0; row->key.part == 0 && i < chunk->n_copies; i++)
+        if (chunk->copies[i].worker == worker && !chunk->copies[i].damaged)
+            count_copy (core, chunk, chunk->copies[i].birth);
+    for (uint32_t i = 0; i < chunk->n_shards; i++)
+        if (chunk->shards[i].worker == worker &&
+            chunk->shards[i].part == row->key.part && !chunk->shards[i].damaged)
+            count_copy (core, chunk, chunk->shards[i].birth);
     return true;
 }
 

@@ -7,11 +7,9 @@
 
 #include "broker/core/chunks/repair_private.h"
 
-#define ORDER_CREDIT (4 * MIB)
 #define DISPATCH_MAX 256 /* jobs examined in one call */
 #define BUSY_MAX     16  /* so many jobs that cannot start end a queue's turn */
 #define BUSY_DELAY   (20 * MS)
-#define STUCK_DELAY  (10 * SEC)
 #define FAILED_DELAY (200 * MS)
 
 static void end_repair (core_t *core)
@@ -21,8 +19,13 @@ static void end_repair (core_t *core)
             free (job);
 }
 
-const core_part_t care_part = {.size = sizeof (repair_t), .end = end_repair};
-const core_part_t copying_part = {.drop = free};
+static void begin_repair (core_t *core)
+{
+    core->care->abandoned_at = core->log_index; /* an earlier leader's splits */
+}
+
+const core_part_t care_part = {
+    .size = sizeof (repair_t), .begin = begin_repair, .end = end_repair};
 
 /* --- jobs --- */
 
@@ -68,6 +71,8 @@ static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
     core->figures.under_replicated -= job->health.repair;
     self->idle_repairs += job->idle && health.repair;
     self->idle_repairs -= job->idle && job->health.repair;
+    core->figures.stripes_degraded += health.coded && health.repair;
+    core->figures.stripes_degraded -= job->health.coded && job->health.repair;
     core->figures.moves += move;
     core->figures.moves -= job->move;
     job->health = health;
@@ -87,22 +92,33 @@ static void plan (core_t *core, uint32_t id, int64_t bytes)
 static void end_target (core_t *core, repair_job_t *job)
 {
     if (job->target > 0)
-        plan (core, job->target, -(int64_t)job->length);
+        plan (core, job->target, -(int64_t)job->move_bytes);
     job->target = 0;
 }
 
 void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found)
 {
-    chunk_health_t health = health_classify (core, found, &job->chunk->claim);
+    chunk_health_t health;
 
+    if (job->retire) {
+        core_chunk_t uncoded = *found;
+
+        uncoded.code = (chunk_code_t){0};
+        health = health_classify (core, &uncoded, &job->chunk->claim);
+    } else {
+        health = health_classify (core, found, &job->chunk->claim);
+    }
+    repair_classify_stripe (core, job, found, &health);
     /* A rebalancing move is optional. It is abandoned when the chunk needs anything
      * else, or after a failure. */
     if (health.next != NEXT_NOTHING || health.live == 0 || job->failures > 0 ||
-        health_has_replica (core, found, FOR_ANY, job->target) ||
+        health.coded != (job->move_part > 0) ||
+        (health.coded ? health_has_shard (core, found, job->target, job->move_part)
+                      : health_has_replica (core, found, FOR_ANY, job->target)) ||
         !members_find (core, job->target))
         end_target (core, job);
     if (job->target > 0) {
-        health.next = NEXT_REPLICATE;
+        health.next = health.coded ? NEXT_SPREAD : NEXT_REPLICATE;
         health.missing = 1;
     }
     set_health (core, job, health);
@@ -119,6 +135,7 @@ void repair_free_job (core_t *core, repair_job_t *job)
     set_health (core, job, (chunk_health_t){0});
     repair_count_draining (core, job, NULL);
     set_lost (core, job, false);
+    repair_end_conversion (core, job, false);
     self->jobs--;
     self->bytes_queued -= job->length;
     chunk->job = NULL;
@@ -126,9 +143,9 @@ void repair_free_job (core_t *core, repair_job_t *job)
         job->candidate->job = NULL;
     end_target (core, job);
     if (job->source > 0) {
-        plan (core, job->source, (int64_t)job->length);
+        plan (core, job->source, (int64_t)job->move_bytes);
         core->figures.rebalance_moves--;
-        core->figures.rebalance_bytes -= job->length;
+        core->figures.rebalance_bytes -= job->move_bytes;
         core_ring (core, TIMER_BALANCE);
     }
     if (!list_empty (&chunk->pins))
@@ -147,7 +164,7 @@ static enum queue class_of (const chunk_health_t *health)
     return health->live <= 1 ? QUEUE_ONE : health->live == 2 ? QUEUE_TWO : QUEUE_MORE;
 }
 
-static repair_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
+repair_job_t *repair_get_job (core_t *core, chunk_t *chunk, uint64_t length)
 {
     repair_job_t *job = chunk->job;
 
@@ -163,7 +180,7 @@ static repair_job_t *get_job (core_t *core, chunk_t *chunk, uint64_t length)
 
 void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found)
 {
-    repair_job_t *job = get_job (core, chunk, found->length);
+    repair_job_t *job = repair_get_job (core, chunk, found->length);
 
     repair_classify (core, job, found);
     if (job->health.next == NEXT_TRIM && job->n_orders == 0)
@@ -173,16 +190,18 @@ void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found)
 }
 
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
-                  uint32_t source, uint32_t target)
+                  uint16_t part, uint64_t bytes, uint32_t source, uint32_t target)
 {
-    repair_job_t *job = get_job (core, chunk, found->length);
+    repair_job_t *job = repair_get_job (core, chunk, found->length);
 
     job->source = source;
     job->target = target;
-    plan (core, source, -(int64_t)job->length);
-    plan (core, target, (int64_t)job->length);
+    job->move_part = part;
+    job->move_bytes = bytes;
+    plan (core, source, -(int64_t)bytes);
+    plan (core, target, (int64_t)bytes);
     core->figures.rebalance_moves++;
-    core->figures.rebalance_bytes += job->length;
+    core->figures.rebalance_bytes += bytes;
     repair_schedule (core, chunk, found);
 }
 
@@ -233,8 +252,6 @@ static bool requeue_due (core_t *core)
 
 /* --- starting orders --- */
 
-enum started { STARTED, BUSY, SETTLED, ENDED };
-
 /* Handles a job for which placement found no target. */
 static enum started handle_no_target (core_t *core, repair_job_t *job,
                                       const placement_t *placement)
@@ -260,8 +277,7 @@ static enum started start_one (core_t *core, repair_job_t *job,
 {
     worker_t *holders[CORE_REPLICAS];
     uint32_t taken[CORE_REPLICAS + GRANT_TARGETS];
-    bool yield = core->uploading > 0 && !job->health.urgent;
-    uint32_t limit = core->config.repair_per_worker;
+    uint32_t limit = repair_order_limit (core, job);
     placement_t placement = {
         .length = found->length,
         .credit = found->length < ORDER_CREDIT ? found->length : ORDER_CREDIT,
@@ -277,8 +293,6 @@ static enum started start_one (core_t *core, repair_job_t *job,
     worker_t *source, *target;
     bool busy;
 
-    if (yield)
-        limit = (limit + 3) / 4;
     placement.busy_to = limit;
     placement.n_taken = health_replicas (core, found, FOR_ANY, holders);
     for (size_t i = 0; i < placement.n_taken; i++)
@@ -317,6 +331,17 @@ static void wait_for_replicas (core_t *core, repair_job_t *job)
             core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
 }
 
+static enum started run_stripe_step (core_t *core, repair_job_t *job,
+                                     const core_chunk_t *found)
+{
+    enum queue queue = job->n_orders > 0 ? QUEUE_RUNNING : class_of (&job->health);
+
+    if (queue == job->queue)
+        return repair_start_stripe (core, job, found);
+    repair_enqueue (core, job, queue);
+    return SETTLED;
+}
+
 /* Classifies JOB's chunk and takes the next step. The job leaves its queue unless the
  * result is BUSY. */
 static enum started run_job (core_t *core, repair_job_t *job)
@@ -329,6 +354,8 @@ static enum started run_job (core_t *core, repair_job_t *job)
         return SETTLED;
     }
     repair_classify (core, job, &found);
+    if (health->next >= NEXT_SPLIT)
+        return run_stripe_step (core, job, &found);
     if (job->n_orders == 0 && health->next == NEXT_TRIM) {
         repair_queue_trim (core, job);
         return SETTLED;
@@ -404,6 +431,7 @@ void repair_dispatch (core_t *core)
     if (!requeue_due (core))
         core_alarm (core, TIMER_CARE, core->now + 1);
     limit_queue (core, QUEUE_STUCK);
+    limit_queue (core, QUEUE_LATER);
     limit_queue (core, QUEUE_UNCERTAIN);
     limit_queue (core, QUEUE_LOST);
     for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++) {

@@ -5,7 +5,8 @@
  * Replicas are copied from worker to worker. Chunks with the fewest live replicas go
  * first, and then the oldest jobs. Many orders run in parallel, with a limit for each
  * worker, and a failed order is retried on other workers. A surplus replica is dropped
- * only after the remaining replicas have been verified. The module runs on the leader's
+ * only after the remaining replicas have been verified. The same job owns the chunk's
+ * shards, and converts between replicas and a stripe. The module runs on the leader's
  * storage thread. */
 #ifndef BROKER_CORE_CHUNKS_REPAIR_H
 #define BROKER_CORE_CHUNKS_REPAIR_H
@@ -21,15 +22,21 @@ extern const core_part_t care_part, copying_part; /* the map is repair_order_t b
  * FOUND. */
 void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found);
 /* Schedules CHUNK like repair_schedule. If the chunk needs nothing else, the job moves
- * its replica from SOURCE to TARGET. TIMER_BALANCE rings when the move completes or is
- * abandoned. */
+ * PART, which has BYTES, from SOURCE to TARGET. TIMER_BALANCE rings when the move
+ * completes or is abandoned. */
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
-                  uint32_t source, uint32_t target);
+                  uint16_t part, uint64_t bytes, uint32_t source, uint32_t target);
+/* These schedule CHUNK like repair_schedule. repair_encode makes one attempt to replace
+ * its replicas by a stripe, and TIMER_CONVERT rings at its end. repair_decode replaces
+ * the stripe by replicas. repair_audit reads the stripe back. */
+void repair_encode (core_t *core, chunk_t *chunk, const core_chunk_t *found);
+void repair_decode (core_t *core, chunk_t *chunk, const core_chunk_t *found);
+void repair_audit (core_t *core, chunk_t *chunk, const core_chunk_t *found);
 /* Handles an internal event for CHUNK, which must have a job. */
 void repair_chunk_changed (core_t *core, chunk_t *chunk,
                            const internal_event_t *internal);
-/* Fails the orders that send CHUNK to WORKER, which has refused it. */
-void repair_refused (core_t *core, chunk_t *chunk, uint32_t worker);
+/* Fails the orders that send PART of CHUNK to WORKER, which has refused it. */
+void repair_refused (core_t *core, chunk_t *chunk, uint16_t part, uint32_t worker);
 /* Handles the result of an order. Returns false if the order is not a repair order. */
 bool repair_result (core_t *core, const event_order_t *event);
 core_timer_f repair_order_timer;
@@ -66,6 +73,8 @@ bool repair_idle (const core_t *core);
 /* Returns whether there is time for optional work: repair has no backlog and is not
  * paused, and all workers are synced. */
 bool repair_settled (const core_t *core);
+/* Returns whether clients upload or read heavily, so that optional work slows down. */
+bool repair_clients_busy (const core_t *core);
 /* Returns the number of over-replicated chunks that have a job. */
 size_t repair_surplus (const core_t *core);
 /* Running totals of replicas created, replicas trimmed and jobs discarded. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tracks Replicate orders from dispatch to completion, failure or timeout. An order
- * holds credit on its target until it ends, and succeeds only when the target reports
- * the new replica. This file runs on the storage thread. */
+/* Tracks Replicate and Recode orders from dispatch to completion, failure or timeout.
+ * An order holds credit on its target until it ends, and succeeds only when the target
+ * reports the new replica or shard. This file runs on the storage thread. */
 #include <stdlib.h>
 
 #include "broker/core/chunks/repair_private.h"
@@ -10,8 +10,19 @@
 #define RATE_PAUSE (10 * SEC)
 #define ORDER_WAIT (10 * SEC) /* the timeout, plus one second per 4 MiB */
 #define ORDER_RATE (4 * MIB)
+#define RECODE_FACTOR 2 /* a Recode both receives and sends */
 
 /* --- orders --- */
+
+static void free_order (void *entry)
+{
+    repair_order_t *order = entry;
+
+    free (order->check);
+    free (order);
+}
+
+const core_part_t copying_part = {.drop = free_order};
 
 void repair_end_order (core_t *core, repair_order_t *order)
 {
@@ -20,6 +31,8 @@ void repair_end_order (core_t *core, repair_order_t *order)
 
     list_remove (&order->in_job);
     order->job->n_orders--;
+    if (order->part > 0 && !order->stored)
+        core->care->abandoned_at = core->log_index; /* the shard may still arrive */
     if (source)
         source->copying_from--;
     if (target) {
@@ -28,7 +41,7 @@ void repair_end_order (core_t *core, repair_order_t *order)
         credit_release (target, order->credit);
     }
     map_remove (core->copying, order->id);
-    free (order);
+    free_order (order);
     core_ring (core, TIMER_CARE);
     core_ring (core, TIMER_PLACE);
 }
@@ -40,11 +53,12 @@ static void blame (repair_job_t *job, uint32_t worker)
         job->bad[job->next_bad++ % BAD_WORKERS] = worker;
 }
 
-/* Fails ORDER and schedules a retry. SOURCE and TARGET say which workers may be at
- * fault. */
+/* Fails ORDER, with the other outputs of its Recode, and schedules a retry. SOURCE and
+ * TARGET say which workers may be at fault. */
 static void fail_order (core_t *core, repair_order_t *order, bool source, bool target)
 {
     repair_job_t *job = order->job;
+    uint64_t group = order->group;
 
     if (source)
         blame (job, order->source);
@@ -52,7 +66,9 @@ static void fail_order (core_t *core, repair_order_t *order, bool source, bool t
         blame (job, order->target);
     job->failures++;
     core->figures.repair_failed++;
-    repair_end_order (core, order);
+    LIST_EACH (repair_order_t, other, &job->orders, in_job)
+        if (other->group == group)
+            repair_end_order (core, other);
     if (job->failures < FAILURES_MAX)
         repair_delay (core, job, QUEUE_FAILED);
     else
@@ -79,16 +95,15 @@ static void count_progress (core_t *core, uint64_t bytes)
     self->rate_at = core->now;
 }
 
-void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
-                        worker_t *target, uint64_t credit)
+repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *source,
+                                  worker_t *target, uint64_t credit, bool recode)
 {
     repair_order_t *order = memory_zalloc (sizeof *order);
-    action_t *action = actions_add (core->out, ACTION_REPLICATE);
-    action_replicate_t *replicate = &action->u.replicate;
-    uint64_t wait = ORDER_WAIT + job->length * SEC / ORDER_RATE;
-    const core_address_t address = {target->member, target->state};
 
-    order->id = core_id (core);
+    order->id = order->group = core_id (core);
+    order->timeout =
+        (ORDER_WAIT + job->length * SEC / ORDER_RATE) * (recode ? RECODE_FACTOR : 1);
+    order->bytes = job->length;
     order->job = job;
     order->source = source->member.id;
     order->target = target->member.id;
@@ -100,20 +115,23 @@ void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
     target->copying_bytes += credit;
     credit_acquire (target, credit);
     map_put (core->copying, order->id, order);
-    core_timer (core, core->now + wait, TIMER_ORDER, order->id);
+    core_timer (core, core->now + order->timeout, TIMER_ORDER, order->id);
+    return order;
+}
 
-    replicate->order = order->id;
-    replicate->worker = order->source;
-    replicate->grant.key = job->chunk->key;
-    replicate->grant.length = job->length;
-    replicate->grant.birth = core->log_index;
-    replicate->grant.expiry_ns = core->log_time + 2 * wait;
-    replicate->grant.incarnation = core->incarnation;
-    replicate->grant.term = core->term;
-    replicate->grant.order = order->id;
-    replicate->grant.n_targets = 1;
-    replicate->grant.targets[0] = order->target;
-    replicate->target = actions_dup (core->out, &address, sizeof address);
+transfer_t repair_transfer (const repair_order_t *order)
+{
+    return (transfer_t){order->group, order->job->chunk->key, order->job->length,
+                        order->timeout};
+}
+
+void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
+                        worker_t *target, uint64_t credit)
+{
+    const transfer_t transfer =
+        repair_transfer (repair_add_order (core, job, source, target, credit, false));
+
+    recode_copy (core, &transfer, 0, source->member.id, target);
 }
 
 /* --- results of orders --- */
@@ -127,34 +145,91 @@ void repair_chunk_changed (core_t *core, chunk_t *chunk,
         (internal->change == CHANGE_STORED || internal->change == CHANGE_RENEWED);
 
     LIST_EACH (repair_order_t, order, &job->orders, in_job) {
-        if (!stored || order->target != internal->worker->member.id)
+        if (!stored || order->check || order->part != internal->key.part ||
+            order->target != internal->worker->member.id)
             continue;
-        count_progress (core, job->length);
+        count_progress (core, order->bytes);
         job->failures = 0;
+        order->stored = true;
         repair_end_order (core, order);
     }
     repair_enqueue (core, job, QUEUE_RECHECK);
 }
 
-void repair_refused (core_t *core, chunk_t *chunk, uint32_t worker)
+void repair_refused (core_t *core, chunk_t *chunk, uint16_t part, uint32_t worker)
 {
     repair_job_t *job = chunk->job;
 
     if (!job)
         return;
     LIST_EACH (repair_order_t, order, &job->orders, in_job)
-        if (order->target == worker)
+        if (!order->check && order->target == worker && order->part == part) {
             fail_order (core, order, false, true);
+            return;
+        }
+}
+
+/* Remembers the shards that a Recode reports as failed. If a check finds wrong bytes,
+ * the stripe cannot be trusted, and the chunk goes back to replicas. */
+static void note_failed_shards (core_t *core, repair_order_t *order,
+                                const event_order_t *event)
+{
+    repair_job_t *job = order->job;
+    bool wrong = event->code == DFS_EDAMAGED;
+    char text[COPYKEY_TEXT];
+
+    for (size_t i = 0; i < event->n; i++) {
+        uint32_t index = event->verified[i].key.part % 256U;
+
+        if (event->verified[i].code != DFS_EDAMAGED || index >= STRIPE_SHARDS_MAX)
+            continue;
+        job->suspects |= 1U << index;
+        wrong = true;
+    }
+    if (!order->check || !wrong)
+        return;
+    job->retire = job->unsound = true;
+    core_log (core, LOG_WARN, "stripe_check_failed", "chunk=%s node=%u",
+              copykey_text (&job->chunk->key, text), event->worker);
+}
+
+/* Handles the failure of a holder to send its shard to the Recode ORDER. */
+static void holder_failed (core_t *core, repair_order_t *order,
+                           const event_order_t *event)
+{
+    core_chunk_t found;
+
+    if (chunks_lookup (core, &order->job->chunk->key, &found) != DFS_OK)
+        return;
+    for (uint32_t i = 0; i < found.n_shards; i++)
+        if (found.shards[i].worker == event->worker &&
+            health_shard (core, &found, &found.shards[i], FOR_ANY)) {
+            order->job->suspects |= 1U << shard_index (&found.shards[i]);
+            if (!order->spare_sources)
+                fail_order (core, order, false, false);
+            return;
+        }
 }
 
 bool repair_result (core_t *core, const event_order_t *event)
 {
     repair_order_t *order = map_get (core->copying, event->order);
 
-    if (!order || order->source != event->worker)
-        return order != NULL;
+    if (!order)
+        return false;
+    if (order->source != event->worker) {
+        if (event->code != DFS_OK)
+            holder_failed (core, order, event);
+        return true;
+    }
+    if (order->check && repair_check_passed (core, order, event)) {
+        repair_enqueue (core, order->job, QUEUE_RECHECK);
+        repair_end_order (core, order);
+        return true;
+    }
+    note_failed_shards (core, order, event);
     /* The source has only sent the chunk. The target's report ends the order. */
-    if (event->code == DFS_OK)
+    if (event->code == DFS_OK && !order->check)
         return true;
     core_log (core, LOG_WARN, "replicate_failed", "node=%u target=%u code=%d",
               event->worker, order->target, event->code);

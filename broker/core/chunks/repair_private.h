@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The state that the files of the repair module share: repair.c (jobs and queues),
  * repair_source.c (sources and throttling), repair_orders.c (orders in flight),
- * repair_trim.c (surplus replicas) and repair_status.c (counters). A job is in exactly
+ * repair_trim.c (surplus replicas), repair_stripe.c and repair_check.c (shards) and
+ * repair_status.c (counters). A job is in exactly
  * one queue. Only the storage thread uses this state. */
 #ifndef BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 #define BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 
+#include "broker/core/chunks/recode.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/placement.h"
 
@@ -15,6 +17,8 @@
 #define BAD_WORKERS  4
 #define DRAINING_MAX 4   /* draining workers for which one job is counted */
 #define BATCH        128 /* chunks per trim batch */
+#define ORDER_CREDIT (4 * MIB)
+#define STUCK_DELAY  (10 * SEC)
 
 /* The queues, in the order in which they are served. */
 enum queue {
@@ -28,6 +32,7 @@ enum queue {
     QUEUE_RUNNING = QUEUE_SERVED,
     QUEUE_FAILED,    /* waits for FAILED_DELAY */
     QUEUE_STUCK,     /* no source or target; waits for a worker or STUCK_DELAY */
+    QUEUE_LATER,     /* a stripe waits for a dead worker, or for a time to be checked */
     QUEUE_UNCERTAIN, /* all replicas are on suspect or joining workers */
     QUEUE_LOST,      /* no replica is on a worker that is not dead */
     /* Over-replicated chunks. The surplus of a move is trimmed at once, and any other
@@ -52,6 +57,8 @@ typedef struct repair_job {
     bool move;             /* there are enough replicas, but in the wrong places */
     uint32_t source;       /* rebalancing: the worker to move from; 0: none */
     uint32_t target;       /* the worker to move to; 0: reached or abandoned */
+    uint16_t move_part;    /* the part that moves */
+    uint64_t move_bytes;   /* its stored length */
     bool lost;             /* the chunk was lost at the last check */
     enum stuck stuck;      /* counted in the status while in QUEUE_STUCK */
     uint32_t stuck_want;
@@ -69,6 +76,14 @@ typedef struct repair_job {
     uint32_t bad[BAD_WORKERS];   /* workers that failed recently */
     uint32_t next_bad;           /* the next slot of BAD to overwrite */
     struct candidate *candidate; /* set while in QUEUE_BATCH */
+    /* Erasure coding. A new leader does not know these, which only costs time. */
+    bool split;              /* the chunk is to be split */
+    bool converting;         /* counted in coding_running */
+    bool retire;             /* the stripe is to be replaced by replicas */
+    bool unsound;            /* the reason is that a shard has wrong bytes */
+    bool audit;              /* the stripe is due for its periodic check */
+    uint32_t suspects;       /* a bit for each shard index that has failed */
+    uint64_t retry_check_at; /* until then, the job waits for its drops to apply */
 } repair_job_t;
 
 /* A chunk in the trim batch. */
@@ -77,13 +92,22 @@ typedef struct candidate {
     copykey_t key;
     uint64_t length;
     uint32_t victim;                 /* the worker whose replica is dropped */
+    bool shards;                     /* all shards are dropped instead */
     uint64_t birth;                  /* the birth of that replica */
     uint32_t keepers[CORE_REPLICAS]; /* the other holders; later only the verified */
     uint32_t n;
 } trim_candidate_t;
 
+/* A Replicate order, one output of a Recode order, or a check. */
 typedef struct repair_order {
     uint64_t id;
+    uint64_t group; /* the ID that workers know; all outputs of a Recode share it */
+    uint64_t timeout;
+    uint16_t part;
+    uint64_t bytes;
+    bool stored;                /* the target has reported the result */
+    bool spare_sources;         /* the Recode can succeed although a holder fails */
+    struct stripe_check *check; /* owned; NULL unless the order is a check */
     repair_job_t *job;
     uint32_t source;
     uint32_t target;
@@ -99,6 +123,7 @@ struct repair {
     uint64_t bytes_queued;
     uint64_t bytes_idle; /* the part of BYTES_QUEUED in blocked and trim jobs */
     repair_totals_t tally;
+    uint64_t abandoned_at; /* no abandoned shard has a later birth */
     uint64_t hold_until;
     uint64_t await_until;
     /* Counts the worker changes that may unblock the jobs of each queue. Jobs that
@@ -118,6 +143,12 @@ struct repair {
     bool hashing;         /* the keepers are being verified */
 };
 
+/* The result of an attempt to start orders. After BUSY, the job is still in its queue.
+ * After ENDED, it is freed. */
+enum started { STARTED, BUSY, SETTLED, ENDED };
+
+/* Returns the job of CHUNK, and creates it if necessary. A new job must be queued. */
+repair_job_t *repair_get_job (core_t *core, chunk_t *chunk, uint64_t length);
 /* Moves JOB to the end of QUEUE. */
 void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue);
 /* Updates the health of JOB's chunk from FOUND. */
@@ -139,7 +170,31 @@ void repair_account (core_t *core, repair_job_t *job, bool comes);
 void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t *found);
 void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
                         worker_t *target, uint64_t credit);
+/* Tracks an order that the caller sends. A RECODE gets a longer timeout. */
+repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *source,
+                                  worker_t *target, uint64_t credit, bool recode);
+transfer_t repair_transfer (const repair_order_t *order);
 void repair_end_order (core_t *core, repair_order_t *order);
+
+/* Amends HEALTH for the conversion or check that JOB was asked for. */
+void repair_classify_stripe (core_t *core, repair_job_t *job, const core_chunk_t *found,
+                             chunk_health_t *health);
+void repair_begin_conversion (core_t *core, repair_job_t *job);
+void repair_end_conversion (core_t *core, repair_job_t *job, bool done);
+/* Starts the next step of JOB, which is NEXT_SPLIT or a later one. */
+enum started repair_start_stripe (core_t *core, repair_job_t *job,
+                                  const core_chunk_t *found);
+enum started repair_start_check (core_t *core, repair_job_t *job,
+                                 const core_chunk_t *found, const stripe_view_t *view);
+/* Returns whether EVENT confirms all shards of the check ORDER. If so, it proposes the
+ * drops that the check allows. */
+bool repair_check_passed (core_t *core, repair_order_t *order,
+                          const event_order_t *event);
+/* Returns whether WORKER can take another Recode order. */
+bool repair_may_gather (const core_t *core, const worker_t *worker);
+/* Returns the most orders that a worker may have as a source or target. JOB may be
+ * NULL. */
+uint32_t repair_order_limit (const core_t *core, const repair_job_t *job);
 
 /* Returns the live holder that has the least work and is near TARGET, or NULL. TARGET
  * is NULL if it is not yet chosen. *BUSY is set if a holder was skipped because it has

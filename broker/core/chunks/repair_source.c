@@ -88,3 +88,24 @@ bool repair_use_bandwidth (core_t *core, uint64_t bytes)
     self->tokens -= bytes < self->tokens ? bytes : self->tokens;
     return true;
 }
+
+uint32_t repair_order_limit (const core_t *core, const repair_job_t *job)
+{
+    uint32_t limit = core->config.repair_per_worker;
+
+    return core->uploading > 0 && !(job && job->health.urgent) ? (limit + 3) / 4
+                                                               : limit;
+}
+
+bool repair_clients_busy (const core_t *core)
+{
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    if (core->uploading > 0)
+        return true;
+    for (size_t i = 0; i < n; i++)
+        if (worker_serving_reads (all[i]))
+            return true;
+    return false;
+}

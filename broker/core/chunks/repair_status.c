@@ -50,6 +50,15 @@ void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t 
         holders[i]->leaving++;
         job->draining[job->n_draining++] = holders[i]->member.id;
     }
+    for (uint32_t i = 0; i < found->n_shards && job->n_draining < DRAINING_MAX; i++) {
+        worker_t *holder = health_shard (core, found, &found->shards[i], FOR_ANY);
+
+        if (!holder || !holder->member.draining ||
+            is_among (holder->member.id, job->draining, job->n_draining))
+            continue;
+        holder->leaving++;
+        job->draining[job->n_draining++] = holder->member.id;
+    }
 }
 
 /* Wakes only the queues that the change of WORKER can affect. The queues may be long,
@@ -66,6 +75,7 @@ static void wake_jobs (core_t *core, worker_t *worker)
 
     worker->repair_view = now;
     self->rounds[QUEUE_UNCERTAIN] += changed || usable;
+    self->rounds[QUEUE_LATER] += changed || usable;
     self->rounds[QUEUE_LOST] += usable;
     self->rounds[QUEUE_STUCK] +=
         usable || became_eligible || (changed && !worker_uncertain (worker));

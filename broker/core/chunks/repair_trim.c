@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Trims over-replicated chunks in batches. After a delay, the workers verify the
  * replicas that will remain. Only if enough of them are intact does a log entry drop
- * the surplus replica. Any change to a chunk removes it from the batch. This file runs
- * on the storage thread. */
+ * the surplus replica, or the shards of a chunk that is kept as replicas. Any change to
+ * a chunk removes it from the batch. This file runs on the storage thread. */
 
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/chunks/verify.h"
@@ -112,17 +112,19 @@ static bool add_to_batch (core_t *core, repair_job_t *job)
         }
         n = health_replicas (core, &found, FOR_TRIM, good);
     }
-    if (n == 0 || !is_enough (n - 1, job) || !list_empty (&job->chunk->pins)) {
+    if (n == 0 || !is_enough (n - !job->health.trim_shards, job) ||
+        !list_empty (&job->chunk->pins)) {
         repair_delay (core, job, QUEUE_SURPLUS);
         return true;
     }
     if (self->batch_bytes > 0 && self->batch_bytes + found.length > BATCH_BYTES)
         return false;
-    victim = choose_victim (self, good, n, job->source);
+    victim = job->health.trim_shards ? n : choose_victim (self, good, n, job->source);
     *candidate = (trim_candidate_t){.job = job,
                                     .key = found.key,
                                     .length = found.length,
-                                    .victim = good[victim]->member.id};
+                                    .victim = victim < n ? good[victim]->member.id : 0,
+                                    .shards = victim == n};
     for (uint32_t i = 0; i < found.n_copies; i++)
         if (found.copies[i].worker == candidate->victim)
             candidate->birth = found.copies[i].birth;
@@ -216,22 +218,20 @@ void repair_trim_worker_down (core_t *core, const worker_t *worker)
     core_ring (core, TIMER_TRIM);
 }
 
-/* Returns whether enough verified replicas of CANDIDATE remain, and fills in the row
- * OUT. */
+/* Returns whether enough verified replicas of CANDIDATE remain, and fills in FOUND and
+ * the row OUT. */
 static bool may_trim (core_t *core, const trim_candidate_t *candidate,
-                      core_reclaim_t *out)
+                      core_chunk_t *found, core_reclaim_t *out)
 {
-    core_chunk_t found;
-
     if (!candidate->job || !list_empty (&candidate->job->chunk->pins) ||
-        chunks_lookup (core, &candidate->key, &found) != DFS_OK)
+        chunks_lookup (core, &candidate->key, found) != DFS_OK)
         return false;
     *out = (core_reclaim_t){.key = candidate->key,
                             .worker = candidate->victim,
                             .limit = candidate->birth + 1,
                             .trim = true};
     for (uint32_t k = 0; k < candidate->n; k++)
-        if (health_has_replica (core, &found, FOR_TRIM, candidate->keepers[k]) ||
+        if (health_has_replica (core, found, FOR_TRIM, candidate->keepers[k]) ||
             PLANTED (BUG_TRIM_UNHASHED))
             out->keep[out->n_keep++] = candidate->keepers[k];
     return is_enough (out->n_keep, candidate->job);
@@ -249,15 +249,39 @@ static void on_proposed (core_t *core, int code)
         core_chunk_t found;
 
         if (facts_chunk (core, &candidate->key, &found) != DFS_OK ||
-            health_has_replica (core, &found, FOR_ANY, candidate->victim))
+            (candidate->shards
+                 ? health_stripe (core, &found, FOR_TRIM).n > 0
+                 : health_has_replica (core, &found, FOR_ANY, candidate->victim)))
             continue;
         self->tally.trimmed++;
         if (!candidate->job)
             continue;
-        core->figures.rebalance_moved += candidate->job->source == candidate->victim;
+        core->figures.rebalance_moved +=
+            !candidate->shards && candidate->job->source == candidate->victim;
         repair_enqueue (core, candidate->job, QUEUE_RECHECK);
     }
     end_batch (core);
+}
+
+static void propose_trim (core_t *core, const trim_candidate_t *candidate)
+{
+    core_chunk_t found;
+    core_reclaim_t row;
+
+    if (!may_trim (core, candidate, &found, &row))
+        return;
+    if (!candidate->shards) {
+        proposals_add (core, PROPOSE_DROP, &row, on_proposed);
+        return;
+    }
+    for (uint32_t i = 0; i < found.n_shards; i++) {
+        if (!health_shard (core, &found, &found.shards[i], FOR_TRIM))
+            continue;
+        row.key.part = found.shards[i].part;
+        row.worker = found.shards[i].worker;
+        row.limit = found.shards[i].birth + 1;
+        proposals_add (core, PROPOSE_DROP, &row, on_proposed);
+    }
 }
 
 void repair_trim (core_t *core)
@@ -275,12 +299,8 @@ void repair_trim (core_t *core)
     }
     if (self->n_batch == 0 || self->hashing)
         return;
-    for (size_t i = 0; i < self->n_batch; i++) {
-        core_reclaim_t row;
-
-        if (may_trim (core, &self->batch[i], &row))
-            proposals_add (core, PROPOSE_DROP, &row, on_proposed);
-    }
+    for (size_t i = 0; i < self->n_batch; i++)
+        propose_trim (core, &self->batch[i]);
     if (proposals_pending (core, on_proposed) > 0)
         return;
     end_batch (core);

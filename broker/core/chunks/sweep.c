@@ -79,7 +79,7 @@ static void check_chunk (core_t *core, const core_chunk_t *found)
     }
     if ((chunk && chunk->job) || health.next == NEXT_TRIM) {
         repair_schedule (core, chunks_get (core, &found->key), found);
-    } else if (health.missing > 0) {
+    } else if (health.missing > 0 || health.next == NEXT_CHECK) {
         /* An under-replicated chunk with at most one live replica gets a job at any
          * load. */
         if (repair_load (core) >= REPAIR_LOAD_FULL &&

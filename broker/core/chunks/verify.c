@@ -205,13 +205,42 @@ static void send_orders (core_t *core, verification_t *verification, uint64_t wa
         core_timer (core, verification->deadline, TIMER_VERIFY, verification->id);
 }
 
+/* Adds a row for each shard of VIEW. Shards that repair has replaced are left out. */
+static void add_shards (core_t *core, verification_t *verification,
+                        const core_chunk_t *chunk, const stripe_view_t *view)
+{
+    uint32_t live = 0;
+
+    for (uint32_t i = 0; i < chunk->n_shards; i++)
+        if (health_in_stripe (view, &chunk->shards[i]) &&
+            health_shard (core, chunk, &chunk->shards[i], FOR_READ))
+            live |= 1U << shard_index (&chunk->shards[i]);
+    for (uint32_t i = 0; i < chunk->n_shards; i++) {
+        const core_shard_t *shard = &chunk->shards[i];
+        const worker_t *worker = members_find (core, shard->worker);
+
+        if (!worker || !health_in_stripe (view, shard) ||
+            shard_index (shard) >= STRIPE_SHARDS_MAX ||
+            (live >> shard_index (shard) & 1 &&
+             (worker->state == WORKER_DEAD || shard->damaged)))
+            continue;
+        add_result (verification, chunk, shard->worker,
+                    worker_live (worker) ? WAITING : DFS_EUNAVAIL);
+        verification->results[verification->n - 1].key.part = shard->part;
+        verification->results[verification->n - 1].wanted = 1;
+    }
+}
+
 static void add_replicas (core_t *core, verification_t *verification,
                           const core_chunk_t *chunk)
 {
     /* If live workers have enough replicas, repair has already replaced the damaged
      * replicas and those on dead workers, so they are not reported. */
     uint32_t good = health_replicas (core, chunk, FOR_READ, NULL);
-    bool enough = good > 0 && good >= chunk->replicas;
+    bool replicated = good > 0 && good >= chunk->replicas;
+    stripe_view_t view = health_stripe (core, chunk, FOR_READ);
+    bool enough = replicated ||
+                  (view.k > 0 && view.k == chunk->code.k && view.worth > chunk->code.m);
     size_t rows = 0;
 
     for (uint32_t i = 0; i < chunk->n_copies && i < CORE_REPLICAS; i++) {
@@ -225,7 +254,11 @@ static void add_replicas (core_t *core, verification_t *verification,
         add_result (verification, chunk, id,
                     worker_live (worker) ? WAITING : DFS_EUNAVAIL);
     }
-    if (rows == 0)
+    if (view.worth == 0)
+        view = health_stripe (core, chunk, FOR_ANY);
+    if (!replicated)
+        add_shards (core, verification, chunk, &view);
+    if (rows == 0 && view.worth == 0)
         add_result (verification, chunk, 0, DFS_ELOST);
 }
 
@@ -262,18 +295,31 @@ void verify_event (core_t *core, const event_t *event)
     send_orders (core, verification, verification->peek ? PEEK_WAIT : CLIENT_WAIT);
 }
 
-void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
-                      verify_done_f *done)
+static void verify_rows (core_t *core, const core_verified_t *rows, size_t n, bool peek,
+                         verify_done_f *done)
 {
     verification_t *verification = memory_zalloc (sizeof *verification);
 
     verification->done = done;
+    verification->peek = peek;
     verification->results = memory_zalloc (n * sizeof *rows);
     memcpy (verification->results, rows, n * sizeof *rows);
     verification->n = verification->waiting = n;
     for (size_t i = 0; i < n; i++)
         verification->results[i].code = WAITING;
-    send_orders (core, verification, HASH_WAIT);
+    send_orders (core, verification, peek ? PEEK_WAIT : HASH_WAIT);
+}
+
+void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
+                      verify_done_f *done)
+{
+    verify_rows (core, rows, n, false, done);
+}
+
+void verify_peek (core_t *core, const core_verified_t *rows, size_t n,
+                  verify_done_f *done)
+{
+    verify_rows (core, rows, n, true, done);
 }
 
 bool verify_result (core_t *core, const event_order_t *event)
@@ -282,7 +328,7 @@ bool verify_result (core_t *core, const event_order_t *event)
 
     if (!verification)
         return false;
-    if (verification->done && event->n > 0)
+    if (verification->done && !verification->peek && event->n > 0)
         verification->deadline = core->now + HASH_WAIT;
     for (size_t i = 0; i < event->n; i++)
         for (size_t k = 0; k < verification->n; k++) {
@@ -298,6 +344,8 @@ bool verify_result (core_t *core, const event_order_t *event)
                     event->verified[i].code <= 0 ? event->verified[i].code : DFS_EPROTO;
             result->bytes = event->verified[i].bytes;
             result->verified_at = event->verified[i].verified_at;
+            result->read_day = event->verified[i].read_day;
+            result->read_days = event->verified[i].read_days;
             verification->waiting--;
         }
     if (event->code != DFS_OK)

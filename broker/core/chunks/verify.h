@@ -18,6 +18,9 @@ typedef void (verify_done_f) (core_t *core, const core_verified_t *rows);
  * ROWS is copied. Each result that arrives restarts the timeout. */
 void verify_replicas (core_t *core, const core_verified_t *rows, size_t n,
                       verify_done_f *done);
+/* Works like verify_replicas, but the workers only report presence and read history. */
+void verify_peek (core_t *core, const core_verified_t *rows, size_t n,
+                  verify_done_f *done);
 
 /* Handles the result of an order. Returns false if the order is not a verify order. */
 bool verify_result (core_t *core, const event_order_t *event);

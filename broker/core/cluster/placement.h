@@ -35,4 +35,33 @@ typedef struct placement {
 
 void placement_choose (core_t *core, placement_t *request);
 
+/* --- shards (placement_shards.c) --- */
+
+/* HOLDERS has a worker or NULL for each shard of a stripe. placement_domain_load counts
+ * the shards in the failure domain of WORKER. placement_closeness returns a cost that
+ * grows the closer WORKER is to them. */
+uint32_t placement_domain_load (const worker_t *worker,
+                                worker_t *const holders[STRIPE_SHARDS_MAX]);
+uint32_t placement_closeness (const worker_t *worker,
+                              worker_t *const holders[STRIPE_SHARDS_MAX]);
+
+typedef struct shard_placement {
+    const core_chunk_t *found; /* its code applies */
+    uint64_t length;           /* of a shard */
+    uint32_t most;             /* shards in one failure domain */
+    bool optional;             /* do not use nearly full workers */
+    uint32_t only;             /* > 0: choose this worker or none */
+    const uint32_t *avoid;     /* choose these only if there is no alternative */
+    size_t n_avoid;
+    worker_t *holders[STRIPE_SHARDS_MAX]; /* the shards that stay, and the choices */
+    bool full; /* a result: some workers were skipped for lack of space */
+} shard_placement_t;
+
+/* Chooses a worker for shard INDEX, and enters it in HOLDERS. Returns NULL if there is
+ * none. The caller must check the worker's credit. */
+worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
+                                  uint32_t index);
+/* Chooses the holders of a new stripe. Returns false unless all shards have one. */
+bool placement_choose_stripe (core_t *core, shard_placement_t *request);
+
 #endif

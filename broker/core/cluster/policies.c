@@ -20,6 +20,7 @@ void policies_set (core_t *core, const core_policy_t *policy)
         map_put (core->policies, id, stored);
     }
     stored->compress = policy->compress;
+    stored->code = policy->code;
     stored->replicas = policy->replicas > 0 ? policy->replicas : 1;
     if (stored->replicas > REPLICAS_MAX) /* the log may hold a larger value */
         stored->replicas = REPLICAS_MAX;

@@ -41,7 +41,7 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
     /* A chunk is lost only if no member has a replica. A dead worker may return, and a
      * worker that is not synced may have a replica that this broker does not know. */
     if (!best)
-        *code = health_replicas (core, chunk, FOR_ANY, NULL) > 0 ||
+        *code = health_redundancy (core, chunk, FOR_ANY) > 0 ||
                         members_uncertain (core) > 0 || !members_caught_up (core)
                     ? DFS_EUNAVAIL
                     : DFS_ELOST;
@@ -82,35 +82,59 @@ void route_order (core_t *core, core_session_t *session,
     }
 }
 
+/* Plans the read of PIECE from a replica, or else from shards. Returns its result. */
+static int plan_piece (core_t *core, const core_session_t *session,
+                       const event_piece_t *piece, const core_chunk_t *chunk,
+                       bool stored, read_plan_t *plan)
+{
+    int code = DFS_OK;
+
+    plan->workers[0] = route_pick (core, session, piece, chunk, &code);
+    if (plan->workers[0])
+        plan->pieces[plan->n++] = (core_send_piece_t){.piece = piece->piece,
+                                                      .key = chunk->key,
+                                                      .offset = piece->offset,
+                                                      .length = piece->length};
+    else
+        route_stripe (core, piece, chunk, stored, plan, &code);
+    return code;
+}
+
 static void order (core_t *core, core_session_t *session, const event_fetch_t *fetch,
                    const event_extent_t *found)
 {
     core_fetching_t *replies = actions_alloc (core->out, fetch->n * sizeof *replies);
-    core_send_piece_t *pieces = actions_alloc (core->out, fetch->n * sizeof *pieces);
-    uint32_t *to = actions_alloc (core->out, fetch->n * sizeof *to);
+    size_t most = 0, n = 0;
+    core_send_piece_t *pieces;
+    uint32_t *to;
     action_t *action;
 
+    for (size_t i = 0; i < fetch->n; i++)
+        most += found[i].chunk.n_shards > 0 ? STRIPE_DATA_MAX : 1;
+    pieces = actions_alloc (core->out, most * sizeof *pieces);
+    to = actions_alloc (core->out, most * sizeof *to);
     for (size_t i = 0; i < fetch->n; i++) {
         const event_piece_t *piece = &fetch->pieces[i];
-        worker_t *worker;
+        read_plan_t plan;
 
+        plan.n = 0;
         replies[i].piece = piece->piece;
         replies[i].code = found[i].code;
-        if (found[i].code != DFS_OK)
-            continue;
-        worker = route_pick (core, session, piece, &found[i].chunk, &replies[i].code);
-        if (!worker)
+        if (found[i].code == DFS_OK)
+            replies[i].code = plan_piece (core, session, piece, &found[i].chunk,
+                                          fetch->stored, &plan);
+        if (plan.n == 0)
             continue;
         core->figures.reads++;
         core->figures.reads_hedged += piece->second;
-        replies[i].worker = to[i] = worker->member.id;
-        pieces[i] = (core_send_piece_t){.piece = piece->piece,
-                                        .key = found[i].chunk.key,
-                                        .offset = piece->offset,
-                                        .length = piece->length};
-        worker->ordered += piece->length;
+        replies[i].worker = plan.workers[0]->member.id;
+        for (size_t k = 0; k < plan.n; k++) {
+            plan.workers[k]->ordered += plan.pieces[k].length;
+            to[n] = plan.workers[k]->member.id;
+            pieces[n++] = plan.pieces[k];
+        }
     }
-    route_order (core, session, pieces, to, fetch->n);
+    route_order (core, session, pieces, to, n);
     action = actions_add (core->out, ACTION_FETCHING);
     action->u.fetching.session = fetch->session;
     action->u.fetching.seq = fetch->seq;

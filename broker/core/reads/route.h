@@ -19,6 +19,20 @@ void route_order (core_t *core, core_session_t *session,
                   const core_send_piece_t *pieces, const uint32_t *to, size_t n);
 void route_session_gone (core_t *core, core_session_t *session);
 
+/* The orders that serve one piece. */
+typedef struct read_plan {
+    core_send_piece_t pieces[STRIPE_DATA_MAX];
+    worker_t *workers[STRIPE_DATA_MAX];
+    size_t n;
+} read_plan_t;
+
+/* Fills the empty PLAN from the shards of FOUND, and may order a gather. STORED means
+ * that the client accepts data shards. *CODE becomes DFS_OK if there is a plan. It is
+ * left unchanged if too few shards are readable. */
+extern const core_part_t gathers_part;
+void route_stripe (core_t *core, const event_piece_t *piece, const core_chunk_t *found,
+                   bool stored, read_plan_t *plan, int *code);
+
 /* Work stealing (route_steal.c) moves queued pieces from a busy worker to idle ones.
  * The busy worker yields pieces that it has not started, the last one first. Each piece
  * is rerouted at most once, to the least busy holder of its chunk, and the client is

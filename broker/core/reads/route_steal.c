@@ -87,7 +87,9 @@ void steal_yielded (core_t *core, const event_t *event)
         int code;
 
         *queued -= length < *queued ? length : *queued;
-        if (facts_chunk (core, &yielded->pieces[i].key, &found) == DFS_OK)
+        /* Only a range of a replica means the same on another worker. */
+        if (pieces[i].key.part == 0 && !pieces[i].gathered &&
+            facts_chunk (core, &yielded->pieces[i].key, &found) == DFS_OK)
             other = route_pick (core, session, &piece, &found, &code);
         if (!other) /* no alternative: the original worker sends the piece */
             other = from;

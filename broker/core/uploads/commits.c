@@ -14,7 +14,7 @@ static int count_replicas (core_t *core, const copykey_t *key, uint64_t length,
 
     if (code != DFS_OK)
         return code;
-    *copies = health_replicas (core, &found, FOR_COMMIT, NULL);
+    *copies = health_redundancy (core, &found, FOR_COMMIT);
     if (PLANTED (BUG_DISK_KEPT) && chunk && chunk->claim.promised > *copies)
         *copies = chunk->claim.promised;
     return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;

@@ -355,11 +355,12 @@ void grants_refused (core_t *core, const event_t *event)
         worker->condition == CONDITION_OK)
         members_set_condition (core, worker, condition_of (refused->code));
     LIST_EACH (pin_t, pin, &chunk->pins, in_chunk) {
-        if ((refused->session == 0 || pin->upload->session == refused->session) &&
+        if (refused->key.part == 0 &&
+            (refused->session == 0 || pin->upload->session == refused->session) &&
             (refused->upload == 0 || pin->upload->id == refused->upload))
             refused_pin (core, pin, refused);
     }
-    repair_refused (core, chunk, refused->worker);
+    repair_refused (core, chunk, refused->key.part, refused->worker);
     chunk->held--;
     chunks_release (core, chunk);
 }

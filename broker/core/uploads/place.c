@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/core/chunks/convert.h"
+
 #define CHUNK_MAX (64 * MIB)
+#define CONGESTED_DELAY (50 * MS)
 
 /* A Place request that is not yet completely answered. */
 typedef struct place_request {
@@ -210,7 +213,8 @@ static int lookup_replicas (core_t *core, pin_t *pin, core_chunk_t *found)
         *found = (core_chunk_t){.key = pin->chunk->key};
     else
         code = chunks_lookup (core, &pin->chunk->key, found);
-    pin->nowhere = code == DFS_OK && !found->recorded && found->n_copies == 0;
+    pin->nowhere =
+        code == DFS_OK && !found->recorded && found->n_copies + found->n_shards == 0;
     return code;
 }
 
@@ -253,6 +257,13 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         have (core, pin, live);
         return true;
     }
+    /* The promise is the policy's, so that the loss of a spare shard does not break it.
+     */
+    if (health_stripe (core, &found, FOR_HAVE).worth >= policy->replicas &&
+        !pin->prove) {
+        have (core, pin, policy->replicas);
+        return true;
+    }
     /* A holder that has just returned is not synced yet, but soon will be. */
     if (may_wait && !pin->prove &&
         health_replicas (core, &found, FOR_READ, NULL) > live)
@@ -260,6 +271,10 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (pin->query_only && (live == 0 || pin->prove)) {
         refuse (core, pin, DFS_ENOENT);
         return true;
+    }
+    if (convert_congested (core, policy)) {
+        core_alarm (core, TIMER_PLACE, core->now + CONGESTED_DELAY);
+        return wait (core, pin, session, false);
     }
     if (session->n_grants > 0 &&
         session->outstanding + placement.credit > credit_session_cap (core, active))
@@ -332,7 +347,8 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
 {
     pin_t *pin = uploads_find_pin (core, upload, &item->key);
 
-    if (item->length == 0 || item->length > CHUNK_MAX) {
+    /* A client may never send a shard, because no worker could verify it. */
+    if (item->key.part != 0 || item->length == 0 || item->length > CHUNK_MAX) {
         add_reply (core, request, &item->key)->code = DFS_EINVAL;
         return NULL;
     }

@@ -232,7 +232,8 @@ int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
                      .u.fetch = {.session = job->session,
                                  .seq = job->env->seq,
                                  .pieces = pieces,
-                                 .n = request->n_pieces}};
+                                 .n = request->n_pieces,
+                                 .stored = request->stored}};
     links_step (self, &event);
     return DFS_OK;
 }

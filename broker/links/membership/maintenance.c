@@ -220,6 +220,11 @@ static void report_directory (links_t *links)
                                       .replicas = p->replicas,
                                       .min_replicas = p->min_replicas,
                                       .compress = storage && storage->compress}};
+
+        if (storage)
+            event.u.policy.code = (chunk_code_t){.k = storage->data_shards,
+                                                 .m = storage->parity_shards,
+                                                 .after_ns = storage->code_after_ns};
         links_step (links, &event);
     }
     for (size_t i = 0; i < d->n_members; i++) {

@@ -86,6 +86,18 @@ static void note_waiting (links_t *self, const core_status_t *core,
             " chunk%s %s waiting for free space: no eligible worker has enough",
             core->waiting_room, plural (core->waiting_room),
             core->waiting_room == 1 ? "is" : "are");
+    if (core->coding_no_domains > 0)
+        status_note (self, out,
+                     "cannot erasure-code %" PRIu64
+                     " chunk%s: too few failure domains accept "
+                     "shards, so the replicas are kept",
+                     core->coding_no_domains, plural (core->coding_no_domains));
+    if (core->coding_no_room > 0)
+        status_note (self, out,
+                     "cannot erasure-code %" PRIu64
+                     " chunk%s: too many workers are nearly full, "
+                     "so the replicas are kept",
+                     core->coding_no_room, plural (core->coding_no_room));
     for (size_t i = 0; i < out->n_placement_unmet; i++) {
         const Dfs__UnmetRule *rule = out->placement_unmet[i];
 

@@ -46,6 +46,11 @@ static int parse_changes (links_t *self, const Dfs__Changes *in, event_changes_t
         items[i].birth = c->birth;
         items[i].length = c->length;
         items[i].upload = c->upload;
+        items[i].stored = c->stored_length;
+        items[i].stripe = (chunk_stripe_t){0};
+        if (c->stripe)
+            items[i].stripe =
+                (chunk_stripe_t){c->stripe->id, c->stripe->encoding, c->stripe->length};
     }
     out->items = items;
     out->n = in->n_changes;
@@ -90,6 +95,7 @@ int backend_yielded (links_t *self, conn_t *conn, job_t *job)
         pieces[i].offset = p->offset;
         pieces[i].length = p->length;
         pieces[i].keep = false;
+        pieces[i].gathered = p->gathered;
     }
     event_t event = {.type = EVENT_YIELDED,
                      .u.yielded = {.worker = conn->worker,
@@ -115,6 +121,8 @@ int backend_order_result (links_t *self, conn_t *conn, job_t *job)
         verified[i].code = in->verified[i]->code;
         verified[i].bytes = in->verified[i]->bytes;
         verified[i].verified_at = in->verified[i]->verified_at_ns;
+        verified[i].read_day = in->verified[i]->read_day;
+        verified[i].read_days = in->verified[i]->read_days;
     }
     event_t event = {.type = EVENT_ORDER_RESULT,
                      .u.order = {.worker = conn->worker,

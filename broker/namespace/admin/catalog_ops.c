@@ -8,13 +8,21 @@
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/retention/retention.h"
+#include "msgs/frames/stripe.h"
 #include "msgs/transport/envelope.h"
 
 /* A request that names no storage settings, as from an older client, matches any. */
 static bool same_storage (const Dfs__PolicyStorage *stored,
                           const Dfs__PolicyStorage *requested)
 {
-    return !requested || (stored && stored->compress) == (requested->compress != 0);
+    static const Dfs__PolicyStorage defaults = DFS__POLICY_STORAGE__INIT;
+
+    if (!stored)
+        stored = &defaults;
+    return !requested || (!stored->compress == !requested->compress &&
+                          stored->data_shards == requested->data_shards &&
+                          stored->parity_shards == requested->parity_shards &&
+                          stored->code_after_ns == requested->code_after_ns);
 }
 
 static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)
@@ -61,7 +69,19 @@ static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
     return catalog_assign (catalog, fresh->variant_of, err);
 }
 
-/* Completes the storage settings of FRESH if the request has none. */
+/* The refusal is a stored text, so it must not come from stripe_check_code. */
+static int check_code (const Dfs__PolicyStorage *storage, dfs_error_t *err)
+{
+    if (!storage || (storage->data_shards == 0 && storage->parity_shards == 0) ||
+        stripe_check_code (storage->data_shards, storage->parity_shards, NULL) == 0)
+        return 0;
+    return fail (err, DFS_EINVAL,
+                 "the erasure code %u+%u is not supported: use 2 to 12 data shards and "
+                 "1 to 4 parity shards",
+                 storage->data_shards, storage->parity_shards);
+}
+
+/* Checks the storage settings of FRESH, or completes them if the request has none. */
 static int inherit_storage (const catalog_t *catalog, Dfs__Policy *fresh,
                             dfs_error_t *err)
 {
@@ -75,7 +95,7 @@ static int inherit_storage (const catalog_t *catalog, Dfs__Policy *fresh,
             fresh->variant_of);
     if (!fresh->variant_of && !fresh->storage && model)
         fresh->storage = model->storage;
-    return 0;
+    return check_code (fresh->storage, err);
 }
 
 int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)

@@ -32,12 +32,38 @@ int inline_read (view_t *view, arena_t *arena, const uint8_t digest[32],
     return 1;
 }
 
+/* Combines the codes of the policies that refer to REC. All must have one. The code
+ * with the most parity applies, then that with the fewest data shards. */
+static chunk_code_t combine_codes (const catalog_t *catalog, const Dfs__RecChunk *rec)
+{
+    chunk_code_t code = {.compress = true};
+
+    for (size_t i = 0; i < rec->n_policy; i++) {
+        const Dfs__Policy *base =
+            catalog_policy (catalog, catalog_base (catalog, rec->policy[i]));
+        const Dfs__PolicyStorage *storage = base ? base->storage : NULL;
+
+        if (!storage || storage->data_shards == 0)
+            return (chunk_code_t){0};
+        if (storage->parity_shards > code.m ||
+            (storage->parity_shards == code.m && storage->data_shards < code.k)) {
+            code.k = storage->data_shards;
+            code.m = storage->parity_shards;
+        }
+        if (storage->code_after_ns > code.after_ns)
+            code.after_ns = storage->code_after_ns;
+        code.compress &= storage->compress != 0;
+    }
+    return code;
+}
+
 void chunk_describe (const view_t *view, const Dfs__RecChunk *rec, chunk_facts_t *facts)
 {
     memset (facts, 0, sizeof *facts);
     facts->length = rec->length;
     facts->condemned = rec->condemned;
     facts->freed = rec->freed;
+    facts->code = combine_codes (view->catalog, rec);
     for (size_t i = 0; i < rec->n_refs && i < rec->n_policy; i++) {
         const Dfs__Policy *policy = catalog_policy (view->catalog, rec->policy[i]);
         facts->refs += rec->refs[i];

@@ -7,6 +7,9 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/db/tables.h"
+#include "msgs/frames/stripe.h"
+
+#define LEVEL_SHARDS 3 /* from this format level on, a drop may name a shard */
 
 size_t reclaim_key (uint8_t out[KEY_MAX], uint64_t index, const copykey_t *key)
 {
@@ -229,24 +232,54 @@ static int read_drop (op_t *op, const copykey_t *key, uint32_t worker,
                        &dfs__rec_drop__descriptor, op->scratch, rec, err);
 }
 
+/* Returns 1 if ITEM, which drops KEY, relies on every shard that CODE requires, else 0
+ * or a negative code. None of them may be dropped, and no worker may have more than m.
+ */
+static int keeps_stripe (op_t *op, const copykey_t *key, const chunk_code_t *code,
+                         const Dfs__DropItem *item, dfs_error_t *err)
+{
+    if (code->k == 0 || item->n_keep != code->k + code->m ||
+        item->n_keep_parts != item->n_keep)
+        return 0;
+    for (unsigned i = 0; i < item->n_keep; i++) {
+        copykey_t shard = *key;
+        Dfs__RecDrop *drop;
+        uint32_t together = 0;
+
+        shard.part = stripe_part (code->k, i);
+        for (size_t k = 0; k < item->n_keep; k++)
+            together += item->keep[k] == item->keep[i];
+        if (item->keep_parts[i] != shard.part || together > code->m ||
+            (item->keep[i] == item->worker && shard.part == key->part))
+            return 0;
+        int rc = read_drop (op, &shard, item->keep[i], &drop, err);
+        if (rc != 0)
+            return rc < 0 ? rc : 0;
+    }
+    return 1;
+}
+
 /* The copies that a trim counts on are enough by what holds now, and stay: 1, 0 or
  * negative. */
 static int may_trim (op_t *op, const copykey_t *key, const Dfs__RecChunk *rec,
                      const Dfs__DropItem *item, dfs_error_t *err)
 {
+    const copykey_t replica = copykey_chunk (key);
     chunk_facts_t facts;
     uint32_t n = 0;
 
     chunk_describe (op->view, rec, &facts);
     if (facts.refs == 0 || facts.replicas == 0)
         return 0;
+    if (item->n_keep_parts > 0)
+        return keeps_stripe (op, key, &facts.code, item, err);
     for (size_t i = 0; i < item->n_keep; i++) {
         Dfs__RecDrop *drop;
-        bool again = item->keep[i] == item->worker;
+        bool again = item->keep[i] == item->worker && key->part == 0;
 
         for (size_t k = 0; k < i; k++)
             again |= item->keep[k] == item->keep[i];
-        int rc = read_drop (op, key, item->keep[i], &drop, err);
+        int rc = read_drop (op, &replica, item->keep[i], &drop, err);
         if (rc < 0)
             return rc;
         n += rc == 0 && !again;
@@ -260,7 +293,12 @@ static int drop_one (op_t *op, Dfs__DropWhy why, const Dfs__DropItem *item,
     copykey_t key;
     Dfs__RecChunk *rec;
     Dfs__RecDrop *old, row = DFS__REC_DROP__INIT;
-    int rc = read_chunk (op, &item->key, &key, &rec, err);
+
+    copykey_unpack (item->key.data, &key);
+    /* Shards share the record of their chunk. */
+    const copykey_t chunk =
+        op->view->level >= LEVEL_SHARDS ? copykey_chunk (&key) : key;
+    int rc = chunk_read (op->view, op->scratch, &chunk, &rec, err);
 
     if (rc <= 0)
         return rc;
@@ -327,7 +365,7 @@ int op_dropped (op_t *op, const Dfs__OpDropped *dropped, dfs_error_t *err)
     return rc;
 }
 
-/* 1 when a copy of KEY is still to be dropped. */
+/* 1 when a replica or shard of KEY is still to be dropped. */
 static int has_drop (op_t *op, const copykey_t *key, dfs_error_t *err)
 {
     uint8_t row[KEY_MAX];
@@ -337,7 +375,8 @@ static int has_drop (op_t *op, const copykey_t *key, dfs_error_t *err)
 
     if (rc <= 0)
         return rc;
-    return k.mv_size == COPYKEY_LEN + 4 && memcmp (k.mv_data, row, COPYKEY_LEN) == 0;
+    size_t common = op->view->level >= LEVEL_SHARDS ? COPYKEY_CHUNK_LEN : COPYKEY_LEN;
+    return k.mv_size == COPYKEY_LEN + 4 && memcmp (k.mv_data, row, common) == 0;
 }
 
 static int forget_one (op_t *op, const ProtobufCBinaryData *packed, dfs_error_t *err)

@@ -12,6 +12,7 @@
 #include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/time_index.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
@@ -195,6 +196,16 @@ int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *fac
     if (rc > 0)
         chunk_describe (&self->view, rec, facts);
     return rc;
+}
+
+uint64_t namespace_index_at (namespace_t *self, uint64_t time_ns)
+{
+    uint64_t index;
+
+    if (ready (self, NULL) < 0 ||
+        time_index_find (&self->view, time_ns, self->applied, &index, NULL) <= 0)
+        return 0;
+    return index;
 }
 
 int namespace_policy (namespace_t *self, uint32_t id, arena_t *arena, Dfs__Policy **out,

@@ -100,6 +100,15 @@ static int drop_copy (locations_t *self, disk_t *disk, const copykey_t *key,
     return asked (self, rc) < 0 ? rc : 0;
 }
 
+static copy_t copy_of (const location_report_t *report)
+{
+    return (copy_t){.birth = report->birth,
+                    .length = report->length,
+                    .stripe = report->stripe,
+                    .stored =
+                        (uint32_t)(report->stored ? report->stored : report->length)};
+}
+
 int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
                     uint64_t incarnation, uint64_t *seq)
 {
@@ -116,7 +125,7 @@ int locations_keep (locations_t *self, uint32_t worker, const locations_store_t 
 
 int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16],
                       uint64_t incarnation, uint64_t seq, int kind,
-                      const copykey_t *key, uint64_t birth, uint64_t length,
+                      const copykey_t *key, const location_report_t *report,
                       dfs_error_t *err)
 {
     disk_t *disk = disks_find (self, worker, store);
@@ -142,13 +151,13 @@ int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16
     int rc = known < 0 ? known : 0;
     switch (rc < 0 ? 0 : kind) {
     case DFS__LOCATION_KIND__LOCATION_STORED:
-        copy = (copy_t){.birth = birth, .length = length};
+        copy = copy_of (report);
         rc = put_copy (self, disk, disk->number, key, &copy, err);
         break;
     case DFS__LOCATION_KIND__LOCATION_RENEWED:
-        if (!known)
-            copy.length = length;
-        copy.birth = birth;
+        if (!known || (report->stripe.id != 0 && report->stripe.id != copy.stripe.id))
+            copy = copy_of (report);
+        copy.birth = report->birth;
         rc = put_copy (self, disk, disk->number, key, &copy, err);
         break;
     case DFS__LOCATION_KIND__LOCATION_DAMAGED:
@@ -200,13 +209,13 @@ static int in_inventory (locations_t *self, uint32_t worker, const uint8_t store
 
 int locations_inventory_copy (locations_t *self, uint32_t worker,
                               const uint8_t store[16], const copykey_t *key,
-                              uint64_t birth, uint64_t length, dfs_error_t *err)
+                              const location_report_t *report, dfs_error_t *err)
 {
     disk_t *disk;
     int rc = in_inventory (self, worker, store, &disk, err);
     if (rc < 0)
         return rc;
-    copy_t copy = {.birth = birth, .length = length};
+    copy_t copy = copy_of (report);
     disk->dirty = true;
     return put_copy (self, disk, disk->pending, key, &copy, err);
 }
@@ -274,8 +283,9 @@ bool locations_bad (const locations_t *self)
 int locations_find (locations_t *self, const copykey_t *key,
                     location_t out[LOCATIONS_MAX], dfs_error_t *err)
 {
+    const copykey_t chunk = copykey_chunk (key);
     uint8_t from[COPY_KEY];
-    key_copy (key, 0, from);
+    key_copy (&chunk, 0, from);
     MDB_cursor *cursor;
     int rc = mdb_cursor_open (self->txn, kv_dbi (self->kv, L_COPY), &cursor);
     if (rc != 0)
@@ -284,17 +294,21 @@ int locations_find (locations_t *self, const copykey_t *key,
     int n = 0;
     rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && n < LOCATIONS_MAX && k.mv_size == COPY_KEY &&
-           memcmp (k.mv_data, from, COPYKEY_LEN) == 0) {
+           memcmp (k.mv_data, from, COPYKEY_CHUNK_LEN) == 0) {
         uint32_t number = get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
         const disk_t *disk = disks_live (self, number);
         copy_t copy;
         if (disk && v.mv_size == sizeof copy) {
             memcpy (&copy, v.mv_data, sizeof copy);
-            out[n++] = (location_t){.worker = disk->worker,
-                                    .disk = number,
-                                    .birth = copy.birth,
-                                    .length = copy.length,
-                                    .damaged = copy.damaged != 0};
+            out[n++] = (location_t){
+                .worker = disk->worker,
+                .disk = number,
+                .birth = copy.birth,
+                .length = copy.length,
+                .stored = copy.stored,
+                .stripe = copy.stripe,
+                .part = get_be16 ((const uint8_t *)k.mv_data + COPYKEY_CHUNK_LEN),
+                .damaged = copy.damaged != 0};
         }
         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
@@ -320,6 +334,7 @@ int locations_between (locations_t *self, const uint8_t from[32], const uint8_t 
          rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
         copykey_t key;
         copykey_unpack (k.mv_data, &key);
+        key.part = 0;
         if (key.domain != 0 || memcmp (key.digest, to, 32) > 0)
             break;
         if (disks_live (self, get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN)) &&

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "broker/namespace/reclaim_rows.h"
 #include "common/error.h"
 #include "msgs/copykey.h"
 
@@ -18,10 +19,21 @@ typedef struct location {
     uint32_t disk;   /* number of the store within this table */
     uint64_t birth;
     uint64_t length;
+    uint64_t stored; /* bytes of this replica or shard */
+    chunk_stripe_t stripe;
+    uint16_t part;
     bool damaged;
 } location_t;
 
-#define LOCATIONS_MAX 32 /* copies of one chunk that are looked at */
+/* A worker's description of a replica or shard. */
+typedef struct location_report {
+    uint64_t birth;
+    uint64_t length; /* the true length of the chunk */
+    uint64_t stored; /* 0: LENGTH */
+    chunk_stripe_t stripe;
+} location_report_t;
+
+#define LOCATIONS_MAX 96 /* replicas and shards of one chunk that a lookup returns */
 
 /* Opens DIR/locations; thrown away and made anew when it is damaged. Commits are not
  * synced: so also when the machine was restarted since (the kernel's boot id tells),
@@ -52,7 +64,7 @@ int locations_keep (locations_t *self, uint32_t worker, const locations_store_t 
  * control.proto. A store of another incarnation starts from nothing. */
 int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16],
                       uint64_t incarnation, uint64_t seq, int kind,
-                      const copykey_t *key, uint64_t birth, uint64_t length,
+                      const copykey_t *key, const location_report_t *report,
                       dfs_error_t *err);
 /* A full inventory replaces what was known: begin, pages of copies, end with the
  * sequence it stands for. Copies not named are gone. */
@@ -61,7 +73,7 @@ int locations_inventory_begin (locations_t *self, uint32_t worker,
                                dfs_error_t *err);
 int locations_inventory_copy (locations_t *self, uint32_t worker,
                               const uint8_t store[16], const copykey_t *key,
-                              uint64_t birth, uint64_t length, dfs_error_t *err);
+                              const location_report_t *report, dfs_error_t *err);
 int locations_inventory_end (locations_t *self, uint32_t worker,
                              const uint8_t store[16], uint64_t incarnation,
                              uint64_t seq, dfs_error_t *err);
@@ -73,7 +85,8 @@ int locations_inventory_abort (locations_t *self, uint32_t worker,
  * else they stay in memory. */
 int locations_commit (locations_t *self, dfs_error_t *err);
 
-/* Copies of KEY into OUT; returns their number (damaged ones included, marked). */
+/* Finds all replicas and shards of the chunk of KEY, including damaged ones, in the
+ * order of their parts. Returns their number. */
 int locations_find (locations_t *self, const copykey_t *key,
                     location_t out[LOCATIONS_MAX], dfs_error_t *err);
 /* Chunks that have copies and whose digests are from FROM to TO, at most MAX, in OUT;
@@ -83,7 +96,7 @@ int locations_between (locations_t *self, const uint8_t from[32], const uint8_t 
 /* Copies on WORKER in key order after AFTER; returns the number. */
 int locations_of_worker (locations_t *self, uint32_t worker, const copykey_t *after,
                          copykey_t *out, size_t max, dfs_error_t *err);
-/* Number and bytes of the copies of a worker. */
+/* Number and stored bytes of the copies of a worker. */
 void locations_count (locations_t *self, uint32_t worker, uint64_t *copies,
                       uint64_t *bytes);
 typedef struct locations_held {

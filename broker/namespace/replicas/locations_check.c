@@ -22,10 +22,10 @@
 void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *copy,
                   int sign)
 {
-    uint64_t sum = XXH3_64bits_withSeed (
-        key, COPY_KEY, copy->birth ^ copy->length << 1 ^ (uint64_t)copy->damaged << 63);
+    uint64_t sum =
+        XXH3_64bits_withSeed (key, COPY_KEY, XXH3_64bits (copy, sizeof *copy));
     tally->copies += (uint64_t)(int64_t)sign;
-    tally->bytes += sign > 0 ? copy->length : -copy->length;
+    tally->bytes += sign > 0 ? copy->stored : -(uint64_t)copy->stored;
     tally->sum += sign > 0 ? sum : -sum;
 }
 

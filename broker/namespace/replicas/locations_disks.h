@@ -56,7 +56,9 @@ struct locations {
 typedef struct copy {
     uint64_t birth;
     uint64_t length;
-    uint8_t damaged;
+    chunk_stripe_t stripe;
+    uint32_t stored;
+    uint32_t damaged; /* so wide that the record has no padding */
 } copy_t;
 void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *copy,
                   int sign);

@@ -20,7 +20,7 @@
 #include "common/log.h"
 
 #define MAP_SIZE  (1ULL << 38)
-#define FORMAT    2
+#define FORMAT    3
 #define STAMP_LEN (4 + 36) /* format, boot id */
 #define BOOT_ID   "/proc/sys/kernel/random/boot_id"
 

@@ -2,20 +2,56 @@
 /* A change reads the current settings, applies the options, and writes all of them. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #include "client/cli/admin/policy_storage.h"
 #include "client/tool/tool.h"
+#include "common/units.h"
+#include "msgs/frames/stripe.h"
 
 #define DEFAULT_POLICY 1
 
-void storage_parse_option (storage_options_t *options, int key, const char *value)
+static void parse_compress (storage_options_t *options, const char *value)
 {
-    assert (key == STORAGE_COMPRESS);
     options->has_compress = true;
     options->compress = strcasecmp (value, "on") == 0;
     if (!options->compress && strcasecmp (value, "off") != 0)
         tool_usage ("--compress must be on or off");
+}
+
+static void parse_code (storage_options_t *options, const char *value)
+{
+    dfs_error_t err = {0};
+
+    options->has_code = true;
+    options->data_shards = options->parity_shards = 0;
+    if (strcasecmp (value, "off") != 0 &&
+        stripe_parse_code (value, &options->data_shards, &options->parity_shards,
+                           &err) < 0)
+        tool_usage ("--code: %s, or off", err.text);
+}
+
+static void parse_code_after (storage_options_t *options, const char *value)
+{
+    dfs_error_t err = {0};
+
+    options->has_code_after = true;
+    options->code_after_ns = 0;
+    if (strcmp (value, "0") != 0 &&
+        units_parse_duration (value, &options->code_after_ns, &err) < 0)
+        tool_usage ("--code-after: %s", err.text);
+}
+
+void storage_parse_option (storage_options_t *options, int key, const char *value)
+{
+    assert (key >= STORAGE_COMPRESS && key <= STORAGE_CODE_AFTER);
+    if (key == STORAGE_COMPRESS)
+        parse_compress (options, value);
+    else if (key == STORAGE_CODE)
+        parse_code (options, value);
+    else
+        parse_code_after (options, value);
 }
 
 int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
@@ -23,11 +59,18 @@ int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
 {
     dfs_policy_storage_t storage;
 
-    if (!options->has_compress)
+    if (!options->has_compress && !options->has_code && !options->has_code_after)
         return dfs_policy_set (dfs, policy, err);
     int rc = dfs_policy_storage (dfs, policy->id ? policy->id : DEFAULT_POLICY,
                                  &storage, err);
-    storage.compress = options->compress;
+    if (options->has_compress)
+        storage.compress = options->compress;
+    if (options->has_code) {
+        storage.data_shards = options->data_shards;
+        storage.parity_shards = options->parity_shards;
+    }
+    if (options->has_code_after)
+        storage.code_after_ns = options->code_after_ns;
     return rc < 0 ? rc : dfs_policy_set_storage (dfs, policy, &storage, err);
 }
 
@@ -43,12 +86,28 @@ static dfs_policy_storage_t settings_of (dfs_t *dfs, const dfs_policy_t *policy)
 
 void storage_add_column (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
 {
-    table_add (table, "%s",
-               settings_of (dfs, policy).compress ? "compressed" : "plain");
+    dfs_policy_storage_t storage = settings_of (dfs, policy);
+    const char *form = storage.compress ? "compressed" : "plain";
+    char after[32];
+
+    if (storage.data_shards == 0)
+        table_add (table, "%s", form);
+    else if (storage.code_after_ns == 0)
+        table_add (table, "%s, %u+%u at once", form, storage.data_shards,
+                   storage.parity_shards);
+    else
+        table_add (table, "%s, %u+%u after %s", form, storage.data_shards,
+                   storage.parity_shards,
+                   units_format_duration (after, sizeof after, storage.code_after_ns));
 }
 
 void storage_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
 {
-    json_object_set_new (object, "compress",
-                         json_boolean (settings_of (dfs, policy).compress));
+    dfs_policy_storage_t storage = settings_of (dfs, policy);
+
+    json_object_set_new (object, "compress", json_boolean (storage.compress));
+    json_object_set_new (object, "data_shards", json_integer (storage.data_shards));
+    json_object_set_new (object, "parity_shards", json_integer (storage.parity_shards));
+    json_object_set_new (object, "code_after_seconds",
+                         json_integer ((json_int_t)(storage.code_after_ns / SEC)));
 }

@@ -139,6 +139,10 @@ int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
     if (storage) {
         wire.has_compress = true;
         wire.compress = storage->compress;
+        wire.has_data_shards = wire.has_parity_shards = wire.has_code_after_ns = true;
+        wire.data_shards = storage->data_shards;
+        wire.parity_shards = storage->parity_shards;
+        wire.code_after_ns = storage->code_after_ns;
         p.storage = &wire;
     }
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;

@@ -100,6 +100,17 @@ int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
     return rc < 0 ? rc : 0;
 }
 
+static dfs_policy_storage_t storage_of (const Dfs__Policy *policy)
+{
+    static const Dfs__PolicyStorage defaults = DFS__POLICY_STORAGE__INIT;
+    const Dfs__PolicyStorage *wire = policy->storage ? policy->storage : &defaults;
+
+    return (dfs_policy_storage_t){.compress = wire->compress,
+                                  .data_shards = wire->data_shards,
+                                  .parity_shards = wire->parity_shards,
+                                  .code_after_ns = wire->code_after_ns};
+}
+
 int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
                         dfs_error_t *err)
 {
@@ -113,8 +124,7 @@ int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
     if (policy && policy->variant_of)
         policy = policy_list_find (reply->admin_reply, policy->variant_of);
     if (policy)
-        *storage = (dfs_policy_storage_t){.compress = policy->storage &&
-                                                      policy->storage->compress};
+        *storage = storage_of (policy);
     else if (rc == 0)
         rc = fail (err, DFS_ENOENT, "policy %u does not exist", id);
     if (reply)

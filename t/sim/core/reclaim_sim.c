@@ -50,7 +50,7 @@ static void test_planted (void **state)
     };
 
     (void)state;
-    for (int bug = 1; bug < BUGS; bug++) {
+    for (int bug = 1; bug < BUGS_OF_REPLICAS; bug++) {
         int status = 0;
         pid_t child = fork ();
 

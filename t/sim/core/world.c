@@ -376,8 +376,9 @@ static void add_members (world_t *self)
 {
     event_t event = {.type = EVENT_POLICY};
 
-    event.u.policy =
-        (core_policy_t){1, self->config.replicas, self->config.min_replicas};
+    event.u.policy = (core_policy_t){.id = 1,
+                                     .replicas = self->config.replicas,
+                                     .min_replicas = self->config.min_replicas};
     world_feed (self, &event);
     event = (event_t){.type = EVENT_ROLE, .u.role = {true, 1, self->leader.term}};
     world_feed (self, &event);

@@ -27,7 +27,12 @@ static void store (world_t *self, size_t w, const arriving_t *in)
     if (chunk->stored[w] && chunk->birth[w] > birth)
         birth = chunk->birth[w];
     change = (core_change_t){chunk->stored[w] ? CHANGE_RENEWED : CHANGE_STORED,
-                             in->grant.key, birth, in->grant.length, in->grant.upload};
+                             in->grant.key,
+                             birth,
+                             in->grant.length,
+                             in->grant.upload,
+                             0,
+                             {0}};
     if (!chunk->stored[w]) {
         worker->used += in->grant.length;
         chunk->disk[w] = (uint8_t)(in->chunk % WORLD_DISKS);

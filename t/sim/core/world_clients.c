@@ -130,7 +130,7 @@ static void fetch (world_t *self, size_t c)
         client->done = true;
         return;
     }
-    event.u.fetch = (event_fetch_t){client->session, 1, pieces, n};
+    event.u.fetch = (event_fetch_t){client->session, 1, pieces, n, false};
     world_feed (self, &event);
     later (self, c, PATIENT);
 }

@@ -61,8 +61,13 @@ static void verify (world_t *self, const action_verify_order_t *order)
                                  .code = self->chunks[chunk].stored[w] ? DFS_OK
                                                                        : DFS_ENOENT};
         if (self->chunks[chunk].stored[w] && self->chunks[chunk].rotten[w] > 0) {
-            core_change_t change = {CHANGE_DAMAGED, order->keys[i],
-                                    self->chunks[chunk].birth[w], 0, 0};
+            core_change_t change = {CHANGE_DAMAGED,
+                                    order->keys[i],
+                                    self->chunks[chunk].birth[w],
+                                    0,
+                                    0,
+                                    0,
+                                    {0}};
 
             out->code = DFS_EDAMAGED;
             self->chunks[chunk].stored[w] = false;
@@ -85,8 +90,8 @@ static void put_away (world_t *self, void *arg)
 {
     const leaving_t *leaving = arg;
     size_t w = leaving->worker, chunk = leaving->chunk;
-    core_change_t change = {CHANGE_GONE, world_key (chunk),
-                            self->chunks[chunk].birth[w], 0, 0};
+    core_change_t change = {
+        CHANGE_GONE, world_key (chunk), self->chunks[chunk].birth[w], 0, 0, 0, {0}};
 
     if (!self->workers[w].up || self->workers[w].process != leaving->process ||
         !self->chunks[chunk].stored[w] ||

@@ -370,7 +370,8 @@ void world_policy (world_t *self, uint32_t replicas)
 
     self->log_index++;
     self->config.replicas = replicas;
-    event.u.policy = (core_policy_t){1, replicas, self->config.min_replicas};
+    event.u.policy = (core_policy_t){
+        .id = 1, .replicas = replicas, .min_replicas = self->config.min_replicas};
     world_feed (self, &event);
 }
 

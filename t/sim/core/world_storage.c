@@ -97,7 +97,7 @@ static void fill (world_t *self, const sim_table_t *table, size_t id, core_chunk
                 out->n_copies + out->n_dropped == CORE_REPLICAS)
                 continue;
             out->copies[out->n_copies + out->n_dropped] =
-                (core_replica_t){(uint32_t)w + 1, birth, false};
+                (core_replica_t){(uint32_t)w + 1, birth, false, 0};
             out->n_dropped += (uint32_t)dropped;
             out->n_copies += !dropped;
         }

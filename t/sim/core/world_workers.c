@@ -149,9 +149,13 @@ static void say_page (world_t *self, size_t w, size_t d, bool question)
 
     for (; !question && i < self->n_chunks && changes->n < LISTING_PAGE; i++)
         if (self->chunks[i].stored[w] && self->chunks[i].disk[w] == d)
-            msg->items[changes->n++] =
-                (core_change_t){CHANGE_STORED, world_key (i), self->chunks[i].birth[w],
-                                self->chunks[i].length, 0};
+            msg->items[changes->n++] = (core_change_t){CHANGE_STORED,
+                                                       world_key (i),
+                                                       self->chunks[i].birth[w],
+                                                       self->chunks[i].length,
+                                                       0,
+                                                       0,
+                                                       {0}};
     changes->worker = (uint32_t)w + 1;
     changes->conn = worker->conn;
     name_disk (w, d, changes->store);

@@ -101,7 +101,7 @@ core_chunk_t *cluster_know (cluster_core_t *self, uint64_t number, uint64_t leng
                             .recorded = refs > 0};
     for (uint32_t id = 1; id < 64; id++)
         if (copies >> id & 1)
-            chunk->copies[chunk->n_copies++] = (core_replica_t){id, 50, false};
+            chunk->copies[chunk->n_copies++] = (core_replica_t){id, 50, false, 0};
     return chunk;
 }
 
@@ -204,7 +204,7 @@ static void apply_change (cluster_core_t *self, uint32_t worker,
         at++;
     if (change->kind == CHANGE_STORED || change->kind == CHANGE_RENEWED) {
         chunk->n_copies += at == chunk->n_copies;
-        chunk->copies[at] = (core_replica_t){worker, change->birth, false};
+        chunk->copies[at] = (core_replica_t){worker, change->birth, false, 0};
         chunk->length = change->length;
     } else if (at < chunk->n_copies && change->kind == CHANGE_DAMAGED) {
         chunk->copies[at].damaged = true;
@@ -370,7 +370,8 @@ void cluster_make (cluster_core_t *self, const core_config_t *config, size_t n,
                    uint32_t replicas, uint32_t min, const char *const *locations)
 {
     core_config_t mine = config ? *config : (core_config_t){.seed = 1};
-    event_t event = {.type = EVENT_POLICY, .u.policy = {1, replicas, min}};
+    event_t event = {.type = EVENT_POLICY,
+                     .u.policy = {.id = 1, .replicas = replicas, .min_replicas = min}};
 
     memset (self, 0, sizeof *self);
     memset (sequences, 0, sizeof sequences);
@@ -466,7 +467,7 @@ const core_placed_t *cluster_put (cluster_core_t *self, uint64_t number,
 void cluster_change (cluster_core_t *self, uint32_t worker, int kind, uint64_t number,
                      uint64_t length)
 {
-    core_change_t change = {kind, cluster_key (number), self->index, length, 7};
+    core_change_t change = {kind, cluster_key (number), self->index, length, 7, 0, {0}};
     event_t event = {.type = EVENT_CHANGES};
 
     event.u.changes.worker = worker;

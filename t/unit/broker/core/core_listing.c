@@ -31,7 +31,7 @@ static event_t page_of (uint32_t id, uint64_t conn, uint64_t page, bool end)
     static core_change_t item;
     event_t event = {.type = EVENT_CHANGES};
 
-    item = (core_change_t){CHANGE_STORED, cluster_key (page), 90, 1000, 0};
+    item = (core_change_t){CHANGE_STORED, cluster_key (page), 90, 1000, 0, 0, {0}};
     event.u.changes = (event_changes_t){.worker = id,
                                         .conn = conn,
                                         .store = {(uint8_t)id},

@@ -249,7 +249,8 @@ static void send_changes (cluster_core_t *c, uint64_t first, size_t n)
 
     memset (items, 0, sizeof items);
     for (size_t i = 0; i < n; i++)
-        items[i] = (core_change_t){CHANGE_STORED, cluster_key (first + i), 1, 10, 0};
+        items[i] =
+            (core_change_t){CHANGE_STORED, cluster_key (first + i), 1, 10, 0, 0, {0}};
     event.u.changes.worker = 1;
     event.u.changes.conn = 1;
     event.u.changes.store[0] = 1;
@@ -310,7 +311,7 @@ static void test_listing_fails (void **state)
 {
     cluster_core_t c;
     event_t page = {.type = EVENT_CHANGES};
-    core_change_t item = {CHANGE_STORED, cluster_key (1), 90, 1000, 0};
+    core_change_t item = {CHANGE_STORED, cluster_key (1), 90, 1000, 0, 0, {0}};
 
     (void)state;
     cluster_make (&c, NULL, 1, 1, 1, NULL);
@@ -445,7 +446,7 @@ static void test_location_of_hello (void **state)
 /* Changes that come again, because their acknowledgement got lost, are acknowledged. */
 static void test_acknowledged_again (void **state)
 {
-    core_change_t change = {CHANGE_STORED, cluster_key (1), 90, 100, 7};
+    core_change_t change = {CHANGE_STORED, cluster_key (1), 90, 100, 7, 0, {0}};
     event_t event = {.type = EVENT_CHANGES};
     cluster_core_t c;
 

@@ -727,8 +727,8 @@ static void test_lengths (void **state)
 static void test_replayed (void **state)
 {
     cluster_core_t c;
-    core_change_t items[2] = {{CHANGE_STORED, cluster_key (1), 90, 1000, 0},
-                              {CHANGE_GONE, cluster_key (1), 90, 0, 0}};
+    core_change_t items[2] = {{CHANGE_STORED, cluster_key (1), 90, 1000, 0, 0, {0}},
+                              {CHANGE_GONE, cluster_key (1), 90, 0, 0, 0, {0}}};
     core_store_t store = {.incarnation = 1, .capacity = 100 * GIB, .last_seq = 2};
     event_t event = {.type = EVENT_WORKER_HELLO};
 

@@ -158,12 +158,16 @@ static void test_policy_lowered (void **state)
     (void)state;
     play_make (&p, 3, 2, NULL, 1 << 1 | 1 << 2);
     cluster_know (&p.c, 1, 1000, 1, 5, 1 << 1 | 1 << 2);
-    cluster_step (&p.c, (event_t){.type = EVENT_POLICY, .u.policy = {1, 5, 2}});
+    cluster_step (&p.c,
+                  (event_t){.type = EVENT_POLICY,
+                            .u.policy = {.id = 1, .replicas = 5, .min_replicas = 2}});
     play (&p, 30);
     assert_int_equal (p.most, 3);
     assert_int_equal (status_of (&p).under_replicated, 1);
     cluster_know (&p.c, 1, 1000, 1, 2, cluster_copies (&p.c, 1));
-    cluster_step (&p.c, (event_t){.type = EVENT_POLICY, .u.policy = {1, 2, 2}});
+    cluster_step (&p.c,
+                  (event_t){.type = EVENT_POLICY,
+                            .u.policy = {.id = 1, .replicas = 2, .min_replicas = 2}});
     play (&p, 30);
     assert_int_equal (status_of (&p).under_replicated, 0);
     assert_int_equal (status_of (&p).moves, 0);
@@ -363,7 +367,8 @@ static void test_move_in_use (void **state)
     cluster_place (&c, 1, 1, 1000, 0);
     assert_true (cluster_want (&c, ACTION_PLACED)->u.placed.items[0].have);
     c.core->out = c.actions;
-    repair_move (c.core, chunks_get (c.core, &found.key), &found, 1, 3);
+    repair_move (c.core, chunks_get (c.core, &found.key), &found, 0, found.length, 1,
+                 3);
     c.core->out = NULL;
     c.looked = 0;
     cluster_pass (&c, 300 * SEC, ALL);
@@ -382,7 +387,8 @@ static void begin_move (play_t *p)
     play (p, 1);
     found = *cluster_know (&p->c, 1, 1000, 1, 2, 1 << 1 | 1 << 2);
     p->c.core->out = p->c.actions;
-    repair_move (p->c.core, chunks_get (p->c.core, &found.key), &found, 1, 4);
+    repair_move (p->c.core, chunks_get (p->c.core, &found.key), &found, 0, found.length,
+                 1, 4);
     p->c.core->out = NULL;
     cluster_step (&p->c, (event_t){.type = EVENT_TICK});
     play (p, 1);

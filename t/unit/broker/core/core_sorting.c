@@ -118,7 +118,7 @@ static void set_policy (cluster_core_t *c, uint32_t replicas)
 {
     event_t event = {.type = EVENT_POLICY};
 
-    event.u.policy = (core_policy_t){1, replicas, 1};
+    event.u.policy = (core_policy_t){.id = 1, .replicas = replicas, .min_replicas = 1};
     cluster_step (c, event);
 }
 

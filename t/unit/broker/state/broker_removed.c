@@ -52,10 +52,11 @@ static void test_removed (void **state)
     for (uint32_t i = 0; i < WORKERS; i++) {
         store[0] = (uint8_t)(i + 1);
         assert_int_equal (set_member (fx, 100 + i, false), 0);
-        assert_int_equal (locations_change (tables.locations, 100 + i, store, 1, 1,
-                                            DFS__LOCATION_KIND__LOCATION_STORED, &key,
-                                            10, 1000, &err),
-                          0);
+        assert_int_equal (
+            locations_change (tables.locations, 100 + i, store, 1, 1,
+                              DFS__LOCATION_KIND__LOCATION_STORED, &key,
+                              &(location_report_t){.birth = 10, .length = 1000}, &err),
+            0);
     }
     for (uint32_t i = 0; i < LOCATIONS_MAX; i++)
         assert_int_equal (set_member (fx, 100 + i, true), 0);

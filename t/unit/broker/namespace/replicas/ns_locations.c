@@ -71,8 +71,9 @@ static int change (fixture_t *fx, uint32_t worker, const uint8_t store[16],
                    uint64_t incarnation, uint64_t seq, int kind, int n, uint64_t birth)
 {
     copykey_t key = key_of (n);
-    return locations_change (fx->l, worker, store, incarnation, seq, kind, &key, birth,
-                             1000, NULL);
+    return locations_change (fx->l, worker, store, incarnation, seq, kind, &key,
+                             &(location_report_t){.birth = birth, .length = 1000},
+                             NULL);
 }
 
 static int find (fixture_t *fx, int n, location_t out[LOCATIONS_MAX])
@@ -175,13 +176,24 @@ static void an_inventory_replaces_what_was_known (void **state)
     for (int i = 1; i <= 5; i++)
         assert_int_equal (change (fx, 1, s1, 7, (uint64_t)i, STORED, i, 5), 0);
     copykey_t key = key_of (4);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 10, NULL),
-                      DFS_ESTALE);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
+        DFS_ESTALE);
     assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 10, NULL), 0);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
+        0);
     key = key_of (40);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 20, NULL), 0);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 20, NULL), 0);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 20}, NULL),
+        0);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 20}, NULL),
+        0);
     assert_int_equal (find (fx, 5, out), 1); /* until it is complete */
     assert_int_equal (find (fx, 40, out), 0);
     assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 100, NULL), DFS_ESTALE);
@@ -199,17 +211,25 @@ static void an_inventory_replaces_what_was_known (void **state)
     /* one that broke off with the process is forgotten */
     assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
     key = key_of (50);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 10, NULL), 0);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
+        0);
     reopen (fx);
     assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 200, NULL), DFS_ESTALE);
     assert_int_equal (find (fx, 50, out), 0);
     assert_int_equal (find (fx, 41, out), 1);
     /* so is one of which a page could not be stored: its end does not complete it */
     assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 10, NULL), 0);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
+        0);
     assert_int_equal (locations_inventory_abort (fx->l, 1, s1, NULL), 0);
-    assert_int_equal (locations_inventory_copy (fx->l, 1, s1, &key, 9, 10, NULL),
-                      DFS_ESTALE);
+    assert_int_equal (
+        locations_inventory_copy (fx->l, 1, s1, &key,
+                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
+        DFS_ESTALE);
     assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 200, NULL), DFS_ESTALE);
     assert_int_equal (find (fx, 50, out), 0);
     assert_int_equal (find (fx, 41, out), 1);
@@ -313,9 +333,11 @@ static void many_stores (void **state)
                               0);
             model[w][s].has = dice % 2;
             if (model[w][s].has)
-                assert_int_equal (
-                    locations_inventory_copy (fx->l, w + 1, store, &key, 5, 1000, NULL),
-                    0);
+                assert_int_equal (locations_inventory_copy (
+                                      fx->l, w + 1, store, &key,
+                                      &(location_report_t){.birth = 5, .length = 1000},
+                                      NULL),
+                                  0);
             assert_int_equal (locations_inventory_end (fx->l, w + 1, store,
                                                        model[w][s].incarnation,
                                                        ++model[w][s].seq, NULL),
@@ -382,7 +404,9 @@ static void learn_and_die (const char *dir, const char *file, const char *old)
     assert (l);
     for (uint64_t i = 1; i <= KNOWN; i++) {
         copykey_t key = scattered (i);
-        int rc = locations_change (l, 1, s1, 1, i, STORED, &key, 5, 100, NULL);
+        int rc =
+            locations_change (l, 1, s1, 1, i, STORED, &key,
+                              &(location_report_t){.birth = 5, .length = 100}, NULL);
         assert (rc == 0);
         if (i % STEP == 0)
             locations_commit (l, NULL);

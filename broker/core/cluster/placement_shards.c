@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Chooses the workers for the shards of a stripe. Unlike replicas, shards may share a
+ * worker, but one failure domain holds at most m of them. The failure domain of a
+ * worker is its complete location. This file runs on the storage thread. */
+#include "broker/core/cluster/placement.h"
+
+/* Sharing a domain outweighs sharing a worker, which outweighs sharing a rack. */
+#define COST_WORKER (DOMAIN_DEPTH * STRIPE_SHARDS_MAX)
+#define COST_DOMAIN (2 * COST_WORKER * STRIPE_SHARDS_MAX)
+#define COST_AVOID  (2 * COST_DOMAIN * STRIPE_SHARDS_MAX)
+#define SPARE_PART  20 /* a worker with less than 1/20 free is nearly full */
+
+static bool same_domain (const worker_t *a, const worker_t *b)
+{
+    return a->path.depth == b->path.depth &&
+           domains_common (&a->path, &b->path) == a->path.depth;
+}
+
+uint32_t placement_domain_load (const worker_t *worker,
+                                worker_t *const holders[STRIPE_SHARDS_MAX])
+{
+    uint32_t load = 0;
+
+    for (size_t i = 0; i < STRIPE_SHARDS_MAX; i++)
+        load += holders[i] && same_domain (worker, holders[i]);
+    return load;
+}
+
+uint32_t placement_closeness (const worker_t *worker,
+                              worker_t *const holders[STRIPE_SHARDS_MAX])
+{
+    uint32_t cost = 0;
+
+    for (size_t i = 0; i < STRIPE_SHARDS_MAX; i++) {
+        if (!holders[i])
+            continue;
+        cost += domains_common (&worker->path, &holders[i]->path);
+        cost += holders[i] == worker ? COST_WORKER : 0;
+        cost += same_domain (worker, holders[i]) ? COST_DOMAIN : 0;
+    }
+    return cost;
+}
+
+/* A new shard would replace an intact one with the same key, even of another stripe. */
+static bool has_part (const shard_placement_t *request, const worker_t *worker,
+                      uint16_t part)
+{
+    const core_chunk_t *found = request->found;
+
+    for (uint32_t i = 0; i < found->n_shards; i++)
+        if (found->shards[i].worker == worker->member.id &&
+            found->shards[i].part == part && !found->shards[i].damaged)
+            return true;
+    return false;
+}
+
+static bool has_space (const shard_placement_t *request, const worker_t *worker)
+{
+    uint64_t spare = request->optional ? worker->beat.capacity / SPARE_PART : 0;
+
+    return worker_free_space (worker) >= request->length + spare;
+}
+
+worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
+                                  uint32_t index)
+{
+    size_t n;
+    worker_t *const *workers = members_eligible (core, &n), *best = NULL;
+    uint64_t weights = 0;
+    uint32_t best_cost = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        worker_t *worker = workers[i];
+        uint64_t weight = (worker_free_space (worker) >> 20) + 1;
+        uint32_t cost;
+
+        if ((request->only > 0 && worker->member.id != request->only) ||
+            has_part (request, worker, stripe_part (request->found->code.k, index)) ||
+            (placement_domain_load (worker, request->holders) >= request->most &&
+             !PLANTED (BUG_DOMAIN_CROWDED)))
+            continue;
+        if (!has_space (request, worker)) {
+            request->full = true;
+            continue;
+        }
+        cost = placement_closeness (worker, request->holders);
+        if (is_among (worker->member.id, request->avoid, request->n_avoid))
+            cost += COST_AVOID;
+        if (best && cost > best_cost)
+            continue;
+        weights = best && cost == best_cost ? weights + weight : weight;
+        best_cost = cost;
+        if (rng_below (&core->rng, weights) < weight)
+            best = worker;
+    }
+    request->holders[index] = best;
+    return best;
+}
+
+bool placement_choose_stripe (core_t *core, shard_placement_t *request)
+{
+    const chunk_code_t *code = &request->found->code;
+
+    request->most = code->m;
+    request->optional = true;
+    for (uint32_t i = 0; i < code->k + code->m; i++)
+        if (!placement_choose_shard (core, request, i))
+            return false;
+    return true;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The helpers that the cases of stripe_sim share, and the cases in stripe_cases.c. All
+ * run on one thread. */
+#ifndef T_SIM_CORE_STRIPE_SIM_H
+#define T_SIM_CORE_STRIPE_SIM_H
+
+#include "t/sim/core/stripe_world.h"
+
+#define EACH_SEED(usual)                                                               \
+    (void)state;                                                                       \
+    site_case = __func__;                                                              \
+    for (uint64_t seed = from_environment ("SIM_SEED", 1),                             \
+                  end = seed + from_environment ("SIM_SEEDS", usual);                  \
+         seed < end; seed++)
+
+#define CODE(data, parity)                                                             \
+    ((chunk_code_t){.k = (data), .m = (parity), .after_ns = 5 * SEC})
+#define NO_CODE ((chunk_code_t){0})
+
+uint64_t from_environment (const char *name, uint64_t otherwise);
+/* Returns six workers in six domains, with two replicas and the code 4+2. */
+site_config_t six_workers (uint64_t seed);
+/* Returns a cluster whose chunks are stored as its policy asks. */
+site_t *new_settled (site_config_t config);
+/* Returns a worker that has shard INDEX of CHUNK on its disk. */
+uint32_t holder_of (const site_t *site, uint32_t chunk, uint32_t index);
+void start_all (site_t *site);
+
+void test_codes (void **state);
+void test_each_step (void **state);
+void test_wrong_shards (void **state);
+void test_policies (void **state);
+void test_old_stripes (void **state);
+void test_uploads (void **state);
+void test_blocked (void **state);
+void test_reads_decide (void **state);
+void test_at_commit (void **state);
+void test_periodic_check (void **state);
+
+#endif
