@@ -100,6 +100,9 @@ t_unit_broker_links_broker_links_SOURCES = t/unit/broker/links/broker_links.c $(
 t_unit_broker_links_broker_links_LDADD = $(broker_rig_libs)
 t_unit_broker_links_broker_workers_SOURCES = t/unit/broker/links/broker_workers.c $(broker_rig)
 t_unit_broker_links_broker_workers_LDADD = $(broker_rig_libs)
+UNIT_TESTS += t/unit/broker/links/broker_stripes
+t_unit_broker_links_broker_stripes_SOURCES = t/unit/broker/links/broker_stripes.c $(broker_rig)
+t_unit_broker_links_broker_stripes_LDADD = $(broker_rig_libs)
 
 # Figures, not a test: make t/bench/broker_bench && ./t/bench/broker_bench …
 check_PROGRAMS += t/bench/broker_bench

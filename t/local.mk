@@ -49,6 +49,7 @@ SHELL_TESTS += \
 	t/3140-kills.t \
 	t/3150-quiet-scrub.t \
 	t/3490-compression.t \
+	t/3495-code-policy.t \
 	t/3160-offline.t \
 	t/3170-slow.t \
 	t/3180-all-full.t \

@@ -7,7 +7,7 @@
 #define RANK_REMOTE  RANK_RANDOM
 #define RANK_SUSPECT (2 * RANK_RANDOM)
 
-static grant_t make_grant (const core_t *core, const transfer_t *transfer,
+static grant_t make_grant (const core_t *core, const chunk_transfer_t *transfer,
                            uint16_t part, const worker_t *target)
 {
     grant_t grant = {.key = transfer->key,
@@ -36,7 +36,7 @@ static void send_replicate (core_t *core, const grant_t *grant, uint32_t source,
         .target = actions_dup (core->out, &address, sizeof address)};
 }
 
-void recode_copy (core_t *core, const transfer_t *transfer, uint16_t part,
+void recode_copy (core_t *core, const chunk_transfer_t *transfer, uint16_t part,
                   uint32_t source, const worker_t *target)
 {
     const grant_t grant = make_grant (core, transfer, part, target);

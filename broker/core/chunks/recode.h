@@ -8,19 +8,19 @@
 #include "broker/core/chunks/health.h"
 
 /* The properties that all grants of one order share. */
-typedef struct transfer {
+typedef struct chunk_transfer {
     uint64_t order;
     copykey_t key;    /* of the chunk */
     uint64_t length;  /* its true length */
     uint64_t timeout; /* the grants last twice as long */
-} transfer_t;
+} chunk_transfer_t;
 
 /* Orders SOURCE to send PART of a chunk to TARGET, which stores it. */
-void recode_copy (core_t *core, const transfer_t *transfer, uint16_t part,
+void recode_copy (core_t *core, const chunk_transfer_t *transfer, uint16_t part,
                   uint32_t source, const worker_t *target);
 
 typedef struct recode {
-    transfer_t transfer;
+    chunk_transfer_t transfer;
     const worker_t *worker;
     uint32_t k;
     /* The shards to gather, by index. They must belong to one stripe. If all are NULL,

@@ -119,16 +119,16 @@ repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *sou
     return order;
 }
 
-transfer_t repair_transfer (const repair_order_t *order)
+chunk_transfer_t repair_transfer (const repair_order_t *order)
 {
-    return (transfer_t){order->group, order->job->chunk->key, order->job->length,
-                        order->timeout};
+    return (chunk_transfer_t){order->group, order->job->chunk->key, order->job->length,
+                              order->timeout};
 }
 
 void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
                         worker_t *target, uint64_t credit)
 {
-    const transfer_t transfer =
+    const chunk_transfer_t transfer =
         repair_transfer (repair_add_order (core, job, source, target, credit, false));
 
     recode_copy (core, &transfer, 0, source->member.id, target);

@@ -173,7 +173,7 @@ void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
 /* Tracks an order that the caller sends. A RECODE gets a longer timeout. */
 repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *source,
                                   worker_t *target, uint64_t credit, bool recode);
-transfer_t repair_transfer (const repair_order_t *order);
+chunk_transfer_t repair_transfer (const repair_order_t *order);
 void repair_end_order (core_t *core, repair_order_t *order);
 
 /* Amends HEALTH for the conversion or check that JOB was asked for. */

@@ -151,7 +151,7 @@ static enum started send_shard (core_t *core, repair_job_t *job,
         return BUSY;
     repair_order_t *order =
         repair_add_order (core, job, source, target, credit_of (bytes), false);
-    const transfer_t transfer = repair_transfer (order);
+    const chunk_transfer_t transfer = repair_transfer (order);
 
     order->part = stripe_part (view->k, index);
     order->bytes = bytes;

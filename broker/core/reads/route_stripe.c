@@ -117,7 +117,7 @@ static worker_t *gather (core_t *core, const event_piece_t *piece,
     if (!worker)
         return NULL;
     recode.transfer =
-        (transfer_t){core_id (core), found->key, found->length, GATHER_TIMEOUT};
+        (chunk_transfer_t){core_id (core), found->key, found->length, GATHER_TIMEOUT};
     recode.worker = worker;
     /* After a failure or a delay, any holder may be at fault, so all send their shards.
      */

@@ -83,6 +83,10 @@ static void test_losses (void **state)
         site_wipe_worker (site, holder_of (site, 0, (uint32_t)((seed + 1) % 6)));
         start_all (site);
         site_settle (site, true);
+        /* A damaged shard will not return, so it does not wait for the delay. */
+        site_damage (site, 0, 0);
+        site_run (site, 5 * SEC);
+        REQUIRE (site, site_is_settled (site, true));
         /* After m losses, the stripe regains some tolerance at once. */
         uint32_t second = holder_of (site, 0, 5);
 
@@ -132,6 +136,10 @@ static void test_crowded (void **state)
         /* Two servers are too few for the code, so a drain returns to replicas. */
         site->workers[2].draining = true;
         site_announce_member (site, 2);
+        site_settle (site, false);
+        site->workers[2].removed = true;
+        site_announce_member (site, 2);
+        site_wipe_worker (site, 2);
         site_settle (site, false);
         site_destroy (&site);
     }

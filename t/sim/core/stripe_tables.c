@@ -79,13 +79,13 @@ static int find_chunk (void *arg, const copykey_t *key, core_chunk_t *out)
                 continue;
             if (copy->part == 0) {
                 out->copies[out->n_copies + out->n_dropped] = (core_replica_t){
-                    copy->worker, copy->birth, false, (uint32_t)chunk->stored};
+                    copy->worker, copy->birth, copy->damaged, (uint32_t)chunk->stored};
                 ++*(dropped ? &out->n_dropped : &out->n_copies);
                 continue;
             }
             REQUIRE (self, out->n_shards + out->n_shards_dropped < CORE_SHARDS);
             out->shards[out->n_shards + out->n_shards_dropped] = (core_shard_t){
-                copy->worker, copy->part, false, copy->birth, copy->stripe};
+                copy->worker, copy->part, copy->damaged, copy->birth, copy->stripe};
             ++*(dropped ? &out->n_shards_dropped : &out->n_shards);
         }
     return DFS_OK;
@@ -197,7 +197,8 @@ static int apply_changes (void *arg, const event_changes_t *report, uint64_t *ma
             site_remove (table, report->worker, change->key.part);
         else
             site_put (table, &(site_copy_t){report->worker, change->key.part,
-                                            change->birth, change->stripe, false});
+                                            change->birth, change->stripe, false,
+                                            change->kind == CHANGE_DAMAGED});
     }
     *mark = worker->mark += report->n;
     return DFS_OK;

@@ -145,6 +145,15 @@ static void report (site_t *self, int kind, uint32_t chunk, const site_copy_t *c
                 &(site_task_t){.fn = send_changes, .worker = copy->worker});
 }
 
+void site_damage (site_t *self, uint32_t chunk, uint32_t at)
+{
+    const site_copy_t copy = self->chunks[chunk].disks.of[at];
+
+    report (self, CHANGE_DAMAGED, chunk, &copy, 0);
+    site_remove (&self->chunks[chunk].disks, copy.worker, copy.part);
+    site_check_restorable (self, chunk);
+}
+
 static void reply (site_t *self, uint32_t worker, uint64_t term, event_order_t result)
 {
     result.worker = worker;

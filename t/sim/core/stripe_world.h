@@ -42,6 +42,7 @@ typedef struct site_copy {
     uint64_t birth;
     chunk_stripe_t stripe;
     bool wrong; /* its CRCs are right, but its bytes are not */
+    bool damaged; /* only in the table: its worker has found a wrong CRC */
 } site_copy_t;
 
 typedef struct site_copies {
@@ -167,6 +168,8 @@ void site_start_worker (site_t *self, uint32_t worker);
 void site_stop_worker (site_t *self, uint32_t worker);
 /* Stops WORKER and replaces its disk by an empty one. */
 void site_wipe_worker (site_t *self, uint32_t worker);
+/* Makes a scrub find the copy at position AT of CHUNK unreadable. */
+void site_damage (site_t *self, uint32_t chunk, uint32_t at);
 void site_greet (site_t *self, uint32_t worker);
 void site_heartbeats (site_t *self, const site_task_t *task);
 uint64_t site_used (const site_t *self, uint32_t worker);
