@@ -41,6 +41,7 @@ struct forward {
     uint64_t seq;
     uint64_t now;
     uint64_t next_watch;
+    bool waiting; /* a target waits for a download from a bucket */
     bool starved;
     zmq_pollitem_t *items;
     atomic_uint_least64_t bytes;
@@ -178,6 +179,7 @@ static bool pump (forward_t *self, bool *full)
                 target_send (self->targets[i], share, &self->seq, self->now, &bytes);
             full[i] = result == TARGET_FULL;
             self->starved |= result == TARGET_NO_ROOM;
+            self->waiting |= result == TARGET_WAITING;
             if (result != TARGET_SENT)
                 continue;
             any = true;
@@ -213,7 +215,7 @@ static int wait_work (forward_t *self, void *pipe, const bool *full, bool again)
     long ms = again ? 0 : self->n ? TICK_MS : -1;
     for (size_t i = 0; i < self->n; i++) {
         n += (size_t)target_poll (self->targets[i], full[i], items + n);
-        if (target_waits (self->targets[i]) && ms > WAIT_MS)
+        if ((self->waiting || target_waits (self->targets[i])) && ms > WAIT_MS)
             ms = WAIT_MS;
     }
     int rc = sock_poll (items, (int)n, ms);
@@ -241,7 +243,7 @@ static void run (void *pipe, void *arg)
         if (self->now >= self->next_watch)
             watch (self);
         take_requests (self);
-        self->starved = false;
+        self->starved = self->waiting = false;
         again = pump (self, full);
         if (self->starved && !again) {
             window_arm (self->window);

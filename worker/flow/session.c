@@ -130,6 +130,7 @@ void session_cancel (session_t *self, uint64_t piece)
             continue;
         if (i == 0) {
             piece_done (self);
+            store_close_chunk (&self->chunk); /* this also ends a download */
             return;
         }
         self->queued -= piece_at (self, i)->length;

@@ -50,6 +50,7 @@ enum session_result {
     SESSION_IDLE,    /* nothing to send */
     SESSION_FULL,    /* the socket takes nothing now */
     SESSION_NO_ROOM, /* no buffer, or its share of the window is used up */
+    SESSION_WAITING, /* the store is downloading the first piece */
 };
 
 /* Binds the stream. CONFIG is borrowed for the session's life; CLIENT_KEY is NULL

@@ -100,14 +100,21 @@ static void report_timing (session_t *self, const stream_piece_t *piece)
     }
 }
 
-/* Returns true if a piece is queued and has had no read error so far. */
+/* Returns true if a piece is queued, has had no read error so far, and can be read
+ * without waiting for the network. */
 static bool head_is_ready (session_t *self)
 {
     dfs_error_t err = {0};
 
     if (self->n > 0 && !self->started && !self->failed)
         self->failed = start_piece (self, &err);
-    return self->n > 0 && !self->failed;
+    if (self->n == 0 || self->failed)
+        return false;
+    return self->decompress
+               ? store_prefetch (self->chunk, 0,
+                                 store_chunk_info (self->chunk)->stored_len)
+               : store_prefetch (self->chunk, self->position,
+                                 self->end - self->position);
 }
 
 /* Reads the next LEN bytes of the first piece into BUF, and fills FRAME with their
@@ -216,8 +223,12 @@ enum session_result session_send (session_t *self, size_t frame_limit, size_t sh
         return SESSION_IDLE;
     if (!session_writable (self))
         return SESSION_FULL;
-    if (!head_is_ready (self))
-        return send_refusal (self, now);
+    if (!head_is_ready (self)) {
+        if (self->failed)
+            return send_refusal (self, now);
+        self->progress = now; /* the store has its own timeout */
+        return SESSION_WAITING;
+    }
     uint64_t left = self->end - self->position;
     size_t bundled = bundle_size (self, frame_limit);
     size_t want = bundled ? bundled : left < frame_limit ? (size_t)left : frame_limit;

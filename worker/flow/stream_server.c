@@ -18,6 +18,7 @@
 enum {
     SESSIONS_MAX = 4096,
     TICK_MS = 250,
+    DOWNLOAD_MS = 5, /* between two polls of a download from a bucket */
     BURST = 64, /* frames between two looks at the orders */
     /* More in flight to one reader brings nothing, and buffers that come back soon are
      * still in the processor's cache. */
@@ -40,6 +41,7 @@ struct streams {
     size_t n;
     size_t turn;  /* whose turn is next */
     bool starved; /* somebody waits for a buffer */
+    bool waiting; /* a session waits for a download */
     uint64_t now;
     uint64_t next_watch;
     zmq_pollitem_t *items;
@@ -215,6 +217,7 @@ static bool pump (stream_server_t *self, bool *full)
                 session_send (self->sessions[i], limit, share, self->now, &bytes);
             full[i] = result == SESSION_FULL;
             self->starved |= result == SESSION_NO_ROOM;
+            self->waiting |= result == SESSION_WAITING;
             if (result != SESSION_SENT)
                 continue;
             any = true;
@@ -264,7 +267,8 @@ static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool 
             items[n++] = (zmq_pollitem_t){.socket = session_socket (self->sessions[i]),
                                           .events = ZMQ_POLLOUT};
     }
-    int rc = sock_poll (items, (int)n, busy ? 0 : self->n ? TICK_MS : -1);
+    long ms = busy ? 0 : self->waiting ? DOWNLOAD_MS : self->n ? TICK_MS : -1;
+    int rc = sock_poll (items, (int)n, ms);
     self->now = clock_mono ();
     if (rc < 0 && errno != EINTR)
         return -1;
@@ -288,7 +292,7 @@ static void run (void *pipe, void *arg)
     bool busy = false;
     while (wait_work (self, pipe, full, busy) == 0) {
         take_orders (self);
-        self->starved = false;
+        self->starved = self->waiting = false;
         busy = pump (self, full);
         if (self->starved && !busy) {
             window_arm (self->window);

@@ -230,6 +230,8 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
         item->next_body = 0;
     }
     uint64_t left = item->stored_len - item->sent;
+    if (!store_prefetch (item->chunk, item->sent, left))
+        return TARGET_WAITING;
     size_t want = left < FRAME_MAX ? (size_t)left : FRAME_MAX;
     size_t held = share_held (self->share);
     if (held && held + want > share)
@@ -298,6 +300,8 @@ enum target_result target_send (target_t *self, size_t share, uint64_t *seq,
         give_up (self, &self->waiting, &self->waiting.head, err.code, err.text);
         return TARGET_SENT;
     }
+    if (result == TARGET_WAITING)
+        self->progress = now; /* the store has its own timeout */
     if (result != TARGET_SENT)
         return result;
     frame.encoding = item->encoding;

@@ -16,6 +16,7 @@ enum target_result {
     TARGET_IDLE,
     TARGET_FULL,    /* not connected, or its socket takes nothing now */
     TARGET_NO_ROOM, /* no buffer, or too much unacknowledged */
+    TARGET_WAITING, /* the store is downloading the first chunk */
 };
 
 /* CONFIG and WINDOW are borrowed for the target's life. FAILED reports and takes an

@@ -1,6 +1,6 @@
 noinst_LIBRARIES += worker/store/libstore.a
 worker_store_libstore_a_SOURCES = \
-	worker/store/store.h \
+	worker/store/store.h worker/store/backend.c worker/store/backend.h \
 	worker/store/records/batch.c worker/store/records/batch.h \
 	worker/store/records/record.c worker/store/records/record.h \
 	worker/store/records/scan.c worker/store/records/scan.h \

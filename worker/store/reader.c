@@ -176,7 +176,7 @@ static store_chunk_t *open_on_any_disk (store_t *self, const copykey_t *key,
     return NULL;
 }
 
-store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err)
+store_chunk_t *disks_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err)
 {
     uint64_t releases = atomic_load (&self->releases);
     store_chunk_t *chunk = open_on_any_disk (self, key, err);
@@ -216,7 +216,7 @@ void chunks_close_late (disk_t *disk)
     }
 }
 
-void store_close_chunk (store_chunk_t **chunk_p)
+void disks_close_chunk (store_chunk_t **chunk_p)
 {
     store_chunk_t *chunk = *chunk_p;
     *chunk_p = NULL;
@@ -240,7 +240,7 @@ const uint32_t *chunk_crcs (const store_chunk_t *chunk)
     return chunk->crcs;
 }
 
-const store_info_t *store_chunk_info (const store_chunk_t *chunk)
+const store_info_t *disks_chunk_info (const store_chunk_t *chunk)
 {
     return &chunk->info;
 }
@@ -298,7 +298,7 @@ int disk_read_chunk (store_chunk_t *chunk, uint64_t offset, void *buf, size_t le
     return DFS_OK;
 }
 
-int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
+int disks_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
                 uint32_t *crcs, bool check, dfs_error_t *err)
 {
     disk_t *disk = chunk->disk;
@@ -319,13 +319,13 @@ int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
     return rc;
 }
 
-void store_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size)
+void disks_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size)
 {
     __atomic_store_n (&self->config.scrub_rate, scrub_rate, __ATOMIC_RELAXED);
     cache_resize (self->cache, cache_size);
 }
 
-void store_cache_counts (store_t *self, uint64_t *hits, uint64_t *misses)
+void disks_cache_counts (store_t *self, uint64_t *hits, uint64_t *misses)
 {
     cache_counts (self->cache, hits, misses);
 }
@@ -423,7 +423,7 @@ static int verify_on_any_disk (store_t *self, const copykey_t *key, uint64_t *by
     return result < 0 ? fail (err, result, "%s", why.text) : DFS_OK;
 }
 
-int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
+int disks_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
                   dfs_error_t *err)
 {
     uint64_t releases = atomic_load (&self->releases);

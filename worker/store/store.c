@@ -14,6 +14,9 @@
 #define PAGE       256
 #define OPEN_TRIES 10
 
+#define DISKS_ENTRY(name) .name = disks_##name,
+const store_backend_t disks_backend = {STORE_OPERATIONS (DISKS_ENTRY)};
+
 /* A disk that is left out counts as lost: not for want of descriptors or memory, which
  * others may have taken for a moment. */
 static disk_t *open_disk (const store_t *self, uint32_t number)
@@ -59,7 +62,7 @@ store_t *store_open (const store_config_t *config, dfs_error_t *err)
     return self;
 }
 
-void store_close (store_t **self_p)
+void disks_close (store_t **self_p)
 {
     store_t *self = *self_p;
     if (!self)
@@ -74,7 +77,7 @@ void store_close (store_t **self_p)
     *self_p = NULL;
 }
 
-int store_find (store_t *self, const copykey_t *key, store_info_t *info,
+int disks_find (store_t *self, const copykey_t *key, store_info_t *info,
                 dfs_error_t *err)
 {
     disk_t *disk;
@@ -101,7 +104,7 @@ static int drop_on_disk (disk_t *disk, const copykey_t *key, uint64_t birth_limi
     return rc;
 }
 
-int store_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
+int disks_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
                 dfs_error_t *err)
 {
     bool dropped = false, younger = false;
@@ -126,7 +129,7 @@ int store_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
     return fail (err, DFS_ENOENT, "no such chunk");
 }
 
-void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
+void disks_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
 {
     if (disk < self->n)
         atomic_store (&self->disks[disk]->acknowledged, seq);
@@ -140,7 +143,7 @@ static disk_t *disk_at (store_t *self, uint32_t disk, dfs_error_t *err)
     return NULL;
 }
 
-int store_changes (store_t *self, uint32_t number, uint64_t first, store_change_t *out,
+int disks_changes (store_t *self, uint32_t number, uint64_t first, store_change_t *out,
                    size_t max, dfs_error_t *err)
 {
     disk_t *disk = disk_at (self, number, err);
@@ -152,7 +155,7 @@ int store_changes (store_t *self, uint32_t number, uint64_t first, store_change_
     return rc;
 }
 
-void store_trim_changes (store_t *self, uint32_t number, uint64_t seq)
+void disks_trim_changes (store_t *self, uint32_t number, uint64_t seq)
 {
     disk_t *disk = disk_at (self, number, NULL);
     if (!disk)
@@ -162,7 +165,7 @@ void store_trim_changes (store_t *self, uint32_t number, uint64_t seq)
     pthread_mutex_unlock (&disk->lock);
 }
 
-int store_inventory (store_t *self, uint32_t number, const copykey_t *after,
+int disks_inventory (store_t *self, uint32_t number, const copykey_t *after,
                      store_info_t *out, size_t max, uint64_t *seq, dfs_error_t *err)
 {
     disk_t *disk = disk_at (self, number, err);
@@ -229,7 +232,7 @@ static void describe (disk_t *disk, store_disk_t *out)
     }
 }
 
-bool store_give_up (store_t *self)
+bool disks_give_up (store_t *self)
 {
     disk_t *failed = NULL;
     bool other = false;
@@ -253,7 +256,7 @@ bool store_give_up (store_t *self)
     return true;
 }
 
-size_t store_disks (store_t *self, store_disk_t *out, size_t max)
+size_t disks_disks (store_t *self, store_disk_t *out, size_t max)
 {
     size_t n = self->n < max ? self->n : max;
     for (size_t i = 0; i < n; i++) {

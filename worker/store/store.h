@@ -63,6 +63,8 @@ typedef struct store_config {
     bool no_direct;         /* … and the file system no O_DIRECT */
     bool no_mover;          /* for tests: chunks change tiers only in store_move */
     uint16_t (*today) (void); /* for tests: replaces the day of the wall clock */
+    const struct cluster_bucket *bucket; /* only for bucket_open */
+    uint32_t (*level) (void *arg); /* only for bucket_open: the active format level */
     store_changed_f *changed;
     store_done_f *done;
     void *arg;
@@ -71,6 +73,7 @@ typedef struct store_config {
 /* Opens (and after a crash recovers) all disks. A disk that is unmarked, foreign or
  * broken is left out and reported by store_disks; DFS_E… only when none is usable. */
 store_t *store_open (const store_config_t *config, dfs_error_t *err);
+typedef store_t *(store_open_f) (const store_config_t *config, dfs_error_t *err);
 /* Commits what was sealed, then closes. */
 void store_close (store_t **self_p);
 
@@ -141,6 +144,10 @@ void store_mark_read (store_chunk_t *chunk);
  * reported by a change. */
 int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
                 uint32_t *crcs, bool check, dfs_error_t *err);
+/* Returns true if store_read can read this range of the stored form, or fail, without
+ * waiting for the network. Otherwise it starts a download, and the caller asks again in
+ * a few milliseconds. It never blocks, and is always true for a chunk on a disk. */
+bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len);
 /* Other values for what the config said at the open. Any thread. */
 void store_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size);
 /* Reads that memory answered, and those that went to a disk. */
@@ -227,7 +234,7 @@ typedef struct store_disk {
     uint64_t used;     /* by records, live and not yet reclaimed */
     uint64_t chunks;
     int condition; /* enum worker_condition */
-    int disk_class;            /* DISK_SSD or DISK_HDD */
+    int disk_class;            /* an enum disk_class other than DISK_AUTO */
     form_usage_t usage[FORMS]; /* the live copies, by enum stored_form */
     uint64_t moved_down; /* stored bytes moved from here to an HDD since the open */
     uint64_t moved_up;   /* stored bytes moved from here to an SSD since the open */

@@ -386,6 +386,14 @@ void store_scrub_state (store_t *self, store_scrub_t *out)
     *out = (store_scrub_t){0};
 }
 
+bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len)
+{
+    (void)chunk;
+    (void)offset;
+    (void)len;
+    return true;
+}
+
 void store_mark_read (store_chunk_t *chunk)
 {
     pthread_mutex_lock (&chunk->store->lock);

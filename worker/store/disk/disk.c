@@ -342,7 +342,7 @@ void disk_set_history (disk_t *self, const copykey_t *key, read_history_t histor
         atomic_store (&self->has_hot, true);
 }
 
-void store_mark_read (store_chunk_t *chunk)
+void disks_mark_read (store_chunk_t *chunk)
 {
     disk_t *disk = chunk->disk;
     uint16_t today = disk_today (disk);

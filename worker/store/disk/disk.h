@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/metrics/histogram.h"
+#include "worker/store/backend.h"
 #include "worker/store/disk/cache.h"
 #include "worker/store/disk/ring.h"
 #include "worker/store/index/index.h"
@@ -174,6 +175,7 @@ typedef struct disk {
 
 /* A chunk that is open for reading. */
 struct store_chunk {
+    const store_backend_t *backend; /* NULL */
     disk_t *disk;
     volume_t *volume; /* held */
     int direct;       /* … for direct I/O; -1: none */

@@ -11,6 +11,7 @@ typedef struct moves moves_t;
 typedef struct tiers tiers_t;
 
 struct store {
+    const store_backend_t *backend; /* NULL, which selects disks_backend */
     store_config_t config;
     disk_t **disks;
     size_t n;

@@ -369,7 +369,7 @@ int disk_compact (disk_t *disk, uint64_t budget, unsigned live_percent, uint32_t
     return rc;
 }
 
-int store_compact (store_t *self, unsigned live_percent, dfs_error_t *err)
+int disks_compact (store_t *self, unsigned live_percent, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->n; i++) {
         if (!self->disks[i]->usable)

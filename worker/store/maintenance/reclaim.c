@@ -73,7 +73,7 @@ int64_t disk_reclaim (disk_t *disk, uint64_t before, uint64_t enough, dfs_error_
     return n;
 }
 
-int store_reclaim (store_t *self, uint64_t before, dfs_error_t *err)
+int disks_reclaim (store_t *self, uint64_t before, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->n; i++) {
         disk_t *disk = self->disks[i];
@@ -90,7 +90,7 @@ int store_reclaim (store_t *self, uint64_t before, dfs_error_t *err)
     return DFS_OK;
 }
 
-int store_restore (store_t *self, const copykey_t *key, dfs_error_t *err)
+int disks_restore (store_t *self, const copykey_t *key, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->n; i++) {
         disk_t *disk = self->disks[i];

@@ -94,7 +94,7 @@ int disk_pass (disk_t *disk, dfs_error_t *err)
     return rc;
 }
 
-void store_scrub_pass (store_t *self)
+void disks_scrub_pass (store_t *self)
 {
     for (size_t i = 0; i < self->n; i++) {
         disk_t *disk = self->disks[i];
@@ -109,7 +109,7 @@ void store_scrub_pass (store_t *self)
     }
 }
 
-int store_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *err)
+int disks_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *err)
 {
     int all = 1;
     for (size_t i = 0; i < self->n; i++) {
@@ -127,7 +127,7 @@ int store_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *er
     return all;
 }
 
-void store_scrub_state (store_t *self, store_scrub_t *out)
+void disks_scrub_state (store_t *self, store_scrub_t *out)
 {
     *out = (store_scrub_t){0};
     for (size_t i = 0; i < self->n; i++) {

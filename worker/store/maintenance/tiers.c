@@ -125,7 +125,7 @@ void tiers_destroy (tiers_t **self_p)
     *self_p = NULL;
 }
 
-int store_move (store_t *store, dfs_error_t *err)
+int disks_move (store_t *store, dfs_error_t *err)
 {
     tiers_t *self = store->tiers;
     int step = STEP_BUSY;

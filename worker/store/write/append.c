@@ -132,7 +132,7 @@ static int reserve (disk_t *disk, store_append_t *append, dfs_error_t *err)
     return rc;
 }
 
-store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t cookie,
+store_append_t *disks_begin (store_t *self, const store_new_t *what, uint64_t cookie,
                              dfs_error_t *err)
 {
     if (check_new (what, err) < 0 || check_present (self, what, cookie, err) < 0)
@@ -237,7 +237,7 @@ static int write_cached (store_append_t *append, uint64_t at, const void *data,
     return rc < 0 ? fail (err, rc, "%s", mine.text) : DFS_OK;
 }
 
-int store_write (store_append_t *append, uint64_t offset, const void *data, size_t len,
+int disks_write (store_append_t *append, uint64_t offset, const void *data, size_t len,
                  const uint32_t *crcs, dfs_error_t *err)
 {
     uint64_t total = append->rec.stored_len;
@@ -282,7 +282,7 @@ static void end_append (store_append_t **append_p, enum append_state state)
         pthread_mutex_unlock (&disk->lock);
 }
 
-void store_seal (store_append_t **append_p)
+void disks_seal (store_append_t **append_p)
 {
     store_append_t *append = *append_p;
     assert (append->written == append->rec.stored_len || append->failed);
@@ -294,7 +294,7 @@ void store_seal (store_append_t **append_p)
     end_append (append_p, APPEND_SEALED);
 }
 
-void store_abort (store_append_t **append_p)
+void disks_abort (store_append_t **append_p)
 {
     if (*append_p)
         end_append (append_p, APPEND_ABORTED);
@@ -344,7 +344,7 @@ static int put_packed (store_t *self, const store_new_t *what, const void *data,
     return rc;
 }
 
-int store_put (store_t *self, const store_new_t *what, const void *data,
+int disks_put (store_t *self, const store_new_t *what, const void *data,
                const uint32_t *crcs, uint64_t cookie, dfs_error_t *err)
 {
     int rc = check_new (what, err);

@@ -16,6 +16,7 @@ typedef struct extent_place {
 enum append_state { APPEND_OPEN, APPEND_SEALED, APPEND_ABORTED };
 
 struct store_append {
+    const store_backend_t *backend; /* NULL */
     disk_t *disk;
     record_t rec;
     uint64_t cookie;

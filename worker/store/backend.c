@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Passes each call of store.h to the implementation that owns the object. This file has
+ * no state, and the rules for threads are those of store.h. */
+#include "worker/store/backend.h"
+
+static const store_backend_t *backend_of (const void *object)
+{
+    const store_backend_t *backend = *(const store_backend_t *const *)object;
+
+    return backend ? backend : &disks_backend;
+}
+
+void store_close (store_t **self_p)
+{
+    if (*self_p)
+        backend_of (*self_p)->close (self_p);
+}
+
+store_append_t *store_begin (store_t *self, const store_new_t *what, uint64_t cookie,
+                             dfs_error_t *err)
+{
+    return backend_of (self)->begin (self, what, cookie, err);
+}
+
+int store_write (store_append_t *append, uint64_t offset, const void *data, size_t len,
+                 const uint32_t *crcs, dfs_error_t *err)
+{
+    return backend_of (append)->write (append, offset, data, len, crcs, err);
+}
+
+void store_seal (store_append_t **append_p)
+{
+    if (*append_p)
+        backend_of (*append_p)->seal (append_p);
+}
+
+void store_abort (store_append_t **append_p)
+{
+    if (*append_p)
+        backend_of (*append_p)->abort (append_p);
+}
+
+int store_put (store_t *self, const store_new_t *what, const void *data,
+               const uint32_t *crcs, uint64_t cookie, dfs_error_t *err)
+{
+    return backend_of (self)->put (self, what, data, crcs, cookie, err);
+}
+
+int store_find (store_t *self, const copykey_t *key, store_info_t *info,
+                dfs_error_t *err)
+{
+    return backend_of (self)->find (self, key, info, err);
+}
+
+store_chunk_t *store_open_chunk (store_t *self, const copykey_t *key, dfs_error_t *err)
+{
+    return backend_of (self)->open_chunk (self, key, err);
+}
+
+void store_close_chunk (store_chunk_t **chunk_p)
+{
+    if (*chunk_p)
+        backend_of (*chunk_p)->close_chunk (chunk_p);
+}
+
+const store_info_t *store_chunk_info (const store_chunk_t *chunk)
+{
+    return backend_of (chunk)->chunk_info (chunk);
+}
+
+void store_mark_read (store_chunk_t *chunk)
+{
+    backend_of (chunk)->mark_read (chunk);
+}
+
+int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
+                uint32_t *crcs, bool check, dfs_error_t *err)
+{
+    return backend_of (chunk)->read (chunk, offset, buf, len, crcs, check, err);
+}
+
+bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len)
+{
+    const store_backend_t *backend = backend_of (chunk);
+
+    return backend->prefetch ? backend->prefetch (chunk, offset, len) : true;
+}
+
+void store_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size)
+{
+    backend_of (self)->tune (self, scrub_rate, cache_size);
+}
+
+void store_cache_counts (store_t *self, uint64_t *hits, uint64_t *misses)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    *hits = *misses = 0;
+    if (backend->cache_counts)
+        backend->cache_counts (self, hits, misses);
+}
+
+int store_verify (store_t *self, const copykey_t *key, uint64_t *bytes,
+                  dfs_error_t *err)
+{
+    return backend_of (self)->verify (self, key, bytes, err);
+}
+
+int store_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
+                dfs_error_t *err)
+{
+    return backend_of (self)->drop (self, key, birth_limit, err);
+}
+
+int store_restore (store_t *self, const copykey_t *key, dfs_error_t *err)
+{
+    return backend_of (self)->restore (self, key, err);
+}
+
+int store_reclaim (store_t *self, uint64_t before, dfs_error_t *err)
+{
+    return backend_of (self)->reclaim (self, before, err);
+}
+
+int store_compact (store_t *self, unsigned live_percent, dfs_error_t *err)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    return backend->compact ? backend->compact (self, live_percent, err) : DFS_OK;
+}
+
+void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    if (backend->acknowledge)
+        backend->acknowledge (self, disk, seq);
+}
+
+int store_move (store_t *self, dfs_error_t *err)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    return backend->move ? backend->move (self, err) : 0;
+}
+
+int store_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *err)
+{
+    return backend_of (self)->scrub (self, budget, since, err);
+}
+
+void store_scrub_pass (store_t *self)
+{
+    backend_of (self)->scrub_pass (self);
+}
+
+void store_scrub_state (store_t *self, store_scrub_t *out)
+{
+    backend_of (self)->scrub_state (self, out);
+}
+
+int store_changes (store_t *self, uint32_t disk, uint64_t first, store_change_t *out,
+                   size_t max, dfs_error_t *err)
+{
+    return backend_of (self)->changes (self, disk, first, out, max, err);
+}
+
+void store_trim_changes (store_t *self, uint32_t disk, uint64_t seq)
+{
+    backend_of (self)->trim_changes (self, disk, seq);
+}
+
+int store_inventory (store_t *self, uint32_t disk, const copykey_t *after,
+                     store_info_t *out, size_t max, uint64_t *seq, dfs_error_t *err)
+{
+    return backend_of (self)->inventory (self, disk, after, out, max, seq, err);
+}
+
+size_t store_disks (store_t *self, store_disk_t *out, size_t max)
+{
+    return backend_of (self)->disks (self, out, max);
+}
+
+bool store_give_up (store_t *self)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    return backend->give_up ? backend->give_up (self) : false;
+}
