@@ -261,6 +261,10 @@ const level_field_t level_fields[] = {
     {&dfs__send_order__descriptor, "stored", LEVEL_FIRST},
     {&dfs__location_change__descriptor, "stored_length", LEVEL_FIRST},
 
+    /* Buckets. */
+    {&dfs__member__descriptor, "bucket", 3},
+    {&dfs__hello__descriptor, "bucket", 3},
+
     /* Erasure coding. */
     {&dfs__envelope__descriptor, "recode", 3},
     {&dfs__location_change__descriptor, "stripe", 3},

@@ -11,6 +11,7 @@ enum disk_class {
     DISK_AUTO = 0, /* only in a configuration: the kernel decides */
     DISK_SSD = 1,
     DISK_HDD = 2,
+    DISK_BUCKET = 3, /* the only store of a bucket worker; not a value of `class` */
     DISK_CLASSES
 };
 

@@ -75,7 +75,7 @@ void core_status (const core_t *core, core_status_t *out)
     out->memory_drops = drops_count (core);
     out->health = HEALTH_OK;
     for (size_t i = 0; i < n; i++) {
-        usable += all[i]->state == WORKER_UP;
+        usable += all[i]->state == WORKER_UP && !all[i]->member.bucket;
         if (ails (core, all[i]))
             out->health = HEALTH_DEGRADED;
     }

@@ -45,6 +45,7 @@ typedef struct core_member {
     uint8_t key[32];
     bool removed;
     bool draining;
+    bool bucket; /* it stores its chunks in an S3 bucket, and is never eligible */
 } core_member_t;
 
 typedef struct core_policy {

@@ -22,7 +22,7 @@ static double excess_fraction (namespace_t *ns, locations_t *locations,
 
     for (size_t i = 0; i < n; i++) {
         uint64_t replicas, bytes;
-        if (workers[i].state != WORKER_UP)
+        if (workers[i].state != WORKER_UP || workers[i].member.bucket)
             continue;
         locations_count (locations, workers[i].member.id, &replicas, &bytes);
         used += (double)bytes;

@@ -104,7 +104,7 @@ int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err);
 void dfs_status_clear (dfs_status_t *status);
 
 /* The live data on the workers that are not dead, by tier and stored form. */
-enum dfs_tier { DFS_TIER_SSD, DFS_TIER_HDD };
+enum dfs_tier { DFS_TIER_SSD, DFS_TIER_HDD, DFS_TIER_BUCKET };
 enum dfs_form { DFS_FORM_PLAIN, DFS_FORM_COMPRESSED, DFS_FORM_SHARD };
 #define DFS_TIERS_MAX 4 /* rows and columns without a name are zero */
 #define DFS_FORMS_MAX 4

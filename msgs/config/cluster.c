@@ -103,6 +103,16 @@ static const schema_key_t worker_keys[] = {
     {"location", SCHEMA_TEXT, offsetof (node_draft_t, node.location), NULL, 0, 0, NULL},
     {"stream-ports", SCHEMA_PORTS, offsetof (node_draft_t, streams), "0", 0, 0, NULL},
     {"metrics", SCHEMA_TEXT, offsetof (node_draft_t, node.metrics), NULL, 0, 0, NULL},
+    {"bucket", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.url), NULL, 0, 0, NULL},
+    {"bucket-credentials", SCHEMA_TEXT,
+     offsetof (node_draft_t, node.bucket.credentials), NULL, 0, 0, NULL},
+    {"bucket-region", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.region), NULL, 0,
+     0, NULL},
+    {"bucket-ca", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.ca), NULL, 0, 0,
+     NULL},
+    /* dump_node relies on this key being the last. */
+    {"bucket-timeout", SCHEMA_DURATION, offsetof (node_draft_t, node.bucket.timeout_ns),
+     NULL, SEC, 600 * SEC, NULL},
 };
 
 /* Sections whose fields are cluster_t's own. */
@@ -127,6 +137,7 @@ static void node_clear (cluster_node_t *node)
     free (node->location);
     free (node->metrics);
     cluster_clear_gateway (&node->gateway);
+    cluster_clear_bucket (&node->bucket);
     for (size_t i = 0; i < node->n_data; i++)
         free (node->data[i]);
 }
@@ -193,8 +204,9 @@ static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool 
                   at->name);
         goto out;
     }
-    if (draft.data && cluster_read_disks (dir, draft.data, draft.capacity,
-                                          draft.classes, &draft.node, &why) < 0) {
+    if (draft.data && (cluster_read_disks (dir, draft.data, draft.capacity,
+                                           draft.classes, &draft.node, &why) < 0 ||
+                       cluster_read_bucket (dir, &draft.node, &why) < 0)) {
         zpl_fail (zpl, at->line, err, "%s: %s", at->name, why.text);
         goto out;
     }
@@ -254,7 +266,7 @@ static int read_id (const zpl_t *zpl, const char *id, uint8_t out[16], dfs_error
 static void derive (cluster_t *c)
 {
     if (c->replicas == 0)
-        c->replicas = c->n_workers < 2 ? 1 : 2;
+        c->replicas = cluster_disk_workers (c) < 2 ? 1 : 2;
     if (c->min_replicas == 0)
         c->min_replicas = c->replicas < 2 ? 1 : 2;
     if (c->reclaim_grace_ns == 0)
@@ -365,8 +377,9 @@ static void dump_node (const cluster_node_t *node, bool worker, FILE *file)
     draft.data = data;
     draft.capacity = capacity;
     fprintf (file, "    %s\n", node->name);
+    size_t n_worker_keys = COUNT (worker_keys) - (node->bucket.url ? 0 : 1);
     schema_print (worker ? worker_keys : broker_keys,
-                  worker ? COUNT (worker_keys) : COUNT (broker_keys), &draft, 8, file);
+                  worker ? n_worker_keys : COUNT (broker_keys), &draft, 8, file);
     free (data);
     free (capacity);
 }

@@ -24,6 +24,15 @@ typedef struct cluster_gateway {
     char *s3_domain;                     /* BUCKET.s3_domain is a host; or NULL */
 } cluster_gateway_t;
 
+/* The S3 bucket of a worker. Files are absolute paths. */
+typedef struct cluster_bucket {
+    char *url;         /* http[s]://HOST/NAME[/PREFIX]; NULL: the worker uses disks */
+    char *credentials; /* the file with the access key */
+    char *region;
+    char *ca;            /* PEM file; NULL: the system's certificate authorities */
+    uint64_t timeout_ns; /* a request fails after this time without progress */
+} cluster_bucket_t;
+
 typedef struct cluster_node {
     char *name;
     char *host;    /* advertised; name or address */
@@ -40,6 +49,7 @@ typedef struct cluster_node {
     uint16_t stream_lo; /* 0: the kernel picks */
     uint16_t stream_hi;
     cluster_gateway_t gateway;
+    cluster_bucket_t bucket;
     int line; /* where it stands in the file */
 } cluster_node_t;
 

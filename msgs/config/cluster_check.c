@@ -289,10 +289,10 @@ int cluster_check (const zpl_t *zpl, const cluster_t *c, dfs_error_t *err)
     int rc = check_nodes (zpl, c, err);
     if (rc < 0)
         return rc;
-    if (c->n_workers && c->replicas > c->n_workers)
+    if (c->n_workers && c->replicas > cluster_disk_workers (c))
         return zpl_fail (zpl, line_of (zpl, "policy", "replicas"), err,
                          "replicas: %u is greater than the number of workers (%zu)",
-                         c->replicas, c->n_workers);
+                         c->replicas, cluster_disk_workers (c));
     if (c->min_replicas > c->replicas)
         return zpl_fail (zpl, line_of (zpl, "policy", "min-replicas"), err,
                          "min-replicas: %u is greater than 'replicas' (%u)",

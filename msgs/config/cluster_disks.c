@@ -68,9 +68,9 @@ static int add_class (const char *item, void *arg)
 {
     items_t *items = arg;
     uint8_t found = 0;
-    while (found < DISK_CLASSES && strcasecmp (item, disk_class_name (found)) != 0)
+    while (found <= DISK_HDD && strcasecmp (item, disk_class_name (found)) != 0)
         found++;
-    if (found == DISK_CLASSES)
+    if (found > DISK_HDD)
         return fail (items->err, DFS_EINVAL, "class: '%.40s' is not ssd, hdd or auto",
                      item);
     if (items->n < CLUSTER_DISKS)

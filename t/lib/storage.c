@@ -31,6 +31,7 @@ int main (void)
     printf ("{\n");
     print_tier ("ssd", storage.usage[DFS_TIER_SSD]);
     print_tier ("hdd", storage.usage[DFS_TIER_HDD]);
+    print_tier ("bucket", storage.usage[DFS_TIER_BUCKET]);
     printf ("\"moved_down\": %" PRIu64 ", \"moved_up\": %" PRIu64
             ", \"uncounted\": %" PRIu64 "}\n",
             storage.bytes_moved_down, storage.bytes_moved_up,

@@ -12,7 +12,8 @@ static uint64_t permille (uint64_t bytes, uint64_t capacity)
 /* Returns whether WORKER takes part in rebalancing and counts toward the mean. */
 static bool takes_part (const worker_t *worker)
 {
-    return worker->state == WORKER_UP && worker->synced && worker->beat.capacity > 0;
+    return worker->state == WORKER_UP && worker->synced && worker->beat.capacity > 0 &&
+           !worker->member.bucket;
 }
 
 /* Returns the fill of WORKER after the moves in flight and BYTES more. */

@@ -43,7 +43,7 @@ uint32_t members_domains (core_t *core, uint32_t level)
     if (self->stale)
         domains_clear (&self->member_domains);
     for (size_t i = 0; self->stale && i < self->n_all; i++)
-        if (!self->all[i]->member.draining)
+        if (!self->all[i]->member.draining && !self->all[i]->member.bucket)
             domains_count (&self->member_domains, &self->all[i]->path, 1);
     self->stale = false;
     return self->member_domains.levels[level];

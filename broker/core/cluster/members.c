@@ -238,7 +238,8 @@ uint64_t members_slow_disk_deadline (const core_t *core)
         uint64_t until = worker->condition_since + SLOW_DISK_TIMEOUT;
 
         if (worker->state == WORKER_UP && worker->condition == CONDITION_READ_ONLY &&
-            core->now < until && (earliest == 0 || until < earliest))
+            !worker->member.bucket && core->now < until &&
+            (earliest == 0 || until < earliest))
             earliest = until;
     }
     return earliest;
@@ -268,7 +269,8 @@ static bool is_not_full (const worker_t *worker)
 static bool is_eligible (const core_t *core, const worker_t *worker)
 {
     return worker->state == WORKER_UP && worker->condition == CONDITION_OK &&
-           core->now >= worker->damped_until && is_not_full (worker);
+           !worker->member.bucket && core->now >= worker->damped_until &&
+           is_not_full (worker);
 }
 
 uint32_t members_full (const core_t *core)
@@ -278,7 +280,7 @@ uint32_t members_full (const core_t *core)
 
     for (size_t i = 0; i < self->n_all; i++)
         n += self->all[i]->state == WORKER_UP && self->all[i]->beat.capacity > 0 &&
-             !is_not_full (self->all[i]);
+             !self->all[i]->member.bucket && !is_not_full (self->all[i]);
     return n;
 }
 
@@ -401,7 +403,7 @@ static bool same_member (const core_member_t *a, const core_member_t *b)
     return strcmp (a->name, b->name) == 0 && strcmp (a->host, b->host) == 0 &&
            strcmp (a->location, b->location) == 0 && a->port == b->port &&
            memcmp (a->key, b->key, sizeof a->key) == 0 && a->removed == b->removed &&
-           a->draining == b->draining;
+           a->draining == b->draining && a->bucket == b->bucket;
 }
 
 void members_member (core_t *core, const event_t *event)

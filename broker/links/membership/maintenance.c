@@ -113,7 +113,8 @@ static void propose_members (links_t *links, arena_t *arena)
         Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
         dfs_error_t err;
 
-        if (registry_worker (links->registry, node->name))
+        if (registry_worker (links->registry, node->name) ||
+            !seed_allows (node, links->level))
             continue;
         set.member = seed_member (cluster, node, DFS__MEMBER_ROLE__MEMBER_WORKER, id,
                                   arena, &err);
@@ -203,6 +204,7 @@ static void report_member (links_t *links, const Dfs__Member *m)
         memcpy (out->key, m->key.data, sizeof out->key);
     out->removed = m->removed;
     out->draining = m->draining;
+    out->bucket = m->bucket;
     links_step (links, &event);
 }
 

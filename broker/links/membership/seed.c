@@ -31,6 +31,11 @@ static int put_key (const cluster_t *cluster, const char *role, const char *name
     return DFS_OK;
 }
 
+bool seed_allows (const cluster_node_t *node, uint32_t level)
+{
+    return !node->bucket.url || level >= 3;
+}
+
 Dfs__Member *seed_member (const cluster_t *cluster, const cluster_node_t *node,
                           Dfs__MemberRole role, uint32_t id, arena_t *arena,
                           dfs_error_t *err)
@@ -42,6 +47,7 @@ Dfs__Member *seed_member (const cluster_t *cluster, const cluster_node_t *node,
     m->name = text (arena, node->name);
     m->host = text (arena, node->host);
     m->port = node->port;
+    m->has_bucket = m->bucket = node->bucket.url != NULL;
     if (node->location)
         m->location = text (arena, node->location);
     const char *role_name =
@@ -122,7 +128,8 @@ static int seed_members (const cluster_t *cluster, Dfs__OpSeed *seed, arena_t *a
             broker ? &cluster->brokers[i] : &cluster->workers[i - cluster->n_brokers];
         Dfs__MemberRole role =
             broker ? DFS__MEMBER_ROLE__MEMBER_BROKER : DFS__MEMBER_ROLE__MEMBER_WORKER;
-        if (!message_add (
+        if (seed_allows (node, seed->feature_level) &&
+            !message_add (
                 arena, seed, members,
                 seed_member (cluster, node, role, (uint32_t)i + 1, arena, err)))
             return err->code;

@@ -16,6 +16,8 @@
  * read. */
 Dfs__OpSeed *seed_op (const cluster_t *cluster, uint32_t level, arena_t *arena,
                       dfs_error_t *err);
+/* Returns whether NODE can become a member at format LEVEL. */
+bool seed_allows (const cluster_node_t *node, uint32_t level);
 /* These functions build the record of the member NODE or of the administrator NAME.
  * They return NULL if the public key cannot be read. */
 Dfs__Member *seed_member (const cluster_t *cluster, const cluster_node_t *node,

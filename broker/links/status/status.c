@@ -57,9 +57,15 @@ static void fill_workers (links_t *self, const mail_totals_t *mail,
     const core_worker_status_t *list = mail->workers;
 
     for (size_t i = 0; i < mail->n_workers; i++) {
-        fill_replica_totals (
-            mail, links_add (self, out, workers, worker_status_of (self, &list[i])));
-        if (list[i].state != WORKER_DEAD)
+        Dfs__WorkerStatus *worker =
+            links_add (self, out, workers, worker_status_of (self, &list[i]));
+
+        fill_replica_totals (mail, worker);
+        /* Clients of all releases add these fields up to the cluster's capacity. The
+         * bytes in a bucket appear only in the usage rows. */
+        if (list[i].member.bucket)
+            worker->bytes_used = worker->bytes_free = worker->bytes_live = 0;
+        else if (list[i].state != WORKER_DEAD)
             out->bytes_stored += list[i].beat.used;
     }
     out->has_bytes_stored = true;

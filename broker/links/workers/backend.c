@@ -213,6 +213,11 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
     if (rc < 0)
         return rc;
     *member = registry_worker (self->registry, hello->name);
+    if (hello->bucket && self->registry->directory->seeded && self->level < 3)
+        return fail (err, DFS_EUNAVAIL,
+                     "worker %s has a bucket, which needs format level 3: run "
+                     "'dfs-client admin upgrade'",
+                     hello->name);
     if (!*member && registration_pending (self, hello->name))
         return fail (err, DFS_EUNAVAIL,
                      "worker %s is not registered in the metadata yet", hello->name);
@@ -222,6 +227,11 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
                               memcmp ((*member)->key.data, job->from.key, 32) != 0))
         return fail (err, DFS_EAUTH, "worker %s is registered with a different key",
                      hello->name);
+    if (!hello->bucket != !(*member)->bucket)
+        return fail (err, DFS_ECONFIG,
+                     "worker %s is registered %s a bucket, which cannot change: "
+                     "restore its configuration, or add a worker with another name",
+                     hello->name, (*member)->bucket ? "with" : "without");
     return upgrade_check_worker (self, *member, hello, err);
 }
 

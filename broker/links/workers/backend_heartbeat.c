@@ -23,7 +23,7 @@ static bool key_matches (const links_t *self, uint32_t worker,
 /* Adds the counters of STORE to OUT. Unknown classes and forms are skipped. */
 static void add_usage (const Dfs__Store *store, event_heartbeat_t *out)
 {
-    if (store->disk_class != DISK_SSD && store->disk_class != DISK_HDD)
+    if (store->disk_class == DISK_AUTO || store->disk_class >= DISK_CLASSES)
         return;
     out->has_usage = true;
     out->usage.moved_down += store->moved_down;

@@ -12,16 +12,19 @@ _Static_assert((int)DFS_FORM_PLAIN == FORM_PLAIN &&
                    (int)DFS_FORM_SHARD == FORM_SHARD && FORMS <= DFS_FORMS_MAX,
                "the public forms have the numbers of the protocol");
 
+static const enum dfs_tier tiers[DISK_CLASSES] = {[DISK_SSD] = DFS_TIER_SSD,
+                                                  [DISK_HDD] = DFS_TIER_HDD,
+                                                  [DISK_BUCKET] = DFS_TIER_BUCKET};
+
 static void read_reply (const Dfs__ClusterStatusReply *reply, dfs_storage_t *storage)
 {
     memset (storage, 0, sizeof *storage);
     for (size_t i = 0; i < reply->n_usage; i++) {
         const Dfs__FormUsage *row = reply->usage[i];
-        int tier = row->disk_class == DISK_SSD ? DFS_TIER_SSD : DFS_TIER_HDD;
 
-        if (row->form < FORMS &&
-            (row->disk_class == DISK_SSD || row->disk_class == DISK_HDD))
-            storage->usage[tier][row->form] =
+        if (row->form < FORMS && row->disk_class != DISK_AUTO &&
+            row->disk_class < DISK_CLASSES)
+            storage->usage[tiers[row->disk_class]][row->form] =
                 (dfs_form_usage_t){.copies = row->copies,
                                    .true_bytes = row->true_bytes,
                                    .stored_bytes = row->stored_bytes};
