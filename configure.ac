@@ -38,6 +38,7 @@ DFS_LIBRARY([MICROHTTPD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 DFS_LIBRARY([GNUTLS], [gnutls >= 3.6.3], [libgnutls28-dev])
 DFS_LIBRARY([ARCHIVE], [libarchive >= 3.4], [libarchive-dev])
 DFS_LIBRARY([EXPAT], [expat >= 2.4], [libexpat1-dev])
+DFS_LIBRARY([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 
 # Without it, chunks are written by threads (doc/design/0020-ways-to-the-disk.md).

@@ -65,6 +65,8 @@ SHELL_TESTS += \
 	t/3410-rebalance.t \
 	t/3420-trim.t \
 	t/3510-tiers.t \
+	t/3515-bucket-servers.t \
+	t/3516-bucket-worker.t \
 	t/3600-resurrect.t \
 	t/4000-strangers.t \
 	t/4010-brokers.t \

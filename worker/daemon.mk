@@ -35,7 +35,7 @@ worker_libs = worker/libworker.a msgs/libmsgs.la $(CZMQ_LIBS)
 
 bin_PROGRAMS += worker/dfs-worker
 worker_dfs_worker_SOURCES = worker/main.c worker/offline.c worker/offline.h
-worker_dfs_worker_LDADD = common/libmetrics_server.a worker/libworker.a $(store_libs) $(CZMQ_LIBS) $(MICROHTTPD_LIBS)
+worker_dfs_worker_LDADD = common/libmetrics_server.a worker/libworker.a $(bucket_libs) $(CZMQ_LIBS) $(MICROHTTPD_LIBS)
 
 dist_man_MANS += doc/man/dfs-worker.8
 

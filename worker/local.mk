@@ -1,2 +1,3 @@
 include worker/store/local.mk
+include worker/bucket/local.mk
 include worker/daemon.mk

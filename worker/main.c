@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "config.h"
+#include "worker/bucket/bucket.h"
 #include "worker/context.h"
 #include "worker/offline.h"
 #include "worker/worker.h"
@@ -39,7 +40,9 @@ static const struct argp_option option_table[] = {
     {"dump", OPT_DUMP, NULL, 0,
      "Print the records in all volumes (the worker must be stopped)", 0},
     {"rebuild-index", OPT_REBUILD_INDEX, NULL, 0,
-     "Rebuild the chunk index from the volumes (the worker must be stopped)", 0},
+     "Rebuild the chunk index from the volumes or the bucket (the worker must be "
+     "stopped)",
+     0},
     {"quarantine", OPT_QUARANTINE, NULL, 0,
      "List the deleted replicas that can still be restored (the worker must be "
      "stopped)",
@@ -183,7 +186,10 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     void *ctx = context_open ();
     worker_t *worker = worker_new (ctx, cluster, node, options->common.level);
     int status = 0;
-    if (worker_check (worker, &err) < 0)
+    if (node->bucket.url)
+        worker_set_store (worker, bucket_open);
+    if (worker_check (worker, &err) < 0 ||
+        (node->bucket.url && bucket_check (&node->bucket, &err) < 0))
         status = failure (&err);
     else if (!options->common.check)
         status = run (worker, cluster, node, signal_fd);

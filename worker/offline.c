@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "worker/bucket/bucket.h"
 #include "worker/offline.h"
 #include "worker/store/store.h"
 
@@ -34,6 +35,8 @@ static int dump (const char *dir, void *arg, dfs_error_t *err)
 
 int offline_dump (const cluster_node_t *node, dfs_error_t *err)
 {
+    if (node->bucket.url)
+        return bucket_dump (node->data[0], &node->bucket, stdout, err);
     return on_each (node, dump, NULL, err);
 }
 
@@ -45,6 +48,8 @@ static int rebuild_index (const char *dir, void *arg, dfs_error_t *err)
 
 int offline_rebuild_index (const cluster_node_t *node, dfs_error_t *err)
 {
+    if (node->bucket.url)
+        return bucket_rebuild_index (node->data[0], &node->bucket, err);
     return on_each (node, rebuild_index, NULL, err);
 }
 
@@ -56,6 +61,8 @@ static int quarantine (const char *dir, void *arg, dfs_error_t *err)
 
 int offline_quarantine (const cluster_node_t *node, dfs_error_t *err)
 {
+    if (node->bucket.url)
+        return bucket_quarantine (node->data[0], &node->bucket, stdout, err);
     return on_each (node, quarantine, NULL, err);
 }
 
@@ -76,7 +83,9 @@ static int take_back (const char *dir, void *arg, dfs_error_t *err)
 int offline_restore (const cluster_node_t *node, const char *chunk, dfs_error_t *err)
 {
     wish_t wish = {.chunk = strcmp (chunk, "all") == 0 ? NULL : chunk};
-    int rc = on_each (node, take_back, &wish, err);
+    int rc = node->bucket.url ? bucket_take_back (node->data[0], &node->bucket,
+                                                  wish.chunk, &wish.total, err)
+                              : on_each (node, take_back, &wish, err);
     if (rc == DFS_OK && wish.total == 0 && wish.chunk)
         return fail (err, DFS_ENOENT, "%s: no such chunk in quarantine", chunk);
     if (rc == DFS_OK || wish.total > 0)

@@ -26,6 +26,7 @@ struct worker {
     directory_t *directory;
     notes_t *notes;
     settler_t *settler;
+    store_open_f *open_store;
     store_t *store;
     forward_t *forward;
     stream_server_t *streams;
@@ -46,6 +47,7 @@ worker_t *worker_new (void *ctx, const cluster_t *cluster, const cluster_node_t 
     self->cluster = cluster;
     self->node = node;
     self->level = level;
+    self->open_store = store_open;
     self->fatal = fatal_new ();
     return self;
 }
@@ -56,6 +58,11 @@ void worker_destroy (worker_t **self_p)
         fatal_destroy (&(*self_p)->fatal);
     free (*self_p);
     *self_p = NULL;
+}
+
+void worker_set_store (worker_t *self, store_open_f *open)
+{
+    self->open_store = open;
 }
 
 fatal_t *worker_fatal (const worker_t *self)
@@ -151,6 +158,12 @@ static void changed (uint32_t disk, const store_change_t *changes, size_t n, voi
     notes_push (self->notes, &note);
 }
 
+static uint32_t format_level (void *arg)
+{
+    worker_t *self = arg;
+    return directory_level (self->directory);
+}
+
 static int start_store (void *ctx, dfs_error_t *err)
 {
     worker_t *self = ctx;
@@ -164,11 +177,13 @@ static int start_store (void *ctx, dfs_error_t *err)
                              .grace = self->cluster->reclaim_grace_ns,
                              .scrub_rate = self->cluster->scrub_rate,
                              .cache_size = self->cluster->cache_size,
+                             .bucket = &node->bucket,
+                             .level = format_level,
                              .changed = changed,
                              .done = settle_done,
                              .arg = self};
     memcpy (config.cluster_id, self->cluster->id, sizeof config.cluster_id);
-    self->store = store_open (&config, err);
+    self->store = self->open_store (&config, err);
     return self->store ? DFS_OK : err->code;
 }
 

@@ -18,6 +18,9 @@ worker_t *worker_new (void *ctx, const cluster_t *cluster, const cluster_node_t 
                       int level);
 void worker_destroy (worker_t **self_p);
 
+/* Replaces store_open, before the worker starts. */
+void worker_set_store (worker_t *self, store_open_f *open);
+
 /* Checks marks and loads keys: what must be right before anything is touched. */
 int worker_check (worker_t *self, dfs_error_t *err);
 

@@ -119,6 +119,7 @@ int send_hello (broker_link_t *self, peer_t *peer)
     hello.sealed_port = config->sealed_port;
     hello.cipher = aead_best ();
     hello.location = config->node->location;
+    hello.has_bucket = hello.bucket = config->node->bucket.url != NULL;
     hello.has_incarnation = true;
     hello.incarnation = self->incarnation;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;

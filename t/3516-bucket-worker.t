@@ -1,0 +1,77 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="A bucket worker serves reads and repairs, gets no uploads, and outlasts a hanging bucket and the loss of its index"
+. "${srcdir:-.}/t/lib/cluster.sh"
+
+export AWS_EC2_METADATA_DISABLED=true
+
+# start_worker NAME: starts it in the background, and waits until the broker has its replicas.
+start_worker () {
+    { dfs-worker --node "$1" >>"c/logs/$1.log" 2>&1 & } && wait_until 30 worker_is "$1" up
+}
+stop_worker () {
+    stop_pid=$(sed -n "s/^pid //p" "c/run/$1.ready") && kill "$stop_pid" && wait_until 30 test ! -e "c/run/$1.ready" &&
+        { wait "$stop_pid" || :; }
+}
+# worker_field NAME FIELD: prints a field of the worker's status.
+worker_field () {
+    dfs-client status --json >status.json
+    json "workers.$1.$2" status.json
+}
+field_is () {
+    test "$(worker_field "$1" "$2")" = "$3"
+}
+in_bucket () {
+    "$builddir/t/lib/storage" >storage.json && test "$(json bucket.copies storage.json)" = "$1"
+}
+reads_back () {
+    for name in plain text; do
+        dfs-client cat "/$name" >got && cmp got "$name" &&
+            rm got && dfs-client get --range 700000-799999 "/$name" got &&
+            tail -c +700001 "$name" | head -c 100000 | cmp - got || return
+    done
+}
+
+test_expect_success 'a cluster has one worker with a disk, and one whose bucket has two chunks' '
+    { "$builddir/t/lib/s3_serve" s3 & } && server=$! && wait_until 30 test -s s3/port &&
+    cluster_make c --workers 2 --replicas 1 && patient &&
+    sed -i "s|^\( *\)w2\$|&\n\1    bucket = http://127.0.0.1:$(cat s3/port)/cold/dfs\n\1    bucket-credentials = ../s3/credentials|" c/cluster.cfg &&
+    random_file plain 3000000 1 && seq 400000 >text && dfs-cluster start "$PWD/c" &&
+    dfs-client put plain /plain && dfs-client put text /text && stop_worker w2 &&
+    "$builddir/t/lib/bucket_put" c/cluster.cfg w2 plain text && start_worker w2 && wait_until 30 in_bucket 2
+'
+
+test_expect_success 'the bucket gets no uploads, and adds no capacity' '
+    for i in 1 2 3 4 5 6 7 8; do random_file more 100000 "1$i" && dfs-client put more /more || return; done &&
+    in_bucket 2 && field_is w2 bytes_free 0 && field_is w2 bytes_used 0
+'
+
+test_expect_success 'whole files and ranges come from the bucket' '
+    stop_worker w1 && reads_back
+'
+
+test_expect_success 'a new data directory gets its index from the bucket' '
+    stop_worker w2 && rm -r c/data/w2 && dfs-worker --node w2 --format "$PWD/c/data/w2" && start_worker w2 &&
+    wait_until 30 in_bucket 2 && wait_until 30 reads_back
+'
+
+test_expect_success 'a hanging bucket makes the worker report trouble, and nothing is lost' '
+    echo hang >s3/mode && test_must_fail dfs-client --timeout 3 cat /plain >got &&
+    wait_until 60 field_is w2 condition read-only && worker_field w2 trouble | grep "timed out" &&
+    field_is w2 state up && grep " bucket_failed " c/logs/w2.log &&
+    rm s3/mode && wait_until 60 field_is w2 condition ok && reads_back && in_bucket 2
+'
+
+test_expect_success 'a drain copies the chunks from the bucket to a disk' '
+    rm -r c/data/w1 && dfs-worker --node w1 --format "$PWD/c/data/w1" && start_worker w1 &&
+    dfs-client admin drain w2 && wait_until 60 field_is w1 chunks 2 && stop_worker w2 && reads_back
+'
+
+test_expect_success 'the broker refuses the worker without its bucket' '
+    grep -v "^ *bucket" c/cluster.cfg >c/other.cfg &&
+    { dfs-worker --config c/other.cfg --node w2 >>other.log 2>&1 & } &&
+    wait_until 30 grep "registered with a bucket" other.log c/logs/b1.log && stop_worker w2 &&
+    stop_worker w1 && cluster_down c && kill "$server" && wait "$server"
+'
+
+test_done

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A small S3 server for tests, on 127.0.0.1, with one thread for each connection. It
+ * supports PUT, GET with a range, DELETE and ListObjectsV2 in any bucket. It checks the
+ * access key ID and the hash of the payload, but not the signature.
+ *
+ * All its state is in one directory, so a test can inspect and change it at any time:
+ *
+ *   objects/     One file for each object, named BUCKET+KEY with '+' for each slash.
+ *   requests     A line "METHOD PATH RANGE" for each request.
+ *   credentials  A file for `bucket-credentials`.
+ *   mode         One of these words. Without the file, the server works correctly.
+ *
+ *   fail      Replies 503 to everything.
+ *   deny      Replies 403 to everything.
+ *   redirect  Replies 307 to everything, with the target /redirected on this server.
+ *   hang      Does not reply until the mode changes.
+ *   garbage   Flips a bit in every object that it sends, including the label.
+ *   corrupt   Flips the last bit that it sends of a chunk's object.
+ *   cut       Closes the connection in the middle of a chunk's object.
+ *   norange   Ignores ranges.
+ *   readonly  Replies 403 to PUT and DELETE.
+ *   mute      Executes PUT and DELETE, but replies 500.
+ *   unlisted  Sends empty listings. */
+#ifndef T_LIB_S3_SERVER_H
+#define T_LIB_S3_SERVER_H
+
+#include <stdint.h>
+
+typedef struct s3_server s3_server_t;
+
+/* Creates DIR if necessary. With PORT 0, the kernel picks one. NULL on failure. */
+s3_server_t *s3_server_start (const char *dir, uint16_t port);
+uint16_t s3_server_port (const s3_server_t *self);
+void s3_server_stop (s3_server_t **self_p);
+
+#endif

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The state of a bucket store, and the functions that its files share.
+ *
+ * Requests run in two pools (uploads and downloads), on the monitor thread, on the
+ * keeper thread, and on the callers of store_verify and store_read. The mutex `lock` is
+ * never held during I/O, so a hanging bucket cannot delay a heartbeat. */
+#ifndef WORKER_BUCKET_BUCKET_PRIVATE_H
+#define WORKER_BUCKET_BUCKET_PRIVATE_H
+
+#include "common/thread/thread_pool.h"
+#include "worker/bucket/bucket.h"
+#include "worker/bucket/ledger.h"
+#include "worker/bucket/s3_xml.h"
+#include "worker/store/backend.h"
+
+#define BUCKET_LABEL "dfs-label"
+
+/* Each kind of access has its own error, which only its own success clears. */
+enum bucket_access { ACCESS_READ, ACCESS_WRITE, ACCESS_SCRUB, ACCESS_DELETE, ACCESSES };
+
+/* The temporary files of uploads or of downloads. */
+typedef struct spool {
+    unsigned files;
+    uint64_t bytes;
+} spool_t;
+
+typedef struct bucket {
+    const store_backend_t *backend;
+    store_config_t config;
+    int lock_fd;
+    char label[160]; /* the content of the label object */
+    s3_client_t *s3;
+    ledger_t *ledger;
+    thread_pool_t *uploader, *downloader;
+    thread_pool_t *historian;  /* writes read histories */
+    atomic_uint histories;     /* that are queued */
+    atomic_uint spool_number;  /* makes the names of spool files distinct */
+    pthread_t monitor, keeper; /* valid if `running` is set */
+    bool running;
+    pthread_mutex_t tending; /* keeps a page of a listing and a deletion apart */
+    copykey_t scrub_key;     /* where store_scrub continues, if `scrub_started` */
+    bool scrub_started;
+
+    pthread_mutex_t lock; /* guards the rest */
+    pthread_cond_t wake;
+    bool closing;
+    bool down; /* the last probe failed, so requests fail without being sent */
+    char trouble[ACCESSES][256];
+    spool_t uploads, downloads;
+    uint64_t scrub_rate;
+    uint64_t passes_requested;
+    store_scrub_t scrub;
+} bucket_t;
+
+static inline bucket_t *bucket_of (store_t *store)
+{
+    return (bucket_t *)(void *)store;
+}
+
+#define BUCKET_FUNCTION(name) __typeof__ (store_##name) bucket_##name
+
+/* --- bucket.c --- */
+
+/* Opens the store without starting its threads. With REBUILD, it replaces the index. */
+bucket_t *bucket_load (const store_config_t *config, bool rebuild, dfs_error_t *err);
+BUCKET_FUNCTION (close);
+
+/* --- rows.c: the transitions of rows; each call is one update --- */
+
+uint16_t bucket_today (const bucket_t *self);
+void bucket_fill_info (const row_t *row, store_info_t *info);
+/* Reads the first live row with a key above AFTER, which may be NULL or point into
+ * ROW. Returns 1, 0 or an error. */
+int bucket_next_live (bucket_t *self, const copykey_t *after, row_t *row,
+                      dfs_error_t *err);
+/* Makes a verified OBJECT live. Returns DFS_EEXIST if a live one is as new. */
+int bucket_record_upload (bucket_t *self, const object_t *object, uint64_t upload,
+                          dfs_error_t *err);
+/* Records that OBJECT was read and is correct. A standby object becomes live if the
+ * chunk has no live one. */
+int bucket_record_verified (bucket_t *self, const object_t *object, dfs_error_t *err);
+/* Records that OBJECT is missing or wrong, for the reason WHY. */
+void bucket_record_damage (bucket_t *self, const object_t *object,
+                           const dfs_error_t *why);
+/* Enters the objects of PAGE. A rebuild makes unknown objects live, and any other
+ * listing puts them on standby. */
+int bucket_record_page (bucket_t *self, const s3_page_t *page, dfs_error_t *err);
+BUCKET_FUNCTION (drop);
+BUCKET_FUNCTION (restore);
+
+/* --- health.c --- */
+
+/* Records the result RC of an access. For a failure, it also puts the bucket's URL into
+ * ERR, which must not be NULL. Returns RC. */
+int bucket_note (bucket_t *self, enum bucket_access access, int rc, dfs_error_t *err);
+/* Returns DFS_EUNAVAIL if ACCESS is known to fail at present. */
+int bucket_usable (bucket_t *self, enum bucket_access access, dfs_error_t *err);
+/* Returns DFS_EUNAVAIL unless the bucket has the correct label. */
+int bucket_read_label (bucket_t *self, dfs_error_t *err);
+int bucket_write_label (bucket_t *self, dfs_error_t *err);
+/* Requests at most MAX names that follow the page that PAGE holds. */
+int bucket_list_page (bucket_t *self, s3_page_t *page, unsigned max, dfs_error_t *err);
+/* Waits for NS nanoseconds. Returns false if the store is closing. */
+bool bucket_pause (bucket_t *self, uint64_t ns);
+void *bucket_monitor_main (void *arg);
+
+/* --- spool.c --- */
+
+/* Reserves one file of BYTES in SPOOL. Returns false if the spool is full. */
+bool bucket_spool_reserve (bucket_t *self, spool_t *spool, uint64_t bytes);
+void bucket_spool_release (bucket_t *self, spool_t *spool, uint64_t bytes);
+/* Returns an empty file without a name, or DFS_EUNAVAIL. */
+int bucket_spool_open (bucket_t *self, dfs_error_t *err);
+
+/* --- download.c --- */
+
+/* Reads all of OBJECT once, and checks it. Returns DFS_EDAMAGED if it is missing or
+ * wrong, and records nothing. */
+int bucket_read_back (bucket_t *self, const object_t *object, dfs_error_t *err);
+/* Reads and checks all of OBJECT, and records the result. */
+int bucket_verify_object (bucket_t *self, const object_t *object, dfs_error_t *err);
+thread_task_f bucket_download_task, bucket_history_task;
+BUCKET_FUNCTION (open_chunk);
+BUCKET_FUNCTION (close_chunk);
+BUCKET_FUNCTION (chunk_info);
+BUCKET_FUNCTION (mark_read);
+BUCKET_FUNCTION (prefetch);
+BUCKET_FUNCTION (read);
+BUCKET_FUNCTION (verify);
+
+/* --- upload.c --- */
+
+thread_task_f bucket_upload_task;
+BUCKET_FUNCTION (begin);
+BUCKET_FUNCTION (write);
+BUCKET_FUNCTION (seal);
+BUCKET_FUNCTION (abort);
+BUCKET_FUNCTION (put);
+
+/* --- keeper.c --- */
+
+/* Lists the whole bucket, and enters each page. */
+int bucket_list (bucket_t *self, dfs_error_t *err);
+void *bucket_keeper_main (void *arg);
+BUCKET_FUNCTION (reclaim);
+BUCKET_FUNCTION (scrub);
+
+#endif

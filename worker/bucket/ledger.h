@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The local index of a bucket: one row for each known object, the change sequence, and
+ * a summary, in LMDB.
+ *
+ * Any thread may read without waiting for a writer. Writers take turns, and never hold
+ * an update open during a request to the bucket. An update is atomic, and is synced
+ * before its changes are reported. A chunk has at most one live row. No function
+ * returns DFS_EDAMAGED or DFS_ENOENT for a fault of the index, because those codes
+ * describe chunks. */
+#ifndef WORKER_BUCKET_LEDGER_H
+#define WORKER_BUCKET_LEDGER_H
+
+#include "worker/bucket/object.h"
+#include "worker/store/index/read_history.h"
+#include "worker/store/store.h"
+
+enum row_state {
+    ROW_LIVE = 1, /* reported to the brokers */
+    ROW_STANDBY,  /* damaged, missing, unverified or a duplicate; kept until a drop */
+    ROW_DROPPED,  /* in quarantine, from which it can be restored */
+    ROW_RETIRED,  /* in quarantine after it was replaced, or dropped from standby */
+    ROW_DELETING, /* its grace period is over, and the object may be gone */
+};
+
+typedef struct row {
+    object_t object;
+    uint8_t state;
+    read_history_t history;
+    uint32_t listing;     /* the number of the last listing that had the object */
+    uint64_t seq;         /* of the change that made it live */
+    uint64_t verified_at; /* wall clock in ns, or 0 */
+    uint64_t since;       /* the start of its quarantine, wall clock in ns */
+} row_t;
+
+/* This struct is stored as it is. Another layout only causes a rebuild. */
+typedef struct ledger_summary {
+    uint8_t disk_id[16];
+    uint64_t incarnation;
+    uint64_t first_seq, next_seq;
+    uint64_t bytes;   /* of all objects */
+    uint64_t standby; /* the number of such rows */
+    form_usage_t usage[FORMS];
+    int64_t sample_bytes; /* that scrub still has to read; negative if it is ahead */
+    copykey_t sample_key; /* the last chunk that it has read */
+    uint32_t listing;     /* the number of the last listing that was started */
+    uint16_t listed_day;  /* of the last complete listing */
+    bool complete;        /* false until the first listing has ended */
+    bool labeled;         /* the bucket is known to have had the label */
+} ledger_summary_t;
+
+typedef struct ledger ledger_t;
+
+/* Opens the index in the data directory of CONFIG, which it borrows. It starts empty,
+ * with a new incarnation, if WIPE is set or it is damaged or of another disk. */
+ledger_t *ledger_open (const store_config_t *config, const uint8_t disk_id[16],
+                       bool wipe, dfs_error_t *err);
+void ledger_close (ledger_t **self_p);
+
+/* --- reading the committed state --- */
+
+ledger_summary_t ledger_summary (ledger_t *self);
+/* Reads the row after AFTER in the order of key and ID, or the first row if AFTER is
+ * NULL. AFTER may point into ROW. Returns 1, 0 at the end, or an error. */
+int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t *err);
+/* Reads the live row of KEY. Returns 1, 0 or an error. */
+int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err);
+/* Reads the row whose quarantine began first. Returns 1, 0 or an error. */
+int ledger_oldest (ledger_t *self, row_t *row, dfs_error_t *err);
+/* These work like store_changes and store_trim_changes. */
+int ledger_changes (ledger_t *self, uint64_t first, store_change_t *out, size_t max,
+                    dfs_error_t *err);
+void ledger_trim (ledger_t *self, uint64_t seq);
+
+/* --- updating --- */
+
+/* Starts an update, and returns its summary for the caller to change. After a failure,
+ * the functions below do nothing, and ledger_commit returns that failure. */
+ledger_summary_t *ledger_begin (ledger_t *self);
+int ledger_commit (ledger_t *self, dfs_error_t *err);
+/* Reads the row of OBJECT. */
+bool ledger_get (ledger_t *self, const object_t *object, row_t *row);
+/* Steps through the rows of KEY. The state of ROW must be 0 before the first call. */
+bool ledger_each (ledger_t *self, const copykey_t *key, row_t *row);
+void ledger_put (ledger_t *self, const row_t *row);
+void ledger_remove (ledger_t *self, const row_t *row);
+/* Adds a change for OBJECT, and returns its sequence number. */
+uint64_t ledger_report (ledger_t *self, int kind, const object_t *object,
+                        uint64_t upload);
+
+#endif

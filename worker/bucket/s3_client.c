@@ -1,0 +1,419 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Makes the requests of s3_client.h, on any thread. Idle libcurl handles are kept, so
+ * that requests reuse connections. The credentials file is read for each attempt, so a
+ * new access key needs no restart. */
+#include <assert.h>
+#include <curl/curl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/io.h"
+#include "common/memory.h"
+#include "common/units.h"
+#include "worker/bucket/s3_client.h"
+#include "worker/bucket/s3_credentials.h"
+#include "worker/bucket/s3_xml.h"
+
+enum {
+    IDLE_MAX = 24,
+    ATTEMPTS = 3,
+    MIN_SPEED = 1024,        /* bytes/s; a slower transfer makes no progress */
+    IGNORED_MAX = 64 * 1024, /* of a body that no sink takes */
+};
+
+struct s3_client {
+    const cluster_bucket_t *config;
+    char *base;   /* the URL of the bucket, without the prefix */
+    char *prefix; /* ends with a slash */
+    char *signature;
+    atomic_bool canceled;
+    pthread_mutex_t lock; /* guards the idle handles */
+    CURL *idle[IDLE_MAX];
+    size_t n_idle;
+};
+
+typedef struct request {
+    s3_client_t *client;
+    const char *method;
+    char *url;
+    char range[48]; /* empty: the whole object */
+    const s3_sink_t *sink;
+    const uint8_t *sum; /* NULL unless the request has a body, which is in FD */
+    int fd;
+    uint64_t len;
+
+    /* The state of one attempt. */
+    CURL *curl;
+    uint64_t sent;
+    dfs_error_t failure; /* of the sink or of FD */
+    char reply[2048];    /* the start of a body that the sink does not take */
+    size_t reply_len;    /* of the entire body */
+} request_t;
+
+static void start_curl (void)
+{
+    CURLcode rc = curl_global_init (CURL_GLOBAL_DEFAULT);
+    assert (rc == CURLE_OK);
+}
+
+s3_client_t *s3_client_new (const cluster_bucket_t *config, const char *folder)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    s3_client_t *self = memory_zalloc (sizeof *self);
+    const char *name = strchr (strstr (config->url, "://") + 3, '/') + 1;
+    const char *prefix = strchrnul (name, '/');
+
+    pthread_once (&once, start_curl);
+    pthread_mutex_init (&self->lock, NULL);
+    self->config = config;
+    self->base = strndup (config->url, (size_t)(prefix - config->url));
+    if (!self->base ||
+        asprintf (&self->prefix, "%s%s%s/", *prefix ? prefix + 1 : "",
+                  *prefix ? "/" : "", folder) < 0 ||
+        asprintf (&self->signature, "aws:amz:%s:s3", config->region) < 0)
+        abort ();
+    return self;
+}
+
+void s3_client_destroy (s3_client_t **self_p)
+{
+    s3_client_t *self = *self_p;
+
+    if (!self)
+        return;
+    while (self->n_idle)
+        curl_easy_cleanup (self->idle[--self->n_idle]);
+    pthread_mutex_destroy (&self->lock);
+    free (self->base);
+    free (self->prefix);
+    free (self->signature);
+    free (self);
+    *self_p = NULL;
+}
+
+void s3_client_cancel (s3_client_t *self)
+{
+    self->canceled = true;
+}
+
+const char *s3_client_prefix (const s3_client_t *self)
+{
+    return self->prefix;
+}
+
+int s3_client_check (const cluster_bucket_t *config, dfs_error_t *err)
+{
+    s3_credentials_t credentials;
+    int rc = s3_credentials_read (config->credentials, &credentials, err);
+
+    explicit_bzero (&credentials, sizeof credentials);
+    if (rc == DFS_OK && config->ca && access (config->ca, R_OK) < 0)
+        rc = fail (err, DFS_ECONFIG, "cannot read the CA file %s: %m", config->ca);
+    return rc;
+}
+
+/* --- callbacks of libcurl --- */
+
+static long status_of (const request_t *request)
+{
+    long status = 0;
+
+    curl_easy_getinfo (request->curl, CURLINFO_RESPONSE_CODE, &status);
+    return status;
+}
+
+static bool succeeded (const request_t *request)
+{
+    long status = status_of (request);
+
+    if (*request->range)
+        return status == 206;
+    return status == 200 || (status == 204 && !request->sink);
+}
+
+static bool is_canceled (const request_t *request)
+{
+    return request->client->canceled ||
+           (request->sink && request->sink->cancel && *request->sink->cancel);
+}
+
+static size_t on_data (char *data, size_t size, size_t n, void *arg)
+{
+    request_t *request = arg;
+    const s3_sink_t *sink = request->sink;
+    size_t len = size * n, at = request->reply_len;
+
+    if (sink && succeeded (request))
+        return sink->write (sink->arg, (uint8_t *)data, len, &request->failure) < 0
+                   ? CURL_WRITEFUNC_ERROR
+                   : len;
+    if (at < sizeof request->reply)
+        memcpy (request->reply + at, data,
+                len < sizeof request->reply - at ? len : sizeof request->reply - at);
+    request->reply_len += len;
+    return request->reply_len > IGNORED_MAX ? CURL_WRITEFUNC_ERROR : len;
+}
+
+static size_t on_send (char *data, size_t size, size_t n, void *arg)
+{
+    request_t *request = arg;
+    uint64_t left = request->len - request->sent;
+    size_t len = size * n < left ? size * n : (size_t)left;
+
+    if (io_pread (request->fd, data, len, request->sent, &request->failure) < 0) {
+        request->failure.code = DFS_EUNAVAIL;
+        return CURL_READFUNC_ABORT;
+    }
+    request->sent += len;
+    return len;
+}
+
+/* libcurl rewinds the body if the server has closed a reused connection. */
+static int on_seek (void *arg, curl_off_t offset, int origin)
+{
+    request_t *request = arg;
+
+    if (origin != SEEK_SET || (uint64_t)offset > request->len)
+        return CURL_SEEKFUNC_FAIL;
+    request->sent = (uint64_t)offset;
+    return CURL_SEEKFUNC_OK;
+}
+
+static int on_progress (void *arg, curl_off_t down_total, curl_off_t down,
+                        curl_off_t up_total, curl_off_t up)
+{
+    (void)down_total;
+    (void)down;
+    (void)up_total;
+    (void)up;
+    return is_canceled (arg);
+}
+
+/* --- requests --- */
+
+static struct curl_slist *make_headers (const request_t *request)
+{
+    uint8_t empty[DIGEST_LEN];
+    char line[128] = "x-amz-content-sha256: ";
+
+    digest_sha256 ("", 0, empty);
+    digest_hex (request->sum ? request->sum : empty, DIGEST_LEN, line + strlen (line));
+    struct curl_slist *headers = curl_slist_append (NULL, line);
+    assert (headers);
+    return headers;
+}
+
+/* Returns false if this libcurl rejects an option. */
+static bool configure (request_t *request, const s3_credentials_t *credentials,
+                       struct curl_slist *headers, char *message)
+{
+    const cluster_bucket_t *config = request->client->config;
+    long seconds = (long)((config->timeout_ns + SEC - 1) / SEC);
+    bool ok = true;
+
+#define SET(option, value)                                                             \
+    (ok &= curl_easy_setopt (request->curl, CURLOPT_##option, value) == CURLE_OK)
+    SET (URL, request->url);
+    SET (PROTOCOLS_STR, "http,https");
+    SET (HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    SET (PROXY, ""); /* overrides the environment */
+    SET (FOLLOWLOCATION, 0L);
+    SET (NETRC, (long)CURL_NETRC_IGNORED);
+    SET (NOSIGNAL, 1L);
+    SET (AWS_SIGV4, request->client->signature);
+    SET (USERNAME, credentials->id);
+    SET (PASSWORD, credentials->secret);
+    SET (HTTPHEADER, headers);
+    SET (CONNECTTIMEOUT, seconds);
+    SET (LOW_SPEED_TIME, seconds);
+    SET (LOW_SPEED_LIMIT, (long)MIN_SPEED);
+    SET (BUFFERSIZE, (long)DIGEST_BLOCK);
+    SET (ERRORBUFFER, message);
+    SET (WRITEFUNCTION, on_data);
+    SET (WRITEDATA, request);
+    SET (XFERINFOFUNCTION, on_progress);
+    SET (XFERINFODATA, request);
+    SET (NOPROGRESS, 0L);
+    if (config->ca) {
+        SET (CAINFO, config->ca);
+        SET (CAPATH, NULL);
+    }
+    if (*request->range)
+        SET (RANGE, request->range);
+    if (request->sum) {
+        SET (UPLOAD, 1L);
+        SET (INFILESIZE_LARGE, (curl_off_t)request->len);
+        SET (READFUNCTION, on_send);
+        SET (READDATA, request);
+        SET (SEEKFUNCTION, on_seek);
+        SET (SEEKDATA, request);
+    } else if (!request->sink)
+        SET (CUSTOMREQUEST, request->method);
+#undef SET
+    return ok;
+}
+
+/* Turns the end of an attempt into a code. *AGAIN says whether to repeat it. */
+static int conclude (const request_t *request, CURLcode result, const char *message,
+                     bool *again, dfs_error_t *err)
+{
+    long status = status_of (request);
+    char code[S3_CODE_MAX];
+
+    if (is_canceled (request))
+        return fail (err, DFS_ECANCELED, "the request was canceled");
+    if (request->failure.code < 0)
+        return fail (err, request->failure.code, "%s", request->failure.text);
+    if (result == CURLE_OPERATION_TIMEDOUT)
+        return fail (err, DFS_EUNAVAIL, "%s timed out: the server does not respond",
+                     request->method);
+    if (result != CURLE_OK && request->reply_len <= IGNORED_MAX) {
+        *again = true;
+        return fail (err, DFS_EUNAVAIL, "%s failed: %s", request->method,
+                     *message ? message : curl_easy_strerror (result));
+    }
+    if (succeeded (request))
+        return DFS_OK;
+    s3_xml_error_code (request->reply,
+                       request->reply_len < sizeof request->reply
+                           ? request->reply_len
+                           : sizeof request->reply,
+                       code);
+    *again = status >= 500 || status == 429;
+    return fail (err,
+                 status == 404 && strcmp (code, "NoSuchKey") == 0 ? DFS_ENOENT
+                 : status == 416 && *request->range               ? DFS_EDAMAGED
+                                                                  : DFS_EUNAVAIL,
+                 "%s failed with HTTP status %ld%s%s%s", request->method, status,
+                 *code ? " " : "", code,
+                 status / 100 == 3 ? ": redirects are not followed, so check the host "
+                                     "and the region"
+                 : status == 403   ? ": check the credentials, the region and the clock"
+                 : status == 200   ? ": the server does not support ranges"
+                                   : "");
+}
+
+static int attempt (request_t *request, bool *again, dfs_error_t *err)
+{
+    char message[CURL_ERROR_SIZE] = "";
+    s3_credentials_t credentials;
+    dfs_error_t why;
+
+    *again = false;
+    if (is_canceled (request))
+        return fail (err, DFS_ECANCELED, "the request was canceled");
+    if (s3_credentials_read (request->client->config->credentials, &credentials, &why) <
+        0)
+        return fail (err, DFS_EUNAVAIL, "%s", why.text);
+    request->sent = request->reply_len = 0;
+    request->failure.code = DFS_OK;
+    if (request->sink)
+        request->sink->start (request->sink->arg);
+    struct curl_slist *headers = make_headers (request);
+    int rc =
+        configure (request, &credentials, headers, message)
+            ? conclude (request, curl_easy_perform (request->curl), message, again, err)
+            : fail (err, DFS_EUNAVAIL, "libcurl lacks a required feature");
+    curl_easy_reset (request->curl);
+    curl_slist_free_all (headers);
+    explicit_bzero (&credentials, sizeof credentials);
+    return rc;
+}
+
+/* Takes the URL of REQUEST. */
+static int perform (s3_client_t *self, request_t *request, dfs_error_t *err)
+{
+    bool again = true;
+    int rc = DFS_OK;
+
+    request->client = self;
+    pthread_mutex_lock (&self->lock);
+    request->curl = self->n_idle ? self->idle[--self->n_idle] : curl_easy_init ();
+    pthread_mutex_unlock (&self->lock);
+    assert (request->curl);
+    for (long i = 0; again && i < ATTEMPTS; i++) {
+        if (i > 0)
+            nanosleep (&(struct timespec){.tv_nsec = i * i * 100 * (long)MS}, NULL);
+        rc = attempt (request, &again, err);
+    }
+    pthread_mutex_lock (&self->lock);
+    bool kept = self->n_idle < IDLE_MAX;
+    if (kept)
+        self->idle[self->n_idle++] = request->curl;
+    pthread_mutex_unlock (&self->lock);
+    if (!kept)
+        curl_easy_cleanup (request->curl);
+    free (request->url);
+    return rc;
+}
+
+static char *object_url (const s3_client_t *self, const char *name)
+{
+    char *url;
+
+    if (asprintf (&url, "%s/%s%s", self->base, self->prefix, name) < 0)
+        abort ();
+    return url;
+}
+
+/* Only for a read does a missing object mean something other than a failure. */
+static int without_enoent (int rc, dfs_error_t *err)
+{
+    if (rc == DFS_ENOENT && err)
+        err->code = DFS_EUNAVAIL;
+    return rc == DFS_ENOENT ? DFS_EUNAVAIL : rc;
+}
+
+int s3_client_get (s3_client_t *self, const char *name, uint64_t offset, uint64_t len,
+                   const s3_sink_t *sink, dfs_error_t *err)
+{
+    request_t request = {.method = "GET", .url = object_url (self, name), .sink = sink};
+
+    if (len > 0)
+        snprintf (request.range, sizeof request.range, "%" PRIu64 "-%" PRIu64, offset,
+                  offset + len - 1);
+    return perform (self, &request, err);
+}
+
+int s3_client_put (s3_client_t *self, const char *name, int fd, uint64_t len,
+                   const uint8_t sum[DIGEST_LEN], dfs_error_t *err)
+{
+    request_t request = {.method = "PUT",
+                         .url = object_url (self, name),
+                         .sum = sum,
+                         .fd = fd,
+                         .len = len};
+
+    return without_enoent (perform (self, &request, err), err);
+}
+
+int s3_client_delete (s3_client_t *self, const char *name, dfs_error_t *err)
+{
+    request_t request = {.method = "DELETE", .url = object_url (self, name)};
+    int rc = perform (self, &request, err);
+
+    return rc == DFS_ENOENT ? DFS_OK : rc;
+}
+
+/* libcurl before version 8.3 signs the query as it is, so the parameters are sorted and
+ * escaped here. */
+int s3_client_list (s3_client_t *self, const char *token, unsigned max,
+                    const s3_sink_t *sink, dfs_error_t *err)
+{
+    request_t request = {.method = "LIST", .sink = sink};
+    char *prefix = curl_easy_escape (NULL, self->prefix, 0);
+    char *next = curl_easy_escape (NULL, token, 0);
+
+    if (!prefix || !next ||
+        asprintf (&request.url, "%s?%s%s%slist-type=2&max-keys=%u&prefix=%s",
+                  self->base, *next ? "continuation-token=" : "", next,
+                  *next ? "&" : "", max, prefix) < 0)
+        abort ();
+    curl_free (prefix);
+    curl_free (next);
+    return without_enoent (perform (self, &request, err), err);
+}

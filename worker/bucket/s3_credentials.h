@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the file with the access key of a bucket. Any thread may call the function. No
+ * error message contains text from the file. */
+#ifndef WORKER_BUCKET_S3_CREDENTIALS_H
+#define WORKER_BUCKET_S3_CREDENTIALS_H
+
+#include "common/error.h"
+
+typedef struct s3_credentials {
+    char id[256];
+    char secret[256];
+} s3_credentials_t;
+
+/* The file has the lines `access-key = ID` and `secret-key = SECRET`. Returns
+ * DFS_ECONFIG if it is missing, malformed, or accessible to all users. */
+int s3_credentials_read (const char *path, s3_credentials_t *out, dfs_error_t *err);
+
+#endif
