@@ -2,16 +2,25 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="A bucket worker serves reads and repairs, gets no uploads, and outlasts a hanging bucket and the loss of its index"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/releases.sh"
 
 export AWS_EC2_METADATA_DISABLED=true
 
+# add_bucket: configures w2 to use the S3 server.
+add_bucket () {
+    sed -i "s|^\( *\)w2\$|&\n\1    bucket = http://127.0.0.1:$(cat s3/port)/cold/dfs\n\1    bucket-credentials = ../s3/credentials|" c/cluster.cfg
+}
 # start_worker NAME: starts it in the background, and waits until the broker has its replicas.
 start_worker () {
     { dfs-worker --node "$1" >>"c/logs/$1.log" 2>&1 & } && wait_until 30 worker_is "$1" up
 }
 stop_worker () {
     stop_pid=$(sed -n "s/^pid //p" "c/run/$1.ready") && kill "$stop_pid" && wait_until 30 test ! -e "c/run/$1.ready" &&
-        { wait "$stop_pid" || :; }
+        { wait "$stop_pid" 2>/dev/null || :; }
+}
+# replace_disk NAME: starts a stopped worker with an empty data directory.
+replace_disk () {
+    rm -r "c/data/$1" && dfs-worker --node "$1" --format "$PWD/c/data/$1" && start_worker "$1"
 }
 # worker_field NAME FIELD: prints a field of the worker's status.
 worker_field () {
@@ -32,13 +41,13 @@ reads_back () {
     done
 }
 
-test_expect_success 'a cluster has one worker with a disk, and one whose bucket has two chunks' '
+test_expect_success 'a cluster has one worker with a disk, and one whose bucket has the only replicas of two files' '
     { "$builddir/t/lib/s3_serve" s3 & } && server=$! && wait_until 30 test -s s3/port &&
-    cluster_make c --workers 2 --replicas 1 && patient &&
-    sed -i "s|^\( *\)w2\$|&\n\1    bucket = http://127.0.0.1:$(cat s3/port)/cold/dfs\n\1    bucket-credentials = ../s3/credentials|" c/cluster.cfg &&
+    cluster_make c --workers 2 --replicas 1 && patient && add_bucket &&
     random_file plain 3000000 1 && seq 400000 >text && dfs-cluster start "$PWD/c" &&
-    dfs-client put plain /plain && dfs-client put text /text && stop_worker w2 &&
-    "$builddir/t/lib/bucket_put" c/cluster.cfg w2 plain text && start_worker w2 && wait_until 30 in_bucket 2
+    dfs-client put plain /plain && dfs-client put text /text && stop_worker w1 && stop_worker w2 &&
+    "$builddir/t/lib/bucket_put" c/cluster.cfg w2 plain text &&
+    replace_disk w1 && start_worker w2 && wait_until 30 in_bucket 2
 '
 
 test_expect_success 'the bucket gets no uploads, and adds no capacity' '
@@ -47,12 +56,17 @@ test_expect_success 'the bucket gets no uploads, and adds no capacity' '
 '
 
 test_expect_success 'whole files and ranges come from the bucket' '
-    stop_worker w1 && reads_back
+    reads_back && grep "bytes=[1-9]" s3/requests
+'
+
+test_expect_success OLD 'clients of earlier releases read from the bucket, with a file that lacks its keys' '
+    test_must_fail release 2 dfs-client ls / 2>err && grep bucket err &&
+    grep -v "^ *bucket" c/cluster.cfg >c/old.cfg &&
+    old_clients_read /plain plain --config c/old.cfg && old_clients_read /text text --config c/old.cfg
 '
 
 test_expect_success 'a new data directory gets its index from the bucket' '
-    stop_worker w2 && rm -r c/data/w2 && dfs-worker --node w2 --format "$PWD/c/data/w2" && start_worker w2 &&
-    wait_until 30 in_bucket 2 && wait_until 30 reads_back
+    stop_worker w2 && replace_disk w2 && wait_until 30 in_bucket 2 && wait_until 30 reads_back
 '
 
 test_expect_success 'a hanging bucket makes the worker report trouble, and nothing is lost' '
@@ -63,15 +77,27 @@ test_expect_success 'a hanging bucket makes the worker report trouble, and nothi
 '
 
 test_expect_success 'a drain copies the chunks from the bucket to a disk' '
-    rm -r c/data/w1 && dfs-worker --node w1 --format "$PWD/c/data/w1" && start_worker w1 &&
-    dfs-client admin drain w2 && wait_until 60 field_is w1 chunks 2 && stop_worker w2 && reads_back
+    dfs-client admin drain w2 && wait_until 60 field_is w1 chunks 10 && stop_worker w2 && reads_back
 '
 
 test_expect_success 'the broker refuses the worker without its bucket' '
     grep -v "^ *bucket" c/cluster.cfg >c/other.cfg &&
     { dfs-worker --config c/other.cfg --node w2 >>other.log 2>&1 & } &&
     wait_until 30 grep "registered with a bucket" other.log c/logs/b1.log && stop_worker w2 &&
-    stop_worker w1 && cluster_down c && kill "$server" && wait "$server"
+    stop_worker w1 && cluster_down c
+'
+
+test_expect_success OLD 'a cluster at format level 2 admits a bucket worker only after the upgrade' '
+    mv c first && release 2 cluster_up c --workers 1 && cluster_down c && dfs-cluster start "$PWD/c" &&
+    dfs-cluster add-worker "$PWD/c" w2 && add_bucket && dfs-cluster stop "$PWD/c" &&
+    { dfs-broker --node b1 >>c/logs/b1.log 2>&1 & } && start_worker w1 &&
+    { dfs-worker --node w2 >>c/logs/w2.log 2>&1 & } && wait_until 30 grep "needs format level 3" c/logs/w2.log &&
+    test_must_fail worker_state w2 && dfs-client admin upgrade && wait_until 30 worker_is w2 up &&
+    field_is w2 bytes_free 0 && stop_worker w2 && stop_worker w1 && stop_worker b1
+'
+
+test_expect_success 'the S3 server stops' '
+    kill "$server" && wait "$server"
 '
 
 test_done

@@ -9,11 +9,16 @@
 
 static void print_tier (const char *name, const dfs_form_usage_t *forms)
 {
-    const dfs_form_usage_t *plain = &forms[DFS_FORM_PLAIN];
+    dfs_form_usage_t sum = {0};
 
+    for (size_t i = 0; i < DFS_FORMS_MAX; i++) {
+        sum.copies += forms[i].copies;
+        sum.true_bytes += forms[i].true_bytes;
+        sum.stored_bytes += forms[i].stored_bytes;
+    }
     printf ("\"%s\": {\"copies\": %" PRIu64 ", \"true_bytes\": %" PRIu64
             ", \"stored_bytes\": %" PRIu64 "},\n",
-            name, plain->copies, plain->true_bytes, plain->stored_bytes);
+            name, sum.copies, sum.true_bytes, sum.stored_bytes);
 }
 
 int main (void)

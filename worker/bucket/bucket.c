@@ -16,8 +16,8 @@
 #include "msgs/node.h"
 #include "worker/bucket/bucket_private.h"
 
-#define UNLIMITED (1ULL << 60) /* the capacity of a bucket, unless one is configured   \
-                                */
+/* The capacity of a bucket, unless one is configured. */
+#define UNLIMITED (1ULL << 60)
 
 enum { UPLOAD_THREADS = 8, DOWNLOAD_THREADS = 16 };
 

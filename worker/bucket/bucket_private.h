@@ -44,7 +44,8 @@ typedef struct bucket {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
     bool closing;
-    bool down; /* the last probe failed, so requests fail without being sent */
+    bool down;    /* the last probe failed, so requests fail without being sent */
+    bool suspect; /* a reader gave up on a request, so the monitor should probe */
     char trouble[ACCESSES][256];
     spool_t uploads, downloads;
     uint64_t scrub_rate;

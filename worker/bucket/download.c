@@ -104,10 +104,11 @@ static int transfer_and_record (download_t *self, dfs_error_t *err)
         bucket_record_damage (bucket, &self->object, err);
         return wrap (err, "bucket %s", bucket->config.bucket->url);
     }
-    if (rc == DFS_OK || rc == DFS_ECANCELED)
+    if (rc == DFS_OK)
         return rc;
-    err->code = DFS_EUNAVAIL;
-    return bucket_note (bucket, ACCESS_READ, DFS_EUNAVAIL, err);
+    if (rc != DFS_ECANCELED)
+        err->code = DFS_EUNAVAIL;
+    return bucket_note (bucket, ACCESS_READ, err->code, err);
 }
 
 int bucket_read_back (bucket_t *self, const object_t *object, dfs_error_t *err)

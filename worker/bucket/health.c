@@ -28,9 +28,12 @@ int bucket_note (bucket_t *self, enum bucket_access access, int rc, dfs_error_t 
     const char *url = self->config.bucket->url;
     char *trouble = self->trouble[access], text[600];
 
-    if (rc == DFS_ECANCELED)
-        return rc;
     pthread_mutex_lock (&self->lock);
+    if (rc == DFS_ECANCELED) {
+        self->suspect = true;
+        pthread_mutex_unlock (&self->lock);
+        return rc;
+    }
     bool had_trouble = *trouble;
     if (rc < 0)
         snprintf (trouble, sizeof self->trouble[access], "bucket: %.240s", err->text);
@@ -176,8 +179,9 @@ void *bucket_monitor_main (void *arg)
 
     do {
         pthread_mutex_lock (&self->lock);
-        bool reads_fail = *self->trouble[ACCESS_READ];
+        bool reads_fail = self->suspect || *self->trouble[ACCESS_READ];
         bool writes_fail = *self->trouble[ACCESS_WRITE];
+        self->suspect = false;
         pthread_mutex_unlock (&self->lock);
         if (!reads_fail && !writes_fail && clock_mono () < due)
             continue;
