@@ -6,9 +6,9 @@ test_description="A bucket worker serves reads and repairs, gets no uploads, and
 
 export AWS_EC2_METADATA_DISABLED=true
 
-# add_bucket: configures w2 to use the S3 server.
+# add_bucket: adds the worker w2, which uses the S3 server.
 add_bucket () {
-    sed -i "s|^\( *\)w2\$|&\n\1    bucket = http://127.0.0.1:$(cat s3/port)/cold/dfs\n\1    bucket-credentials = ../s3/credentials|" c/cluster.cfg
+    dfs-cluster add-worker --bucket "http://127.0.0.1:$(cat s3/port)/cold/dfs" --bucket-credentials ../s3/credentials "$PWD/c" w2
 }
 # start_worker NAME: starts it in the background, and waits until the broker has its replicas.
 start_worker () {
@@ -43,8 +43,8 @@ reads_back () {
 
 test_expect_success 'a cluster has one worker with a disk, and one whose bucket has the only replicas of two files' '
     { "$builddir/t/lib/s3_serve" s3 & } && server=$! && wait_until 30 test -s s3/port &&
-    cluster_make c --workers 2 --replicas 1 && patient && add_bucket &&
-    random_file plain 3000000 1 && seq 400000 >text && dfs-cluster start "$PWD/c" &&
+    cluster_up c --workers 1 && add_bucket &&
+    random_file plain 3000000 1 && seq 400000 >text &&
     dfs-client put plain /plain && dfs-client put text /text && stop_worker w1 && stop_worker w2 &&
     "$builddir/t/lib/bucket_put" c/cluster.cfg w2 plain text &&
     replace_disk w1 && start_worker w2 && wait_until 30 in_bucket 2
@@ -88,8 +88,7 @@ test_expect_success 'the broker refuses the worker without its bucket' '
 '
 
 test_expect_success OLD 'a cluster at format level 2 admits a bucket worker only after the upgrade' '
-    mv c first && release 2 cluster_up c --workers 1 && cluster_down c && dfs-cluster start "$PWD/c" &&
-    dfs-cluster add-worker "$PWD/c" w2 && add_bucket && dfs-cluster stop "$PWD/c" &&
+    mv c first && release 2 cluster_up c --workers 1 && cluster_down c && add_bucket &&
     { dfs-broker --node b1 >>c/logs/b1.log 2>&1 & } && start_worker w1 &&
     { dfs-worker --node w2 >>c/logs/w2.log 2>&1 & } && wait_until 30 grep "needs format level 3" c/logs/w2.log &&
     test_must_fail worker_state w2 && dfs-client admin upgrade && wait_until 30 worker_is w2 up &&

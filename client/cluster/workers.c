@@ -27,7 +27,12 @@
 
 #define ANSWER_MS 30000
 
-enum { KEY_HOST = 256, KEY_PORT, KEY_DATA, KEY_LOCATION, KEY_FORCE };
+enum { KEY_HOST = 256, KEY_PORT, KEY_DATA, KEY_LOCATION, KEY_FORCE, KEY_BUCKET };
+
+/* The option KEY_BUCKET + I sets the key of cluster.cfg that has its name. */
+static const char *const bucket_keys[] = {"bucket", "bucket-credentials",
+                                          "bucket-region", "bucket-ca"};
+enum { BUCKET_KEYS = sizeof bucket_keys / sizeof *bucket_keys };
 
 const tool_option_t remove_options[] = {
     {KEY_FORCE, "force", NULL,
@@ -45,11 +50,21 @@ const tool_option_t add_options[] = {
     {KEY_LOCATION, "location", "PLACE",
      "set the failure domains, widest first, such as rack1/host1 (default: "
      "HOST/NAME, or local/NAME without --host)"},
+    {KEY_BUCKET, "bucket", "URL",
+     "store chunks in the S3 bucket https://HOST/NAME/PREFIX, and only an index in the "
+     "data directory"},
+    {KEY_BUCKET + 1, "bucket-credentials", "FILE",
+     "read the access key of the bucket from FILE on the worker's host"},
+    {KEY_BUCKET + 2, "bucket-region", "REGION",
+     "sign requests to the bucket for REGION (default: us-east-1)"},
+    {KEY_BUCKET + 3, "bucket-ca", "FILE",
+     "trust only the certificate authorities in FILE for the bucket"},
     {0, NULL, NULL, NULL},
 };
 
 typedef struct plan {
     const char *dir, *name, *host, *data, *location;
+    const char *bucket[BUCKET_KEYS];
     int port; /* -1: choose */
 } plan_t;
 
@@ -102,6 +117,9 @@ static char *edit (const char *old, int from, int to, const plan_t *plan, unsign
     }
     if (plan)
         seed_node_text (file, plan->name, plan->host, port, plan->data, plan->location);
+    for (size_t i = 0; plan && i < BUCKET_KEYS; i++)
+        if (plan->bucket[i])
+            fprintf (file, "        %s = %s\n", bucket_keys[i], plan->bucket[i]);
     fputs (p, file);
     fclose (file);
     return text;
@@ -293,6 +311,12 @@ int verb_add_worker (int argc, char **argv)
             break;
         case KEY_DATA:
             plan.data = value;
+            break;
+        case KEY_BUCKET:
+        case KEY_BUCKET + 1:
+        case KEY_BUCKET + 2:
+        case KEY_BUCKET + 3:
+            plan.bucket[key - KEY_BUCKET] = value;
             break;
         case KEY_LOCATION:
             plan.location = value;
