@@ -9,11 +9,16 @@
 
 static void print_tier (const char *name, const dfs_form_usage_t *forms)
 {
-    const dfs_form_usage_t *plain = &forms[DFS_FORM_PLAIN];
+    dfs_form_usage_t sum = {0};
 
+    for (size_t i = 0; i < DFS_FORMS_MAX; i++) {
+        sum.copies += forms[i].copies;
+        sum.true_bytes += forms[i].true_bytes;
+        sum.stored_bytes += forms[i].stored_bytes;
+    }
     printf ("\"%s\": {\"copies\": %" PRIu64 ", \"true_bytes\": %" PRIu64
             ", \"stored_bytes\": %" PRIu64 "},\n",
-            name, plain->copies, plain->true_bytes, plain->stored_bytes);
+            name, sum.copies, sum.true_bytes, sum.stored_bytes);
 }
 
 int main (void)
@@ -31,6 +36,7 @@ int main (void)
     printf ("{\n");
     print_tier ("ssd", storage.usage[DFS_TIER_SSD]);
     print_tier ("hdd", storage.usage[DFS_TIER_HDD]);
+    print_tier ("bucket", storage.usage[DFS_TIER_BUCKET]);
     printf ("\"moved_down\": %" PRIu64 ", \"moved_up\": %" PRIu64
             ", \"uncounted\": %" PRIu64 "}\n",
             storage.bytes_moved_down, storage.bytes_moved_up,

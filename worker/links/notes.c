@@ -124,12 +124,10 @@ void notes_credit (notes_t *self, uint64_t session, uint64_t upload,
 
 void notes_client_read (notes_t *self, store_chunk_t *chunk)
 {
-    const copykey_t *key = &store_chunk_info (chunk)->key;
-
-    if (!store_mark_read (chunk) || key->part == 0)
+    if (!store_mark_read (chunk))
         return;
     note_t *note = note_new (NOTE_HOT, NOTE_TO_LEADER);
-    note->key = *key;
+    note->key = store_chunk_info (chunk)->key;
     notes_push (self, &note);
 }
 

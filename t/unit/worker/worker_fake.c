@@ -393,12 +393,20 @@ void store_scrub_state (store_t *self, store_scrub_t *out)
     *out = (store_scrub_t){0};
 }
 
+bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len)
+{
+    (void)chunk;
+    (void)offset;
+    (void)len;
+    return true;
+}
+
 bool store_mark_read (store_chunk_t *chunk)
 {
     pthread_mutex_lock (&chunk->store->lock);
     chunk->chunk->info.read_day = FAKE_TODAY;
     chunk->chunk->info.read_days = 1;
-    bool hot = chunk->store->hot;
+    bool hot = chunk->store->hot && chunk->chunk->info.key.part != 0;
     pthread_mutex_unlock (&chunk->store->lock);
     return hot;
 }

@@ -355,7 +355,7 @@ void disk_set_history (disk_t *self, const copykey_t *key, read_history_t histor
         atomic_store (&self->has_hot, true);
 }
 
-bool store_mark_read (store_chunk_t *chunk)
+bool disks_mark_read (store_chunk_t *chunk)
 {
     disk_t *disk = chunk->disk;
     uint16_t today = disk_today (disk);
@@ -367,5 +367,5 @@ bool store_mark_read (store_chunk_t *chunk)
     if (first)
         disk_set_history (disk, &chunk->info.key, entry.history);
     pthread_mutex_unlock (&disk->lock);
-    return first && read_history_is_hot (entry.history, today);
+    return first && chunk->info.key.part && read_history_is_hot (entry.history, today);
 }
