@@ -12,8 +12,10 @@ static const struct level {
     [0] = {"0.1.0", ""},
     [1] = {"0.1.0", ""},
     [2] = {"0.2.0", "dfs-mount, in-place writes to files, and dates for --at"},
-    [3] = {"0.3.0", "compression, restores that preserve permissions and quotas, open files that "
-                    "stay usable after being replaced, and sparse files in du"},
+    [3] =
+        {"0.3.0",
+         "compression, restores that preserve permissions and quotas, open files that "
+         "stay usable after being replaced, and sparse files in du"},
 };
 
 const char *level_version (uint32_t level)

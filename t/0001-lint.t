@@ -115,7 +115,7 @@ members changes
 hello liveness directory
 eligible policies credit
 sessions placement health
-chunks drops walk
+chunks drops walk cold
 verify recode
 repair
 sweep balance convert

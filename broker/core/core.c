@@ -185,9 +185,11 @@ static void on_policy (core_t *core, const event_t *event)
     const chunk_code_t code = old ? old->code : (chunk_code_t){0};
 
     policies_set (core, policy);
-    core->any_lost |= old && (code.k != policy->code.k || code.m != policy->code.m);
-    if (code.k != policy->code.k || code.m != policy->code.m ||
-        code.after_ns != policy->code.after_ns)
+    bool reformed = code.k != policy->code.k || code.m != policy->code.m ||
+                    code.bucket != policy->code.bucket;
+    core->any_lost |= old && reformed;
+    if (reformed || code.after_ns != policy->code.after_ns ||
+        code.bucket_after_ns != policy->code.bucket_after_ns)
         convert_wake (core);
     /* More copies of what is there already, or some that are too many now. */
     if (before > 0 && before != policies_find (core, policy->id)->replicas)

@@ -44,7 +44,7 @@ enum event_type {
     EVENT_REPAIR_RESUME, /* ends a hold of repair */
     EVENT_REBALANCE,     /* begin (or go on) now */
     /* of reads */
-    EVENT_HOT, /* hot: a coded chunk is read so often that it should have replicas */
+    EVENT_HOT, /* hot: a cold chunk is read so often that it should have replicas */
 };
 
 typedef struct event_role {

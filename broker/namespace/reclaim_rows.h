@@ -11,12 +11,16 @@
 
 #include "msgs/copykey.h"
 
-/* The erasure code that a policy, or all policies of a chunk together, ask for. */
+#define BUCKET_WORTH 2 /* an object in a bucket counts as so many replicas */
+
+/* The forms of cold data that a policy, or all policies of a chunk together, allow. */
 typedef struct chunk_code {
-    uint32_t k; /* data shards; 0: the chunk must be replicated */
+    uint32_t k; /* data shards; 0: the chunk may not be erasure-coded */
     uint32_t m; /* parity shards */
     uint64_t after_ns;
     bool compress;
+    bool bucket; /* the chunk may move to a bucket */
+    uint64_t bucket_after_ns;
 } chunk_code_t;
 
 /* Identifies one encoding of a chunk into shards. */

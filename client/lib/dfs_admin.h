@@ -168,6 +168,10 @@ typedef struct dfs_policy_storage {
      * both are 0, chunks stay replicated. */
     uint32_t data_shards, parity_shards;
     uint64_t code_after_ns; /* a chunk is cold after so long; 0: at commit */
+    /* If BUCKET is set, chunks that were unused for BUCKET_AFTER_NS move to a worker
+     * with an S3 bucket. */
+    bool bucket;
+    uint64_t bucket_after_ns;
 } dfs_policy_storage_t;
 
 /* Reads the storage settings of POLICY. A variant has those of its base. */

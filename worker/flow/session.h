@@ -28,7 +28,7 @@ typedef struct stream_piece {
     bool traced; /* the client wants to hear where the time goes */
     uint64_t queued_at;
     bool keep; /* was somebody else's: not given back */
-    bool stored; /* the client accepts a whole chunk in its stored form */
+    bool stored;            /* the client accepts a whole chunk in its stored form */
     bool gathered;          /* the chunk comes from the cache */
     cached_chunk_t *cached; /* its entry there, or NULL; set by session_queue */
 } stream_piece_t;

@@ -19,7 +19,7 @@ enum {
     SESSIONS_MAX = 4096,
     TICK_MS = 250,
     DOWNLOAD_MS = 5, /* between two polls of a download from a bucket */
-    BURST = 64, /* frames between two looks at the orders */
+    BURST = 64,      /* frames between two looks at the orders */
     /* More in flight to one reader brings nothing, and buffers that come back soon are
      * still in the processor's cache. */
     SESSION_BYTES = 2 * FRAME_MAX,

@@ -77,7 +77,7 @@ typedef struct store_config {
 /* Opens (and after a crash recovers) all disks. A disk that is unmarked, foreign or
  * broken is left out and reported by store_disks; DFS_E… only when none is usable. */
 store_t *store_open (const store_config_t *config, dfs_error_t *err);
-typedef store_t *(store_open_f) (const store_config_t *config, dfs_error_t *err);
+typedef store_t *(store_open_f)(const store_config_t *config, dfs_error_t *err);
 /* Commits what was sealed, then closes. */
 void store_close (store_t **self_p);
 

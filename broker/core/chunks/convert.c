@@ -5,6 +5,7 @@
  * when they were last read. Chunks to be coded at commit have a queue of their own. */
 #include "broker/core/chunks/convert.h"
 
+#include "broker/core/chunks/cold.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/chunks/verify.h"
 #include "broker/core/chunks/walk.h"
@@ -20,8 +21,6 @@
 #define RETRY_DELAY  SEC
 #define PASS_MIN     (10 * SEC)
 #define PASS_FACTOR  20 /* passes are at least so many counting scans apart */
-#define DAY          (24 * 3600 * SEC)
-#define HOT_DAYS     3 /* of the last 8 */
 
 enum phase { PHASE_IDLE, PHASE_COUNT, PHASE_WORK };
 
@@ -29,6 +28,7 @@ typedef struct convert_tally {
     uint64_t queued;
     uint64_t eager_bytes; /* of the queued chunks that are to be coded at commit */
     uint64_t no_domains, no_room;
+    uint64_t bucket_queued, no_bucket;
     uint64_t audits;
 } convert_tally_t;
 
@@ -42,17 +42,20 @@ typedef struct convert {
     uint64_t audit_from, audit_to;
     struct convert_candidate {
         copykey_t key;
-        uint32_t rows; /* its replicas in the peek */
+        uint32_t rows; /* its copies in the peek */
+        enum conversion kind;
         uint64_t after_ns;
+        uint64_t code_after_ns; /* a chunk too warm for a bucket may still be coded */
     } batch[BATCH_MAX];
     size_t n_batch;
-    core_verified_t rows[BATCH_MAX * REPLICAS_MAX];
+    core_verified_t rows[BATCH_MAX * STRIPE_DATA_MAX];
     size_t n_rows;
     bool peeking;
     uint64_t paced; /* no batch starts before this time */
     struct convert_fresh {
         copykey_t key;
         uint64_t length;
+        enum conversion kind;
     } fresh[FRESH_MAX]; /* a ring buffer */
     size_t first, n_fresh;
     uint64_t fresh_bytes;
@@ -65,7 +68,7 @@ typedef struct convert {
 
 const core_part_t convert_part = {.size = sizeof (convert_t)};
 
-/* Returns the shortest delay of any policy with a code, or UINT64_MAX. */
+/* Returns the shortest delay of any policy, or UINT64_MAX. */
 static uint64_t shortest_delay (const core_t *core)
 {
     const core_policy_t *policy;
@@ -73,8 +76,8 @@ static uint64_t shortest_delay (const core_t *core)
     size_t cursor = 0;
 
     while ((policy = map_next (core->policies, &cursor)))
-        if (policy->code.k > 0 && policy->code.after_ns < shortest)
-            shortest = policy->code.after_ns;
+        if (cold_first_delay (&policy->code) < shortest)
+            shortest = cold_first_delay (&policy->code);
     return shortest;
 }
 
@@ -97,44 +100,13 @@ static void pass_soon (core_t *core)
 
 void convert_worker_changed (core_t *core)
 {
-    if (core->convert->tally.no_domains + core->convert->tally.no_room > 0)
+    const convert_tally_t *tally = &core->convert->tally;
+
+    if (tally->no_domains + tally->no_room + tally->no_bucket > 0)
         pass_soon (core);
 }
 
 /* --- one chunk --- */
-
-static chunk_health_t classify (core_t *core, const core_chunk_t *found)
-{
-    static const claim_t none = {0};
-
-    return health_classify (core, found, &none);
-}
-
-/* Returns whether FOUND is fully replicated, and its size and age qualify it. */
-static bool is_candidate (core_t *core, const core_chunk_t *found)
-{
-    const core_facts_t *facts = &core->config.facts;
-    uint64_t oldest = UINT64_MAX;
-    chunk_health_t health;
-
-    if (found->code.k == 0)
-        return false;
-    for (uint32_t i = 0; i < found->n_copies; i++)
-        if (health_codable (core, found, &found->copies[i]) > 0 &&
-            found->copies[i].birth < oldest)
-            oldest = found->copies[i].birth;
-    if (oldest == UINT64_MAX)
-        return false;
-    health = classify (core, found);
-    if (health.next != NEXT_NOTHING || health.coded)
-        return false;
-    /* A birth is the index of an earlier entry, so only a later entry proves the age.
-     */
-    return found->code.after_ns == 0 ||
-           (!core->clock_off && core->log_time > found->code.after_ns &&
-            oldest <
-                facts->index_at (facts->arg, core->log_time - found->code.after_ns));
-}
 
 /* Returns whether the workers could take a stripe with the code of FOUND now. */
 static bool is_placeable (core_t *core, const core_chunk_t *found)
@@ -156,6 +128,25 @@ static bool is_placeable (core_t *core, const core_chunk_t *found)
     return self->placeable;
 }
 
+static bool can_start (core_t *core, const core_chunk_t *found, enum conversion kind)
+{
+    return kind == CONVERT_CODE ? is_placeable (core, found)
+                                : placement_choose_bucket (core, found->length) != NULL;
+}
+
+/* Returns the conversion that is due for FOUND. A chunk goes straight to a bucket if it
+ * can. Otherwise coding takes precedence over a move that is blocked. */
+static enum conversion due_conversion (core_t *core, const core_chunk_t *found)
+{
+    bool bucket = cold_qualifies (core, found, CONVERT_BUCKET);
+
+    if (bucket && can_start (core, found, CONVERT_BUCKET))
+        return CONVERT_BUCKET;
+    return cold_qualifies (core, found, CONVERT_CODE) ? CONVERT_CODE
+           : bucket                                   ? CONVERT_BUCKET
+                                                      : CONVERT_NONE;
+}
+
 /* Each stripe has a fixed time within the period, which follows from its key. The
  * checks are thus spread evenly, and need no record. */
 static bool is_audit_due (core_t *core, const core_chunk_t *found)
@@ -166,11 +157,11 @@ static bool is_audit_due (core_t *core, const core_chunk_t *found)
 
     return found->n_shards > 0 &&
            (self->audit_to + offset) / period != (self->audit_from + offset) / period &&
-           classify (core, found).coded;
+           health_classify (core, found, &(claim_t){0}).coded;
 }
 
-/* Starts to convert KEY if it still qualifies. Returns its length, or 0. */
-static uint64_t start (core_t *core, const copykey_t *key)
+/* Starts to convert KEY to KIND if it still qualifies. Returns its length, or 0. */
+static uint64_t start (core_t *core, const copykey_t *key, enum conversion kind)
 {
     core_chunk_t found;
 
@@ -178,41 +169,24 @@ static uint64_t start (core_t *core, const copykey_t *key)
         pass_soon (core);
         return 0;
     }
-    if (!is_candidate (core, &found))
+    if (!cold_qualifies (core, &found, kind))
         return 0;
-    if (!is_placeable (core, &found)) {
+    if (!can_start (core, &found, kind)) {
         pass_soon (core); /* the pass counts the chunk as blocked */
         return 0;
     }
-    repair_encode (core, chunks_get (core, key), &found);
+    repair_convert (core, chunks_get (core, key), &found, kind);
     return found.length;
 }
 
 static bool has_slot (const core_t *core)
 {
-    return core->figures.coding_running + core->convert->n_batch < RUNNING_MAX;
+    return core->figures.coding_running + core->figures.bucket_running +
+               core->convert->n_batch <
+           RUNNING_MAX;
 }
 
 /* --- read history --- */
-
-/* Returns whether the N ROWS show no read for AFTER_NS. Reads are recorded by the day,
- * so a shorter delay only requires that the chunk is not hot. */
-static bool is_cold (const core_t *core, const core_verified_t *rows, uint32_t n,
-                     uint64_t after_ns)
-{
-    uint64_t today = core->log_time / DAY;
-    uint32_t days = 0;
-
-    for (uint32_t i = 0; i < n; i++) {
-        uint64_t last = rows[i].read_day, ago = today > last ? today - last : 0;
-
-        if (rows[i].code != DFS_OK || (last > 0 && after_ns >= DAY &&
-                                       (last + 1) * DAY + after_ns > core->log_time))
-            return false;
-        days |= ago < 8 ? rows[i].read_days << ago : 0;
-    }
-    return __builtin_popcount (days & 0xff) < HOT_DAYS;
-}
 
 static void on_peeked (core_t *core, const core_verified_t *rows)
 {
@@ -220,9 +194,15 @@ static void on_peeked (core_t *core, const core_verified_t *rows)
     uint64_t bytes = 0, rate;
     size_t workers;
 
-    for (size_t i = 0; i < self->n_batch; rows += self->batch[i++].rows)
-        if (is_cold (core, rows, self->batch[i].rows, self->batch[i].after_ns))
-            bytes += start (core, &self->batch[i].key);
+    for (size_t i = 0; i < self->n_batch; rows += self->batch[i++].rows) {
+        const struct convert_candidate *candidate = &self->batch[i];
+
+        if (cold_is_unread (core, rows, candidate->rows, candidate->after_ns))
+            bytes += start (core, &candidate->key, candidate->kind);
+        else if (candidate->kind == CONVERT_BUCKET &&
+                 cold_is_unread (core, rows, candidate->rows, candidate->code_after_ns))
+            bytes += start (core, &candidate->key, CONVERT_CODE);
+    }
     members_eligible (core, &workers);
     rate = RATE * (workers > 0 ? workers : 1) /
            (repair_clients_busy (core) ? BUSY_DIVISOR : 1);
@@ -232,18 +212,29 @@ static void on_peeked (core_t *core, const core_verified_t *rows)
     core_ring (core, TIMER_CONVERT);
 }
 
-static void add_to_batch (core_t *core, const core_chunk_t *found)
+/* Reads are recorded by the replicas, or else by the data shards. */
+static void add_to_batch (core_t *core, const core_chunk_t *found, enum conversion kind)
 {
     convert_t *self = core->convert;
+    core_verified_t *rows = self->rows + self->n_rows;
     worker_t *holders[CORE_REPLICAS];
     uint32_t n = health_replicas (core, found, FOR_READ, holders);
 
-    n = n < REPLICAS_MAX ? n : REPLICAS_MAX;
+    n = n < STRIPE_DATA_MAX ? n : STRIPE_DATA_MAX;
     for (uint32_t i = 0; i < n; i++)
-        self->rows[self->n_rows++] =
-            (core_verified_t){.key = found->key, .worker = holders[i]->member.id};
-    self->batch[self->n_batch++] =
-        (struct convert_candidate){found->key, n, found->code.after_ns};
+        rows[i] = (core_verified_t){.key = found->key, .worker = holders[i]->member.id};
+    for (uint32_t i = 0; i < found->n_shards && n < STRIPE_DATA_MAX; i++) {
+        const core_shard_t *shard = &found->shards[i];
+
+        if (shard_index (shard) >= shard_k (shard) ||
+            !health_shard (core, found, shard, FOR_READ))
+            continue;
+        rows[n] = (core_verified_t){.key = found->key, .worker = shard->worker};
+        rows[n++].key.part = shard->part;
+    }
+    self->n_rows += n;
+    self->batch[self->n_batch++] = (struct convert_candidate){
+        found->key, n, kind, cold_delay (&found->code, kind), found->code.after_ns};
 }
 
 /* --- a pass --- */
@@ -256,14 +247,17 @@ static bool count_chunk (core_t *core, const reclaim_row_t *row,
 
     (void)row;
     tally->audits += is_audit_due (core, found);
-    if (!is_candidate (core, found) || chunks_find (core, &found->key))
+    enum conversion kind = due_conversion (core, found);
+    if (kind == CONVERT_NONE || chunks_find (core, &found->key))
         return true;
-    if (!is_placeable (core, found)) {
+    if (kind == CONVERT_BUCKET) {
+        ++*(can_start (core, found, kind) ? &tally->bucket_queued : &tally->no_bucket);
+    } else if (!is_placeable (core, found)) {
         ++*(self->full ? &tally->no_room : &tally->no_domains);
-        return true;
+    } else {
+        tally->queued++;
+        tally->eager_bytes += found->code.after_ns == 0 ? found->length : 0;
     }
-    tally->queued++;
-    tally->eager_bytes += found->code.after_ns == 0 ? found->length : 0;
     return true;
 }
 
@@ -282,14 +276,16 @@ static bool work_on_chunk (core_t *core, const reclaim_row_t *row,
         return false;
     if (is_audit_due (core, found))
         repair_audit (core, chunks_get (core, &found->key), found);
-    if (!is_candidate (core, found) || !is_placeable (core, found))
+    enum conversion kind = due_conversion (core, found);
+    if (kind == CONVERT_NONE || !can_start (core, found, kind))
         return true;
-    subtract (&self->tally.queued, 1);
-    if (found->code.after_ns > 0) {
-        add_to_batch (core, found);
+    subtract (kind == CONVERT_CODE ? &self->tally.queued : &self->tally.bucket_queued,
+              1);
+    if (cold_delay (&found->code, kind) > 0) {
+        add_to_batch (core, found, kind);
     } else {
-        subtract (&self->tally.eager_bytes, found->length);
-        start (core, &found->key);
+        subtract (&self->tally.eager_bytes, kind == CONVERT_CODE ? found->length : 0);
+        start (core, &found->key, kind);
     }
     return true;
 }
@@ -334,12 +330,16 @@ static bool scan_page (core_t *core)
         self->took = core->now - self->began;
     } else {
         self->tally.queued = self->tally.eager_bytes = self->tally.audits = 0;
+        self->tally.bucket_queued = 0;
     }
-    self->phase = self->tally.queued + self->tally.audits > 0 ? PHASE_WORK : PHASE_IDLE;
+    self->phase =
+        self->tally.queued + self->tally.bucket_queued + self->tally.audits > 0
+            ? PHASE_WORK
+            : PHASE_IDLE;
     return true;
 }
 
-/* --- coding at commit --- */
+/* --- converting at commit --- */
 
 void convert_committed (core_t *core, const event_t *event)
 {
@@ -353,11 +353,14 @@ void convert_committed (core_t *core, const event_t *event)
         return;
     for (size_t i = 0; i < committed->n && self->n_fresh < FRESH_MAX; i++) {
         if (chunks_lookup (core, &committed->keys[i], &found) != DFS_OK ||
-            found.code.k == 0 || found.code.after_ns > 0 || found.n_copies == 0 ||
+            cold_first_delay (&found.code) > 0 || found.n_copies == 0 ||
             found.length < STRIPE_BYTES_MIN)
             continue;
         self->fresh[(self->first + self->n_fresh++) % FRESH_MAX] =
-            (struct convert_fresh){found.key, found.length};
+            (struct convert_fresh){found.key, found.length,
+                                   cold_delay (&found.code, CONVERT_CODE) == 0
+                                       ? CONVERT_CODE
+                                       : CONVERT_BUCKET};
         self->fresh_bytes += found.length;
     }
     core_ring (core, TIMER_CONVERT);
@@ -373,7 +376,7 @@ static void start_fresh (core_t *core)
         self->first = (self->first + 1) % FRESH_MAX;
         self->n_fresh--;
         self->fresh_bytes -= fresh.length;
-        start (core, &fresh.key);
+        start (core, &fresh.key, fresh.kind);
     }
     if (self->n_fresh > 0 && has_slot (core))
         core_alarm (core, TIMER_CONVERT, core->now + 1);
@@ -400,9 +403,12 @@ void convert_hot (core_t *core, const event_t *event)
 {
     core_chunk_t found;
 
-    if (core->leader && repair_load (core) < REPAIR_LOAD_HALF &&
-        chunks_lookup (core, &event->u.hot, &found) == DFS_OK &&
-        found.code.after_ns > 0 && classify (core, &found).coded)
+    if (!core->leader || repair_load (core) >= REPAIR_LOAD_HALF ||
+        chunks_lookup (core, &event->u.hot, &found) != DFS_OK)
+        return;
+    const chunk_health_t health = health_classify (core, &found, &(claim_t){0});
+    if ((health.coded && found.code.after_ns > 0) ||
+        (health.archived && found.code.bucket_after_ns > 0))
         repair_decode (core, chunks_get (core, &found.key), &found);
 }
 
@@ -452,7 +458,17 @@ void convert_status (const core_t *core, core_status_t *out)
 {
     const convert_t *self = core->convert;
 
-    out->coding_queued = self->tally.queued + self->n_batch + self->n_fresh;
+    out->coding_queued = self->tally.queued;
+    out->bucket_queued = self->tally.bucket_queued;
+    for (size_t i = 0; i < self->n_batch + self->n_fresh; i++) {
+        enum conversion kind =
+            i < self->n_batch
+                ? self->batch[i].kind
+                : self->fresh[(self->first + i - self->n_batch) % FRESH_MAX].kind;
+
+        ++*(kind == CONVERT_CODE ? &out->coding_queued : &out->bucket_queued);
+    }
+    out->bucket_blocked = self->tally.no_bucket;
     out->coding_no_domains = self->tally.no_domains;
     out->coding_no_room = self->tally.no_room;
 }

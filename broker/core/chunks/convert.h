@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Decides which chunks are erasure-coded, and when. The module finds cold chunks and
- * stripes that are due for their periodic check, and hands them to repair, which does
- * the work. It deletes nothing, and runs on the leader's storage thread. */
+/* Decides which chunks are erasure-coded or moved to a bucket, and when. The module
+ * finds cold chunks, and stripes that are due for their periodic check. It hands them
+ * to repair, which does the work. It deletes nothing, and runs on the leader's storage
+ * thread. */
 #ifndef BROKER_CORE_CHUNKS_CONVERT_H
 #define BROKER_CORE_CHUNKS_CONVERT_H
 
@@ -13,9 +14,9 @@ extern const core_part_t convert_part;
 void convert_wake (core_t *core);
 /* Requests a scan if chunks are blocked, because a worker has changed. */
 void convert_worker_changed (core_t *core);
-/* Queues the committed chunks whose policies ask for coding at once. */
+/* Queues the committed chunks whose policies ask for a conversion at once. */
 core_event_f convert_committed;
-/* Converts a coded chunk back to replicas, unless its policies ignore reads. */
+/* Converts a cold chunk back to replicas, unless its policies ignore reads. */
 core_event_f convert_hot;
 /* Returns whether uploads under POLICY must wait for conversion to catch up. */
 bool convert_congested (const core_t *core, const core_policy_t *policy);

@@ -267,7 +267,7 @@ static bool is_last (core_t *core, const reclaim_row_t *row)
     if (facts_chunk (core, &row->key, &found) != DFS_OK)
         return true;
     return found.refs > 0 && health_stripe (core, &found, FOR_HAVE).worth == 0 &&
-           health_replicas (core, &found, FOR_HAVE, NULL) <=
+           health_copies (core, &found, FOR_HAVE, NULL) <=
                (row->key.part == 0 &&
                 health_has_replica (core, &found, FOR_HAVE, row->worker));
 }

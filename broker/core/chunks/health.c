@@ -30,14 +30,18 @@ bool health_worker_counts (const worker_t *worker, enum purpose purpose)
 
     if (worker->state == WORKER_DEAD)
         return counted[purpose].dead;
+    /* An upload must not be skipped for a bucket that may be unreadable. */
+    if (purpose == FOR_HAVE && worker->member.bucket &&
+        worker->condition == CONDITION_READ_ONLY)
+        return false;
     return (up || (counted[purpose].unreachable &&
                    (worker->was_live || counted[purpose].unproven))) &&
            (worker->synced || counted[purpose].unsynced || PLANTED (BUG_STALE)) &&
            (!worker_evacuating (worker) || counted[purpose].leaving);
 }
 
-uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
-                          enum purpose purpose, worker_t *out[CORE_REPLICAS])
+static uint32_t list_copies (const core_t *core, const core_chunk_t *found,
+                             enum purpose purpose, bool bucket, worker_t **out)
 {
     uint32_t n = 0;
 
@@ -45,7 +49,7 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
         const core_replica_t *copy = &found->copies[i];
         worker_t *worker = members_find (core, copy->worker);
 
-        if (!worker || copy->damaged ||
+        if (!worker || worker->member.bucket != bucket || copy->damaged ||
             (copy->birth < found->condemned && !PLANTED (BUG_STALE)) ||
             !health_worker_counts (worker, purpose))
             continue;
@@ -56,11 +60,31 @@ uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
     return n;
 }
 
+uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
+                          enum purpose purpose, worker_t *out[CORE_REPLICAS])
+{
+    return list_copies (core, found, purpose, false, out);
+}
+
+uint32_t health_buckets (const core_t *core, const core_chunk_t *found,
+                         enum purpose purpose, worker_t *out[CORE_REPLICAS])
+{
+    return list_copies (core, found, purpose, true, out);
+}
+
+uint32_t health_copies (const core_t *core, const core_chunk_t *found,
+                        enum purpose purpose, worker_t *out[CORE_REPLICAS])
+{
+    uint32_t n = list_copies (core, found, purpose, false, out);
+
+    return n + list_copies (core, found, purpose, true, out ? out + n : NULL);
+}
+
 bool health_has_replica (const core_t *core, const core_chunk_t *found,
                          enum purpose purpose, uint32_t worker)
 {
     worker_t *workers[CORE_REPLICAS];
-    uint32_t n = health_replicas (core, found, purpose, workers);
+    uint32_t n = health_copies (core, found, purpose, workers);
 
     for (uint32_t i = 0; i < n; i++)
         if (workers[i]->member.id == worker)
@@ -79,9 +103,10 @@ uint64_t health_codable (const core_t *core, const core_chunk_t *found,
 {
     uint64_t stored = copy->stored > 0 ? copy->stored : found->length;
 
-    if (copy->damaged || stored < STRIPE_BYTES_MIN || stored > STRIPE_BYTES_MAX)
+    if (copy->damaged || stored < STRIPE_BYTES_MIN || stored > STRIPE_BYTES_MAX ||
+        !health_has_replica (core, found, FOR_HAVE, copy->worker))
         return 0;
-    return health_has_replica (core, found, FOR_HAVE, copy->worker) ? stored : 0;
+    return members_find (core, copy->worker)->member.bucket ? 0 : stored;
 }
 
 /* --- failure domains --- */
@@ -167,8 +192,9 @@ static chunk_health_t classify_replicas (core_t *core, const core_chunk_t *found
     return health;
 }
 
-chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
-                                const claim_t *claim)
+/* Classifies the replicas and shards of FOUND, and ignores its objects in buckets. */
+static chunk_health_t classify_disks (core_t *core, const core_chunk_t *found,
+                                      const claim_t *claim)
 {
     claim_t needed = *claim;
     chunk_health_t health;
@@ -180,6 +206,57 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
     health = classify_replicas (core, found, &needed);
     health_classify_stripe (core, found, &health);
     return health;
+}
+
+static uint32_t beyond_bucket (uint32_t replicas)
+{
+    return replicas > BUCKET_WORTH ? replicas - BUCKET_WORTH : 0;
+}
+
+uint32_t health_local_want (const chunk_health_t *health)
+{
+    return health->archived ? beyond_bucket (health->want) : health->want;
+}
+
+/* An object that the policies allow replaces the stripe and two replicas. Any other
+ * object is only a source, until the disks have all that the policies require. */
+static chunk_health_t classify_with_bucket (core_t *core, const core_chunk_t *found,
+                                            const claim_t *claim)
+{
+    bool archived =
+        found->code.bucket && health_buckets (core, found, FOR_KEEP, NULL) > 0;
+    bool present = health_buckets (core, found, FOR_REPAIR, NULL) > 0;
+    bool readable = health_buckets (core, found, FOR_READ, NULL) > 0;
+    core_chunk_t local = *found;
+    claim_t rest = {claim->waited,
+                    present ? beyond_bucket (claim->promised) : claim->promised};
+
+    if (archived) {
+        local.replicas = beyond_bucket (found->replicas);
+        local.code = (chunk_code_t){0};
+    }
+    chunk_health_t health = classify_disks (core, &local, &rest);
+
+    health.archived = archived;
+    health.want = found->refs > 0 ? found->replicas : 0;
+    if (present)
+        health.repair &= health_redundancy (core, found, FOR_REPAIR) < health.want;
+    if (readable)
+        health.live += BUCKET_WORTH;
+    if (present && (health.next == NEXT_LOST || health.next == NEXT_WAIT))
+        health.next = readable ? NEXT_REPLICATE : NEXT_WAIT;
+    if (health.next == NEXT_NOTHING && found->refs > 0 &&
+        health_buckets (core, found, FOR_TRIM, NULL) > archived)
+        health.next = health.coded ? NEXT_CHECK : NEXT_TRIM;
+    return health;
+}
+
+chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
+                                const claim_t *claim)
+{
+    return health_buckets (core, found, FOR_ANY, NULL) > 0
+               ? classify_with_bucket (core, found, claim)
+               : classify_disks (core, found, claim);
 }
 
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,

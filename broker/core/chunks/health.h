@@ -19,11 +19,17 @@ enum purpose {
     FOR_ANY,    /* its worker must not get a second replica */
 };
 
-/* Returns the number of replicas of FOUND that count for PURPOSE. OUT, unless it is
- * NULL, receives their workers. */
+/* Returns the number of replicas of FOUND on disks that count for PURPOSE. OUT, unless
+ * it is NULL, receives their workers. */
 uint32_t health_replicas (const core_t *core, const core_chunk_t *found,
                           enum purpose purpose, worker_t *out[CORE_REPLICAS]);
-/* Returns whether WORKER has a replica that counts for PURPOSE. */
+/* Does the same for the objects of FOUND in buckets. */
+uint32_t health_buckets (const core_t *core, const core_chunk_t *found,
+                         enum purpose purpose, worker_t *out[CORE_REPLICAS]);
+/* Does the same for replicas and objects together, and lists the objects last. */
+uint32_t health_copies (const core_t *core, const core_chunk_t *found,
+                        enum purpose purpose, worker_t *out[CORE_REPLICAS]);
+/* Returns whether WORKER has a replica or an object that counts for PURPOSE. */
 bool health_has_replica (const core_t *core, const core_chunk_t *found,
                          enum purpose purpose, uint32_t worker);
 /* Returns the number of distinct domains on LEVEL among the N workers. */
@@ -55,7 +61,9 @@ typedef struct stripe_view {
     uint32_t k;       /* 0: the chunk has no such shard */
     uint32_t indexes; /* a bit for each index */
     uint32_t n;       /* distinct shards */
-    uint32_t worth;   /* equivalent replicas: N - K + 1, or 0 if it cannot be decoded */
+    /* The equivalent number of replicas, which is the fewest workers whose loss leaves
+     * less than K shards. It is 0 if the stripe cannot be decoded. */
+    uint32_t worth;
 } stripe_view_t;
 
 static inline uint64_t view_shard_length (const stripe_view_t *view, uint32_t index)
@@ -73,8 +81,8 @@ bool health_has_shard (const core_t *core, const core_chunk_t *found, uint32_t w
 /* Returns the best stripe of FOUND for PURPOSE. */
 stripe_view_t health_stripe (const core_t *core, const core_chunk_t *found,
                              enum purpose purpose);
-/* Returns the number of replicas or the worth of the best stripe, whichever is higher.
- */
+/* Returns the worth of the replicas and the bucket, or that of the best stripe,
+ * whichever is higher. */
 uint32_t health_redundancy (const core_t *core, const core_chunk_t *found,
                             enum purpose purpose);
 /* Returns whether the members, live or not, have enough failure domains for CODE. */
@@ -132,6 +140,7 @@ enum next {
     NEXT_SPREAD,  /* copy a shard to a better place */
     NEXT_CHECK,   /* read the stripe back, and drop all other replicas and shards */
     NEXT_DECODE,  /* create a replica from the shards */
+    NEXT_ARCHIVE, /* send the chunk to a bucket; only a repair job decides that */
 };
 
 typedef struct health {
@@ -142,6 +151,7 @@ typedef struct health {
     bool repair;      /* the chunk is under-replicated */
     bool urgent;      /* an upload depends on the repair */
     bool coded;       /* a stripe is the form in which the chunk is to be kept */
+    bool archived;    /* a bucket has the chunk, and is to keep it */
     bool trim_shards; /* NEXT_TRIM drops all shards instead of a replica */
     /* > 0: a new replica helps only if it shares fewer location components than this
      * with every other replica. */
@@ -153,6 +163,8 @@ typedef struct health {
 
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim);
+/* Returns the number of replicas on disks that a chunk with HEALTH needs. */
+uint32_t health_local_want (const chunk_health_t *health);
 /* Amends HEALTH, the verdict on the replicas of FOUND, for its shards. */
 void health_classify_stripe (core_t *core, const core_chunk_t *found,
                              chunk_health_t *health);

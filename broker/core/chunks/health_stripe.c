@@ -39,22 +39,41 @@ bool health_has_shard (const core_t *core, const core_chunk_t *found, uint32_t w
     return false;
 }
 
-/* Counts the shards of the stripe that VIEW names. */
+/* Returns the fewest workers whose loss leaves less than k shards of VIEW. HELD[i] is
+ * the number of workers that have at least i + 1 of them. */
+static uint32_t worth_of (const stripe_view_t *view, const uint32_t *held)
+{
+    uint32_t left = view->n, losses = 0;
+
+    for (; left >= view->k && losses < held[0]; losses++)
+        for (uint32_t i = 0; i < CORE_SHARDS && held[i] > losses; i++)
+            left--;
+    return losses;
+}
+
+/* Counts the shards of the stripe that VIEW names. A shard with several holders counts
+ * for the first one. */
 static stripe_view_t count_shards (const core_t *core, const core_chunk_t *found,
                                    stripe_view_t view, enum purpose purpose)
 {
+    uint32_t holders[CORE_SHARDS], held[CORE_SHARDS] = {0};
+
     view.indexes = view.n = 0;
     for (uint32_t i = 0; i < found->n_shards; i++) {
         const core_shard_t *shard = &found->shards[i];
+        uint32_t siblings = 0;
 
         if (!health_in_stripe (&view, shard) ||
-            !health_shard (core, found, shard, purpose))
+            !health_shard (core, found, shard, purpose) ||
+            (view.indexes >> shard_index (shard) & 1 && !PLANTED (BUG_SHARD_TWICE)))
             continue;
-        view.n +=
-            !(view.indexes >> shard_index (shard) & 1) || PLANTED (BUG_SHARD_TWICE);
+        for (uint32_t k = 0; k < view.n; k++)
+            siblings += holders[k] == shard->worker;
+        held[siblings]++;
+        holders[view.n++] = shard->worker;
         view.indexes |= 1U << shard_index (shard);
     }
-    view.worth = view.n >= view.k ? view.n - view.k + 1 : 0;
+    view.worth = worth_of (&view, held);
     return view;
 }
 
@@ -93,7 +112,9 @@ stripe_view_t health_stripe (const core_t *core, const core_chunk_t *found,
 uint32_t health_redundancy (const core_t *core, const core_chunk_t *found,
                             enum purpose purpose)
 {
-    uint32_t replicas = health_replicas (core, found, purpose, NULL);
+    uint32_t replicas =
+        health_replicas (core, found, purpose, NULL) +
+        (health_buckets (core, found, purpose, NULL) ? BUCKET_WORTH : 0);
     uint32_t worth = health_stripe (core, found, purpose).worth;
 
     return replicas > worth ? replicas : worth;

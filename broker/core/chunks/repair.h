@@ -12,6 +12,7 @@
 #define BROKER_CORE_CHUNKS_REPAIR_H
 
 #include "broker/core/chunks/chunks.h"
+#include "broker/core/chunks/cold.h"
 #include "broker/core/internal_event.h"
 
 typedef struct repair repair_t;
@@ -26,10 +27,12 @@ void repair_schedule (core_t *core, chunk_t *chunk, const core_chunk_t *found);
  * completes or is abandoned. */
 void repair_move (core_t *core, chunk_t *chunk, const core_chunk_t *found,
                   uint16_t part, uint64_t bytes, uint32_t source, uint32_t target);
-/* These schedule CHUNK like repair_schedule. repair_encode makes one attempt to replace
- * its replicas by a stripe, and TIMER_CONVERT rings at its end. repair_decode replaces
- * the stripe by replicas. repair_audit reads the stripe back. */
-void repair_encode (core_t *core, chunk_t *chunk, const core_chunk_t *found);
+/* These schedule CHUNK like repair_schedule. repair_convert makes one attempt to
+ * replace its current form by a stripe or by an object in a bucket, and TIMER_CONVERT
+ * rings at its end. repair_decode returns to replicas. repair_audit reads the stripe
+ * back. */
+void repair_convert (core_t *core, chunk_t *chunk, const core_chunk_t *found,
+                     enum conversion kind);
 void repair_decode (core_t *core, chunk_t *chunk, const core_chunk_t *found);
 void repair_audit (core_t *core, chunk_t *chunk, const core_chunk_t *found);
 /* Handles an internal event for CHUNK, which must have a job. */

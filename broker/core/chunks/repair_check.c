@@ -107,7 +107,7 @@ enum started repair_start_check (core_t *core, repair_job_t *job,
         !repair_use_bandwidth (core, layout.n * view_shard_length (view, view->k)))
         return BUSY;
     if (health_replicas (core, found, FOR_TRIM, NULL) > 0)
-        repair_begin_conversion (core, job);
+        repair_begin_conversion (core, job, CONVERT_CODE);
     order = repair_add_order (core, job, checker, checker, 0, true);
     order->check = memory_zalloc (sizeof *order->check);
     order->check->n = layout.n;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The state that the files of the repair module share: repair.c (jobs and queues),
  * repair_source.c (sources and throttling), repair_orders.c (orders in flight),
- * repair_trim.c (surplus replicas), repair_stripe.c and repair_check.c (shards) and
- * repair_status.c (counters). A job is in exactly
- * one queue. Only the storage thread uses this state. */
+ * repair_trim.c (surplus replicas), repair_stripe.c and repair_check.c (shards and
+ * buckets) and repair_status.c (counters). A job is in exactly one queue. Only the
+ * storage thread uses this state. */
 #ifndef BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 #define BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 
@@ -76,13 +76,13 @@ typedef struct repair_job {
     uint32_t bad[BAD_WORKERS];   /* workers that failed recently */
     uint32_t next_bad;           /* the next slot of BAD to overwrite */
     struct candidate *candidate; /* set while in QUEUE_BATCH */
-    /* Erasure coding. A new leader does not know these, which only costs time. */
-    bool split;              /* the chunk is to be split */
-    bool converting;         /* counted in coding_running */
-    bool retire;             /* the stripe is to be replaced by replicas */
-    bool unsound;            /* the reason is that a shard has wrong bytes */
-    bool audit;              /* the stripe is due for its periodic check */
-    uint32_t suspects;       /* a bit for each shard index that has failed */
+    /* Conversions. A new leader does not know these, which only costs time. */
+    enum conversion converting; /* counted in coding_running or bucket_running */
+    bool unsent;       /* the first order of that conversion is still to be sent */
+    bool retire;       /* replicas are to replace the stripe or the object */
+    bool unsound;      /* the reason is that a shard has wrong bytes */
+    bool audit;        /* the stripe is due for its periodic check */
+    uint32_t suspects; /* a bit for each shard index that has failed */
     uint64_t retry_check_at; /* until then, the job waits for its drops to apply */
 } repair_job_t;
 
@@ -91,9 +91,8 @@ typedef struct candidate {
     repair_job_t *job; /* NULL: the chunk changed and is not trimmed */
     copykey_t key;
     uint64_t length;
-    uint32_t victim;                 /* the worker whose replica is dropped */
-    bool shards;                     /* all shards are dropped instead */
-    uint64_t birth;                  /* the birth of that replica */
+    core_replica_t victims[CORE_REPLICAS]; /* the copies to drop */
+    uint32_t n_victims;                    /* 0: all shards are dropped instead */
     uint32_t keepers[CORE_REPLICAS]; /* the other holders; later only the verified */
     uint32_t n;
 } trim_candidate_t;
@@ -179,7 +178,7 @@ void repair_end_order (core_t *core, repair_order_t *order);
 /* Amends HEALTH for the conversion or check that JOB was asked for. */
 void repair_classify_stripe (core_t *core, repair_job_t *job, const core_chunk_t *found,
                              chunk_health_t *health);
-void repair_begin_conversion (core_t *core, repair_job_t *job);
+void repair_begin_conversion (core_t *core, repair_job_t *job, enum conversion kind);
 void repair_end_conversion (core_t *core, repair_job_t *job, bool done);
 /* Starts the next step of JOB, which is NEXT_SPLIT or a later one. */
 enum started repair_start_stripe (core_t *core, repair_job_t *job,

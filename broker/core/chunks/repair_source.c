@@ -5,13 +5,15 @@
 
 #define BUSY_BYTES   (16 * MIB) /* repair's window while clients are active */
 #define RAMP_SECONDS 4          /* after their reads stop, it doubles each second */
+#define BUCKET_COST  (UINT64_MAX / 2) /* a bucket is slow, and may charge for reads */
 
 /* Returns the cost in bytes of one more order: the backlog of SOURCE plus its distance
  * from TARGET. */
 static uint64_t cost (const repair_job_t *job, const worker_t *source,
                       const worker_t *target)
 {
-    return worker_read_backlog (source) + source->copying_from * job->length +
+    return (source->member.bucket ? BUCKET_COST : 0) + worker_read_backlog (source) +
+           source->copying_from * job->length +
            (target ? domains_distance (&source->path, &target->path) : 0);
 }
 
@@ -20,7 +22,7 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
                               uint32_t limit, bool *busy)
 {
     worker_t *holders[CORE_REPLICAS], *best = NULL;
-    uint32_t n = health_replicas (core, found, FOR_READ, holders);
+    uint32_t n = health_copies (core, found, FOR_READ, holders);
     uint64_t best_cost = 0;
     bool best_bad = true;
 

@@ -43,7 +43,7 @@ void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t 
     }
     if (!found || members_draining (core) == 0)
         return;
-    n = health_replicas (core, found, FOR_ANY, holders);
+    n = health_copies (core, found, FOR_ANY, holders);
     for (uint32_t i = 0; i < n && job->n_draining < DRAINING_MAX; i++) {
         if (!holders[i]->member.draining)
             continue;

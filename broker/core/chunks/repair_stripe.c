@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Starts the steps of a repair job that create shards or read them: splitting a
- * replica, rebuilding or moving shards, and decoding a replica. A step starts only when
- * the job has no order in flight, and none deletes anything. This file runs on the
- * storage thread. */
+ * replica, rebuilding or moving shards, decoding a replica, and filling a bucket. A
+ * step starts only when the job has no order in flight, and none deletes anything. This
+ * file runs on the storage thread. */
 #include <string.h>
 
 #include "broker/core/chunks/repair_private.h"
@@ -14,46 +14,60 @@
 
 void repair_end_conversion (core_t *core, repair_job_t *job, bool done)
 {
-    if (!job->converting)
+    core_status_t *figures = &core->figures;
+    bool coding = job->converting == CONVERT_CODE;
+
+    if (job->converting == CONVERT_NONE)
         return;
-    job->converting = job->split = false;
-    core->figures.coding_running--;
-    core->figures.coding_done += done;
-    core->figures.coding_bytes += done ? job->length : 0;
-    if (!done)
+    job->converting = CONVERT_NONE;
+    job->unsent = false;
+    --*(coding ? &figures->coding_running : &figures->bucket_running);
+    if (done) {
+        ++*(coding ? &figures->coding_done : &figures->bucket_done);
+        *(coding ? &figures->coding_bytes : &figures->bucket_bytes) += job->length;
+    } else if (coding) {
         core->care->abandoned_at = core->log_index;
+    }
     core_ring (core, TIMER_CONVERT);
 }
 
-void repair_begin_conversion (core_t *core, repair_job_t *job)
+void repair_begin_conversion (core_t *core, repair_job_t *job, enum conversion kind)
 {
-    core->figures.coding_running += !job->converting;
-    job->converting = true;
+    if (job->converting != CONVERT_NONE)
+        return;
+    job->converting = kind;
+    core->figures.coding_running += kind == CONVERT_CODE;
+    core->figures.bucket_running += kind == CONVERT_BUCKET;
 }
 
 void repair_classify_stripe (core_t *core, repair_job_t *job, const core_chunk_t *found,
                              chunk_health_t *health)
 {
-    if (job->split && health->next == NEXT_NOTHING && !health->coded &&
-        found->code.k > 0) {
-        health->next = NEXT_SPLIT;
+    bool coding = job->converting == CONVERT_CODE, idle = health->next == NEXT_NOTHING;
+
+    if (job->unsent && idle && !health->archived &&
+        (coding ? !health->coded && found->code.k > 0 : found->code.bucket)) {
+        health->next = coding ? NEXT_SPLIT : NEXT_ARCHIVE;
         return;
     }
-    job->split = false;
-    if (health->coded && health_replicas (core, found, FOR_TRIM, NULL) == 0)
+    job->unsent = false;
+    if (coding ? health->coded && health_replicas (core, found, FOR_TRIM, NULL) == 0
+               : health->archived && idle)
         repair_end_conversion (core, job, true);
-    else if (job->n_orders == 0 && health->next != NEXT_CHECK)
+    else if (job->n_orders == 0 &&
+             (coding ? health->next != NEXT_CHECK : !health->archived))
         repair_end_conversion (core, job, false);
-    if (job->audit && health->coded && health->next == NEXT_NOTHING)
+    if (job->audit && health->coded && idle)
         health->next = NEXT_CHECK;
 }
 
-void repair_encode (core_t *core, chunk_t *chunk, const core_chunk_t *found)
+void repair_convert (core_t *core, chunk_t *chunk, const core_chunk_t *found,
+                     enum conversion kind)
 {
     repair_job_t *job = repair_get_job (core, chunk, found->length);
 
-    job->split = true;
-    repair_begin_conversion (core, job);
+    job->unsent = true;
+    repair_begin_conversion (core, job, kind);
     repair_schedule (core, chunk, found);
 }
 
@@ -181,6 +195,25 @@ static void on_barrier (core_t *core, int code)
         core_ring (core, TIMER_CARE);
 }
 
+/* Returns the least busy worker whose replica a Recode can read, or NULL. *STORED
+ * receives the stored length of that replica. */
+static worker_t *choose_encoder (const core_t *core, const core_chunk_t *found,
+                                 uint64_t *stored)
+{
+    worker_t *best = NULL;
+
+    for (uint32_t i = 0; i < found->n_copies; i++) {
+        worker_t *holder = members_find (core, found->copies[i].worker);
+        uint64_t length = health_codable (core, found, &found->copies[i]);
+
+        if (length > 0 && (!best || holder->copying_from < best->copying_from)) {
+            best = holder;
+            *stored = length;
+        }
+    }
+    return best;
+}
+
 static enum started start_split (core_t *core, repair_job_t *job,
                                  const core_chunk_t *found)
 {
@@ -188,17 +221,8 @@ static enum started start_split (core_t *core, repair_job_t *job,
     recode_t recode = {.k = code->k, .compress = code->compress};
     shard_placement_t placement = {.found = found};
     uint64_t stored = 0;
-    worker_t *source = NULL;
+    worker_t *source = choose_encoder (core, found, &stored);
 
-    for (uint32_t i = 0; i < found->n_copies; i++) {
-        worker_t *holder = members_find (core, found->copies[i].worker);
-        uint64_t length = health_codable (core, found, &found->copies[i]);
-
-        if (length > 0 && (!source || holder->copying_from < source->copying_from)) {
-            source = holder;
-            stored = length;
-        }
-    }
     if (!source || !repair_settled (core) || !health_code_fits (core, code))
         return abandon (core, job);
     /* A worker replaces a shard by a younger one of another stripe. The new stripe must
@@ -219,7 +243,7 @@ static enum started start_split (core_t *core, repair_job_t *job,
     recode.worker = source;
     if (send_recode (core, job, &recode, source, 0, placement.length) == BUSY)
         return BUSY;
-    job->split = false; /* each attempt needs a new decision to convert */
+    job->unsent = false; /* each attempt needs a new decision to convert */
     return STARTED;
 }
 
@@ -365,6 +389,58 @@ static enum started start_decode (core_t *core, repair_job_t *job,
     return send_gather (core, job, found, view, &recode, placement.length);
 }
 
+/* --- moving to a bucket --- */
+
+/* Sends a replica to BUCKET. A Recode compresses it on the way, if the policy asks for
+ * that. */
+static enum started send_replica (core_t *core, repair_job_t *job,
+                                  const core_chunk_t *found, worker_t *bucket)
+{
+    uint64_t stored = 0;
+    worker_t *source = choose_encoder (core, found, &stored);
+    bool busy;
+
+    if (source && found->code.compress && stored == found->length) {
+        recode_t recode = {.worker = source,
+                           .k = STRIPE_DATA_MIN, /* required, but no shard is made */
+                           .compress = true,
+                           .outputs = {{0, bucket}},
+                           .n_outputs = 1};
+
+        return repair_may_gather (core, source)
+                   ? send_recode (core, job, &recode, source, 0, stored)
+                   : BUSY;
+    }
+    source = repair_pick_source (core, job, found, NULL, repair_order_limit (core, job),
+                                 &busy);
+    if (!source)
+        return busy ? BUSY : abandon (core, job);
+    if (!may_send (core, job, source, bucket, found->length) ||
+        !repair_use_bandwidth (core, found->length))
+        return BUSY;
+    repair_send_order (core, job, source, bucket, credit_of (found->length));
+    repair_enqueue (core, job, QUEUE_RUNNING);
+    return STARTED;
+}
+
+/* Creates the object. A trim then reads it back, and drops the other copies. */
+static enum started start_archive (core_t *core, repair_job_t *job,
+                                   const core_chunk_t *found, const stripe_view_t *view)
+{
+    worker_t *bucket = placement_choose_bucket (core, found->length);
+    recode_t recode = {.outputs = {{0, bucket}}, .n_outputs = 1};
+
+    if (!bucket || !repair_settled (core))
+        return abandon (core, job);
+    enum started started =
+        job->health.coded
+            ? send_gather (core, job, found, view, &recode, view->stripe.length)
+            : send_replica (core, job, found, bucket);
+    if (started == STARTED)
+        job->unsent = false;
+    return started;
+}
+
 enum started repair_start_stripe (core_t *core, repair_job_t *job,
                                   const core_chunk_t *found)
 {
@@ -379,6 +455,8 @@ enum started repair_start_stripe (core_t *core, repair_job_t *job,
         return start_spread (core, job, found, &view);
     case NEXT_DECODE:
         return start_decode (core, job, found, &view);
+    case NEXT_ARCHIVE:
+        return start_archive (core, job, found, &view);
     default:
         return repair_start_check (core, job, found, &view);
     }

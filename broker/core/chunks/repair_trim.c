@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Trims over-replicated chunks in batches. After a delay, the workers verify the
  * replicas that will remain. Only if enough of them are intact does a log entry drop
- * the surplus replica, or the shards of a chunk that is kept as replicas. Any change to
- * a chunk removes it from the batch. This file runs on the storage thread. */
+ * the surplus copies, or the shards of a chunk that is kept in another form. An object
+ * in a bucket is verified like a replica, by reading it back. Any change to a chunk
+ * removes it from the batch. This file runs on the storage thread. */
+#include <string.h>
 
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/chunks/verify.h"
@@ -18,12 +20,19 @@ void repair_queue_trim (core_t *core, repair_job_t *job)
 
     if (job->queue >= QUEUE_SURPLUS_NOW)
         return; /* the job already waits for a trim */
-    if (job->source > 0)
+    if (job->source > 0 || job->converting != CONVERT_NONE)
         repair_delay (core, job, QUEUE_SURPLUS_NOW);
     else if (self->counts[QUEUE_SURPLUS] < SURPLUS_MAX)
         repair_delay (core, job, QUEUE_SURPLUS);
     else
         repair_free_job (core, job);
+}
+
+/* Retries the trim later. A conversion that waits for it gives up its slot. */
+static void postpone (core_t *core, repair_job_t *job)
+{
+    repair_end_conversion (core, job, false);
+    repair_delay (core, job, QUEUE_SURPLUS);
 }
 
 size_t repair_surplus (const core_t *core)
@@ -58,8 +67,9 @@ static uint64_t fill (const repair_t *self, const worker_t *worker)
     uint64_t capacity = worker->beat.capacity >> 10;
 
     for (size_t i = 0; i < self->n_batch; i++)
-        if (self->batch[i].victim == worker->member.id)
-            pending += self->batch[i].length;
+        for (uint32_t k = 0; k < self->batch[i].n_victims; k++)
+            if (self->batch[i].victims[k].worker == worker->member.id)
+                pending += self->batch[i].length;
     used -= pending < used ? pending : used;
     return (used >> 10) * 1000000 / (capacity > 0 ? capacity : 1);
 }
@@ -86,12 +96,57 @@ static uint32_t choose_victim (const repair_t *self, worker_t *const *workers,
     return best;
 }
 
+static void add_victim (trim_candidate_t *candidate, const core_chunk_t *found,
+                        const worker_t *worker)
+{
+    for (uint32_t i = 0; i < found->n_copies; i++)
+        if (found->copies[i].worker == worker->member.id)
+            candidate->victims[candidate->n_victims++] = found->copies[i];
+}
+
+/* Divides the copies of FOUND into victims and keepers. Surplus replicas normally go
+ * one at a time. If a bucket has the chunk they go together, so that the object is read
+ * only once. */
+static void divide_copies (core_t *core, const repair_job_t *job,
+                           const core_chunk_t *found, trim_candidate_t *out)
+{
+    const chunk_health_t *health = &job->health;
+    worker_t *good[CORE_REPLICAS], *buckets[CORE_REPLICAS];
+    uint32_t n = health_replicas (core, found, FOR_TRIM, good);
+    uint32_t n_buckets = health_buckets (core, found, FOR_TRIM, buckets);
+    uint32_t keep = health->trim_shards ? n
+                    : n_buckets > 0     ? health_local_want (health)
+                                        : n - (n > 0);
+
+    while (n > keep) {
+        uint32_t victim = choose_victim (core->care, good, n, job->source);
+
+        add_victim (out, found, good[victim]);
+        memmove (good + victim, good + victim + 1, (--n - victim) * sizeof *good);
+    }
+    for (uint32_t i = 0; i < n; i++)
+        out->keepers[out->n++] = good[i]->member.id;
+    for (uint32_t i = 0; i < n_buckets; i++)
+        if (i == 0 && health->archived)
+            out->keepers[out->n++] = buckets[i]->member.id;
+        else if (!health->trim_shards)
+            add_victim (out, found, buckets[i]);
+}
+
 /* --- the batch --- */
 
-/* Returns whether COPIES remaining replicas satisfy the policy of JOB's chunk. */
-static bool is_enough (uint32_t copies, const repair_job_t *job)
+/* Returns whether the copies on the N KEEPERS satisfy the policy of JOB's chunk. */
+static bool is_enough (const core_t *core, const uint32_t *keepers, uint32_t n,
+                       const repair_job_t *job)
 {
-    return copies + PLANTED (BUG_TRIM_ONE_TOO_MANY) >= job->health.want;
+    uint32_t worth = PLANTED (BUG_TRIM_ONE_TOO_MANY);
+
+    for (uint32_t i = 0; i < n; i++) {
+        const worker_t *keeper = members_find (core, keepers[i]);
+
+        worth += keeper && keeper->member.bucket ? BUCKET_WORTH : 1;
+    }
+    return worth >= job->health.want;
 }
 
 /* Adds JOB to the batch, or requeues it if its chunk cannot be trimmed now. Returns
@@ -100,37 +155,27 @@ static bool add_to_batch (core_t *core, repair_job_t *job)
 {
     repair_t *self = core->care;
     trim_candidate_t *candidate = &self->batch[self->n_batch];
-    worker_t *good[CORE_REPLICAS];
     core_chunk_t found;
-    uint32_t n = 0, victim;
 
+    *candidate = (trim_candidate_t){.job = job, .key = job->chunk->key};
     if (chunks_lookup (core, &job->chunk->key, &found) == DFS_OK) {
         repair_classify (core, job, &found);
         if (job->health.next != NEXT_TRIM) {
             repair_enqueue (core, job, QUEUE_RECHECK);
             return true;
         }
-        n = health_replicas (core, &found, FOR_TRIM, good);
+        candidate->length = found.length;
+        divide_copies (core, job, &found, candidate);
     }
-    if (n == 0 || !is_enough (n - !job->health.trim_shards, job) ||
+    if (candidate->n + candidate->n_victims == 0 ||
+        (candidate->n_victims == 0 && !job->health.trim_shards) ||
+        !is_enough (core, candidate->keepers, candidate->n, job) ||
         !list_empty (&job->chunk->pins)) {
-        repair_delay (core, job, QUEUE_SURPLUS);
+        postpone (core, job);
         return true;
     }
     if (self->batch_bytes > 0 && self->batch_bytes + found.length > BATCH_BYTES)
         return false;
-    victim = job->health.trim_shards ? n : choose_victim (self, good, n, job->source);
-    *candidate = (trim_candidate_t){.job = job,
-                                    .key = found.key,
-                                    .length = found.length,
-                                    .victim = victim < n ? good[victim]->member.id : 0,
-                                    .shards = victim == n};
-    for (uint32_t i = 0; i < found.n_copies; i++)
-        if (found.copies[i].worker == candidate->victim)
-            candidate->birth = found.copies[i].birth;
-    for (uint32_t i = 0; i < n; i++)
-        if (i != victim)
-            candidate->keepers[candidate->n++] = good[i]->member.id;
     repair_enqueue (core, job, QUEUE_BATCH);
     job->candidate = candidate;
     self->batch_bytes += found.length;
@@ -201,7 +246,7 @@ static void end_batch (core_t *core)
 
     for (size_t i = 0; i < self->n_batch; i++)
         if (self->batch[i].job)
-            repair_delay (core, self->batch[i].job, QUEUE_SURPLUS);
+            postpone (core, self->batch[i].job);
     self->n_batch = 0;
     core_ring (core, TIMER_TRIM);
 }
@@ -214,7 +259,7 @@ void repair_trim_worker_down (core_t *core, const worker_t *worker)
     for (size_t i = 0; i < self->n_batch; i++)
         for (uint32_t k = 0; k < self->batch[i].n; k++)
             if (self->batch[i].job && self->batch[i].keepers[k] == worker->member.id)
-                repair_delay (core, self->batch[i].job, QUEUE_SURPLUS);
+                postpone (core, self->batch[i].job);
     core_ring (core, TIMER_TRIM);
 }
 
@@ -226,15 +271,12 @@ static bool may_trim (core_t *core, const trim_candidate_t *candidate,
     if (!candidate->job || !list_empty (&candidate->job->chunk->pins) ||
         chunks_lookup (core, &candidate->key, found) != DFS_OK)
         return false;
-    *out = (core_reclaim_t){.key = candidate->key,
-                            .worker = candidate->victim,
-                            .limit = candidate->birth + 1,
-                            .trim = true};
+    *out = (core_reclaim_t){.key = candidate->key, .trim = true};
     for (uint32_t k = 0; k < candidate->n; k++)
         if (health_has_replica (core, found, FOR_TRIM, candidate->keepers[k]) ||
             PLANTED (BUG_TRIM_UNHASHED))
             out->keep[out->n_keep++] = candidate->keepers[k];
-    return is_enough (out->n_keep, candidate->job);
+    return is_enough (core, out->keep, out->n_keep, candidate->job);
 }
 
 /* The entry skips rows whose conditions no longer hold when it is applied, so the
@@ -246,18 +288,18 @@ static void on_proposed (core_t *core, int code)
     (void)code;
     for (size_t i = 0; i < self->n_batch; i++) {
         trim_candidate_t *candidate = &self->batch[i];
+        uint32_t victim = candidate->victims[0].worker;
         core_chunk_t found;
 
         if (facts_chunk (core, &candidate->key, &found) != DFS_OK ||
-            (candidate->shards
+            (candidate->n_victims == 0
                  ? health_stripe (core, &found, FOR_TRIM).n > 0
-                 : health_has_replica (core, &found, FOR_ANY, candidate->victim)))
+                 : health_has_replica (core, &found, FOR_ANY, victim)))
             continue;
         self->tally.trimmed++;
         if (!candidate->job)
             continue;
-        core->figures.rebalance_moved +=
-            !candidate->shards && candidate->job->source == candidate->victim;
+        core->figures.rebalance_moved += victim > 0 && candidate->job->source == victim;
         repair_enqueue (core, candidate->job, QUEUE_RECHECK);
     }
     end_batch (core);
@@ -270,11 +312,12 @@ static void propose_trim (core_t *core, const trim_candidate_t *candidate)
 
     if (!may_trim (core, candidate, &found, &row))
         return;
-    if (!candidate->shards) {
+    for (uint32_t i = 0; i < candidate->n_victims; i++) {
+        row.worker = candidate->victims[i].worker;
+        row.limit = candidate->victims[i].birth + 1;
         proposals_add (core, PROPOSE_DROP, &row, on_proposed);
-        return;
     }
-    for (uint32_t i = 0; i < found.n_shards; i++) {
+    for (uint32_t i = 0; i < found.n_shards && candidate->n_victims == 0; i++) {
         if (!health_shard (core, &found, &found.shards[i], FOR_TRIM))
             continue;
         row.key.part = found.shards[i].part;

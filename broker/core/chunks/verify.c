@@ -236,11 +236,12 @@ static void add_replicas (core_t *core, verification_t *verification,
 {
     /* If live workers have enough replicas, repair has already replaced the damaged
      * replicas and those on dead workers, so they are not reported. */
-    uint32_t good = health_replicas (core, chunk, FOR_READ, NULL);
+    uint32_t good = health_replicas (core, chunk, FOR_READ, NULL) +
+                    (health_buckets (core, chunk, FOR_READ, NULL) ? BUCKET_WORTH : 0);
     bool replicated = good > 0 && good >= chunk->replicas;
     stripe_view_t view = health_stripe (core, chunk, FOR_READ);
-    bool enough = replicated ||
-                  (view.k > 0 && view.k == chunk->code.k && view.worth > chunk->code.m);
+    bool enough = replicated || (view.k > 0 && view.k == chunk->code.k &&
+                                 view.n >= view.k + chunk->code.m);
     size_t rows = 0;
 
     for (uint32_t i = 0; i < chunk->n_copies && i < CORE_REPLICAS; i++) {

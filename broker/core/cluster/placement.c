@@ -223,3 +223,16 @@ void placement_choose (core_t *core, placement_t *request)
         search.n_chosen++;
     }
 }
+
+worker_t *placement_choose_bucket (const core_t *core, uint64_t length)
+{
+    size_t n;
+    worker_t *const *all = members_all (core, &n), *best = NULL;
+
+    for (size_t i = 0; i < n; i++)
+        if (all[i]->member.bucket && all[i]->state == WORKER_UP && all[i]->synced &&
+            all[i]->condition == CONDITION_OK && worker_free_space (all[i]) >= length &&
+            (!best || all[i]->copying_to < best->copying_to))
+            best = all[i];
+    return best;
+}

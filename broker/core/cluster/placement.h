@@ -64,4 +64,7 @@ worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
 /* Chooses the holders of a new stripe. Returns false unless all shards have one. */
 bool placement_choose_stripe (core_t *core, shard_placement_t *request);
 
+/* Returns the least busy bucket worker that accepts LENGTH bytes, or NULL. */
+worker_t *placement_choose_bucket (const core_t *core, uint64_t length);
+
 #endif

@@ -18,11 +18,12 @@ static uint64_t cost (const core_session_t *session, const worker_t *worker)
                                     : 0);
 }
 
-worker_t *route_pick (core_t *core, const core_session_t *session,
-                      const event_piece_t *piece, const core_chunk_t *chunk, int *code)
+/* Returns the cheapest of the N HOLDERS that PIECE does not avoid, or NULL. */
+static worker_t *cheapest (core_t *core, const core_session_t *session,
+                           const event_piece_t *piece, worker_t *const *holders,
+                           uint32_t n)
 {
-    worker_t *holders[CORE_REPLICAS], *best = NULL;
-    uint32_t n = health_replicas (core, chunk, FOR_READ, holders);
+    worker_t *best = NULL;
     uint64_t best_cost = 0, ties = 0;
 
     for (uint32_t i = 0; i < n; i++) {
@@ -38,6 +39,16 @@ worker_t *route_pick (core_t *core, const core_session_t *session,
         if (ties == 1 || rng_below (&core->rng, ties) == 0)
             best = holders[i];
     }
+    return best;
+}
+
+worker_t *route_pick (core_t *core, const core_session_t *session,
+                      const event_piece_t *piece, const core_chunk_t *chunk, int *code)
+{
+    worker_t *holders[CORE_REPLICAS];
+    uint32_t n = health_replicas (core, chunk, FOR_READ, holders);
+    worker_t *best = cheapest (core, session, piece, holders, n);
+
     /* A chunk is lost only if no member has a replica. A dead worker may return, and a
      * worker that is not synced may have a replica that this broker does not know. */
     if (!best)
@@ -82,22 +93,30 @@ void route_order (core_t *core, core_session_t *session,
     }
 }
 
-/* Plans the read of PIECE from a replica, or else from shards. Returns its result. */
+/* Plans the read of PIECE from a replica, from shards or from a bucket, in that order
+ * of preference. Returns its result. */
 static int plan_piece (core_t *core, const core_session_t *session,
                        const event_piece_t *piece, const core_chunk_t *chunk,
                        bool stored, read_plan_t *plan)
 {
+    worker_t *buckets[CORE_REPLICAS];
     int code = DFS_OK;
+    worker_t *worker = route_pick (core, session, piece, chunk, &code);
 
-    plan->workers[0] = route_pick (core, session, piece, chunk, &code);
-    if (plan->workers[0])
-        plan->pieces[plan->n++] = (core_send_piece_t){.piece = piece->piece,
-                                                      .key = chunk->key,
-                                                      .offset = piece->offset,
-                                                      .length = piece->length};
-    else
+    if (!worker)
         route_stripe (core, piece, chunk, stored, plan, &code);
-    return code;
+    if (!worker && code != DFS_OK)
+        worker = cheapest (core, session, piece, buckets,
+                           health_buckets (core, chunk, FOR_READ, buckets));
+    if (!worker)
+        return code;
+    plan->workers[0] = worker;
+    plan->pieces[plan->n++] = (core_send_piece_t){.piece = piece->piece,
+                                                  .key = chunk->key,
+                                                  .offset = piece->offset,
+                                                  .length = piece->length,
+                                                  .keep = worker->member.bucket};
+    return DFS_OK;
 }
 
 static void order (core_t *core, core_session_t *session, const event_fetch_t *fetch,

@@ -259,8 +259,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     }
     /* The promise is the policy's, so that the loss of a spare shard does not break it.
      */
-    if (health_stripe (core, &found, FOR_HAVE).worth >= policy->replicas &&
-        !pin->prove) {
+    if (health_redundancy (core, &found, FOR_HAVE) >= policy->replicas && !pin->prove) {
         have (core, pin, policy->replicas);
         return true;
     }

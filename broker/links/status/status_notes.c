@@ -98,6 +98,11 @@ static void note_waiting (links_t *self, const core_status_t *core,
                      " chunk%s: too many workers are nearly full, "
                      "so the replicas are kept",
                      core->coding_no_room, plural (core->coding_no_room));
+    if (core->bucket_blocked > 0)
+        status_note (self, out,
+                     "cannot move %" PRIu64 " chunk%s to a bucket: no worker with a "
+                     "bucket accepts chunks",
+                     core->bucket_blocked, plural (core->bucket_blocked));
     for (size_t i = 0; i < out->n_placement_unmet; i++) {
         const Dfs__UnmetRule *rule = out->placement_unmet[i];
 

@@ -8,6 +8,8 @@
 #include "broker/links/workers/backend.h"
 #include "msgs/check.h"
 
+#define HOT_MAX 16 /* the chunks that one heartbeat may name */
+
 /* Returns true if WORKER is registered, and the sender has its key or security is
  * off. */
 static bool key_matches (const links_t *self, uint32_t worker,
@@ -66,6 +68,14 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     for (size_t i = 0; i < in->n_stores && i < CORE_STORES; i++)
         add_usage (in->stores[i], out);
     links_step (self, &event);
+    for (size_t i = 0; i < in->n_hot && i < HOT_MAX; i++) {
+        event_t hot = {.type = EVENT_HOT};
+
+        if (check_copykey (in->hot[i], &hot.u.hot, NULL) < 0)
+            continue;
+        hot.u.hot.part = 0;
+        links_step (self, &hot);
+    }
 }
 
 void backend_receive_heartbeats (links_t *self)

@@ -19,10 +19,13 @@ static bool same_storage (const Dfs__PolicyStorage *stored,
 
     if (!stored)
         stored = &defaults;
-    return !requested || (!stored->compress == !requested->compress &&
-                          stored->data_shards == requested->data_shards &&
-                          stored->parity_shards == requested->parity_shards &&
-                          stored->code_after_ns == requested->code_after_ns);
+    return !requested ||
+           (!stored->compress == !requested->compress &&
+            stored->data_shards == requested->data_shards &&
+            stored->parity_shards == requested->parity_shards &&
+            stored->code_after_ns == requested->code_after_ns &&
+            !stored->has_bucket_after_ns == !requested->has_bucket_after_ns &&
+            stored->bucket_after_ns == requested->bucket_after_ns);
 }
 
 static bool same_policy (const Dfs__Policy *a, const Dfs__Policy *b)

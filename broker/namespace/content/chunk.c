@@ -32,19 +32,22 @@ int inline_read (view_t *view, arena_t *arena, const uint8_t digest[32],
     return 1;
 }
 
-/* Combines the codes of the policies that refer to REC. All must have one. The code
- * with the most parity applies, then that with the fewest data shards. */
+/* Combines the storage settings of the policies that refer to REC. A form is allowed
+ * only if all of them allow it, and after the longest delay. The code with the most
+ * parity applies, then that with the fewest data shards. */
 static chunk_code_t combine_codes (const catalog_t *catalog, const Dfs__RecChunk *rec)
 {
-    chunk_code_t code = {.compress = true};
+    chunk_code_t code = {.compress = true, .bucket = rec->n_policy > 0};
+    bool coded = true;
 
     for (size_t i = 0; i < rec->n_policy; i++) {
         const Dfs__Policy *base =
             catalog_policy (catalog, catalog_base (catalog, rec->policy[i]));
         const Dfs__PolicyStorage *storage = base ? base->storage : NULL;
 
-        if (!storage || storage->data_shards == 0)
+        if (!storage)
             return (chunk_code_t){0};
+        coded &= storage->data_shards > 0;
         if (storage->parity_shards > code.m ||
             (storage->parity_shards == code.m && storage->data_shards < code.k)) {
             code.k = storage->data_shards;
@@ -52,8 +55,13 @@ static chunk_code_t combine_codes (const catalog_t *catalog, const Dfs__RecChunk
         }
         if (storage->code_after_ns > code.after_ns)
             code.after_ns = storage->code_after_ns;
+        code.bucket &= storage->has_bucket_after_ns != 0;
+        if (storage->bucket_after_ns > code.bucket_after_ns)
+            code.bucket_after_ns = storage->bucket_after_ns;
         code.compress &= storage->compress != 0;
     }
+    if (!coded)
+        code.after_ns = code.k = code.m = 0;
     return code;
 }
 

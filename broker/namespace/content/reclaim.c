@@ -259,6 +259,22 @@ static int keeps_stripe (op_t *op, const copykey_t *key, const chunk_code_t *cod
     return 1;
 }
 
+/* Returns the number of replicas that a copy on WORKER is worth under CODE, or a
+ * negative code. */
+static int worth_of (op_t *op, uint32_t worker, const chunk_code_t *code,
+                     dfs_error_t *err)
+{
+    uint8_t row[4];
+    Dfs__Member *member;
+
+    put32 (row, worker);
+    int rc = table_read (op->view, T_MEMBER, row, sizeof row, &dfs__member__descriptor,
+                         op->scratch, &member, err);
+    if (rc < 0)
+        return rc;
+    return rc == 0 || !member->bucket ? 1 : code->bucket ? BUCKET_WORTH : 0;
+}
+
 /* The copies that a trim counts on are enough by what holds now, and stay: 1, 0 or
  * negative. */
 static int may_trim (op_t *op, const copykey_t *key, const Dfs__RecChunk *rec,
@@ -280,9 +296,11 @@ static int may_trim (op_t *op, const copykey_t *key, const Dfs__RecChunk *rec,
         for (size_t k = 0; k < i; k++)
             again |= item->keep[k] == item->keep[i];
         int rc = read_drop (op, &replica, item->keep[i], &drop, err);
-        if (rc < 0)
+        if (rc > 0 || (rc == 0 && again))
+            continue;
+        if (rc < 0 || (rc = worth_of (op, item->keep[i], &facts.code, err)) < 0)
             return rc;
-        n += rc == 0 && !again;
+        n += (uint32_t)rc;
     }
     return n >= facts.replicas;
 }

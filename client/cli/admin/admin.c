@@ -397,7 +397,7 @@ int verb_admin (int argc, char **argv)
             wish.min_replicas = replica_count ("--min-replicas", value);
         else if (key == ADMIN_CHUNK_SIZE)
             wish.chunk_size = chunk_size (value);
-        else if (key >= STORAGE_COMPRESS && key <= STORAGE_CODE_AFTER)
+        else if (key >= STORAGE_COMPRESS && key <= STORAGE_BUCKET_AFTER)
             storage_parse_option (&wish.storage, key, value);
         else if (key >= RETENTION_HISTORY && key <= RETENTION_OLDER)
             retention_parse_option (&wish.past, key, value);

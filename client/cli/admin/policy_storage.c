@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A change reads the current settings, applies the options, and writes all of them. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -32,26 +33,32 @@ static void parse_code (storage_options_t *options, const char *value)
         tool_usage ("--code: %s, or off", err.text);
 }
 
-static void parse_code_after (storage_options_t *options, const char *value)
+static uint64_t parse_delay (const char *option, const char *value)
 {
     dfs_error_t err = {0};
+    uint64_t ns = 0;
 
-    options->has_code_after = true;
-    options->code_after_ns = 0;
-    if (strcmp (value, "0") != 0 &&
-        units_parse_duration (value, &options->code_after_ns, &err) < 0)
-        tool_usage ("--code-after: %s", err.text);
+    if (strcmp (value, "0") != 0 && units_parse_duration (value, &ns, &err) < 0)
+        tool_usage ("%s: %s", option, err.text);
+    return ns;
 }
 
 void storage_parse_option (storage_options_t *options, int key, const char *value)
 {
-    assert (key >= STORAGE_COMPRESS && key <= STORAGE_CODE_AFTER);
-    if (key == STORAGE_COMPRESS)
+    assert (key >= STORAGE_COMPRESS && key <= STORAGE_BUCKET_AFTER);
+    if (key == STORAGE_COMPRESS) {
         parse_compress (options, value);
-    else if (key == STORAGE_CODE)
+    } else if (key == STORAGE_CODE) {
         parse_code (options, value);
-    else
-        parse_code_after (options, value);
+    } else if (key == STORAGE_CODE_AFTER) {
+        options->has_code_after = true;
+        options->code_after_ns = parse_delay ("--code-after", value);
+    } else {
+        options->has_bucket = true;
+        options->bucket = strcasecmp (value, "off") != 0;
+        if (options->bucket)
+            options->bucket_after_ns = parse_delay ("--bucket-after", value);
+    }
 }
 
 int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
@@ -59,7 +66,8 @@ int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
 {
     dfs_policy_storage_t storage;
 
-    if (!options->has_compress && !options->has_code && !options->has_code_after)
+    if (!options->has_compress && !options->has_code && !options->has_code_after &&
+        !options->has_bucket)
         return dfs_policy_set (dfs, policy, err);
     int rc = dfs_policy_storage (dfs, policy->id ? policy->id : DEFAULT_POLICY,
                                  &storage, err);
@@ -71,6 +79,10 @@ int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
     }
     if (options->has_code_after)
         storage.code_after_ns = options->code_after_ns;
+    if (options->has_bucket) {
+        storage.bucket = options->bucket;
+        storage.bucket_after_ns = options->bucket_after_ns;
+    }
     return rc < 0 ? rc : dfs_policy_set_storage (dfs, policy, &storage, err);
 }
 
@@ -84,21 +96,30 @@ static dfs_policy_storage_t settings_of (dfs_t *dfs, const dfs_policy_t *policy)
     return storage;
 }
 
+/* Writes ", FORM after DELAY" or ", FORM at once" to OUT. */
+static void describe_step (char out[64], const char *form, uint64_t delay_ns)
+{
+    char delay[32];
+
+    if (delay_ns == 0)
+        snprintf (out, 64, ", %s at once", form);
+    else
+        snprintf (out, 64, ", %s after %s", form,
+                  units_format_duration (delay, sizeof delay, delay_ns));
+}
+
 void storage_add_column (dfs_t *dfs, const dfs_policy_t *policy, table_t *table)
 {
     dfs_policy_storage_t storage = settings_of (dfs, policy);
-    const char *form = storage.compress ? "compressed" : "plain";
-    char after[32];
+    char code[24], coding[64] = "", bucket[64] = "";
 
-    if (storage.data_shards == 0)
-        table_add (table, "%s", form);
-    else if (storage.code_after_ns == 0)
-        table_add (table, "%s, %u+%u at once", form, storage.data_shards,
-                   storage.parity_shards);
-    else
-        table_add (table, "%s, %u+%u after %s", form, storage.data_shards,
-                   storage.parity_shards,
-                   units_format_duration (after, sizeof after, storage.code_after_ns));
+    snprintf (code, sizeof code, "%u+%u", storage.data_shards, storage.parity_shards);
+    if (storage.data_shards > 0)
+        describe_step (coding, code, storage.code_after_ns);
+    if (storage.bucket)
+        describe_step (bucket, "bucket", storage.bucket_after_ns);
+    table_add (table, "%s%s%s", storage.compress ? "compressed" : "plain", coding,
+               bucket);
 }
 
 void storage_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
@@ -110,4 +131,8 @@ void storage_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
     json_object_set_new (object, "parity_shards", json_integer (storage.parity_shards));
     json_object_set_new (object, "code_after_seconds",
                          json_integer ((json_int_t)(storage.code_after_ns / SEC)));
+    json_object_set_new (
+        object, "bucket_after_seconds",
+        storage.bucket ? json_integer ((json_int_t)(storage.bucket_after_ns / SEC))
+                       : json_null ());
 }

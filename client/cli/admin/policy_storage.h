@@ -15,11 +15,13 @@ typedef struct storage_options {
     bool has_code, has_code_after;
     unsigned data_shards, parity_shards; /* 0: off */
     uint64_t code_after_ns;
+    bool has_bucket, bucket;
+    uint64_t bucket_after_ns;
 } storage_options_t;
 
 /* These are the option keys. storage_parse_option records one option, and exits with a
  * usage error if VALUE is invalid. */
-enum { STORAGE_COMPRESS = 360, STORAGE_CODE, STORAGE_CODE_AFTER };
+enum { STORAGE_COMPRESS = 360, STORAGE_CODE, STORAGE_CODE_AFTER, STORAGE_BUCKET_AFTER };
 void storage_parse_option (storage_options_t *options, int key, const char *value);
 
 /* Creates or changes POLICY. The storage settings that OPTIONS do not name stay as they

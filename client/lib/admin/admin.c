@@ -143,6 +143,8 @@ int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
         wire.data_shards = storage->data_shards;
         wire.parity_shards = storage->parity_shards;
         wire.code_after_ns = storage->code_after_ns;
+        wire.has_bucket_after_ns = storage->bucket;
+        wire.bucket_after_ns = storage->bucket ? storage->bucket_after_ns : 0;
         p.storage = &wire;
     }
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;

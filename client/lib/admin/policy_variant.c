@@ -108,7 +108,9 @@ static dfs_policy_storage_t storage_of (const Dfs__Policy *policy)
     return (dfs_policy_storage_t){.compress = wire->compress,
                                   .data_shards = wire->data_shards,
                                   .parity_shards = wire->parity_shards,
-                                  .code_after_ns = wire->code_after_ns};
+                                  .code_after_ns = wire->code_after_ns,
+                                  .bucket = wire->has_bucket_after_ns,
+                                  .bucket_after_ns = wire->bucket_after_ns};
 }
 
 int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,

@@ -41,7 +41,7 @@ typedef struct site_copy {
     uint16_t part;
     uint64_t birth;
     chunk_stripe_t stripe;
-    bool wrong; /* its CRCs are right, but its bytes are not */
+    bool wrong;   /* its CRCs are right, but its bytes are not */
     bool damaged; /* only in the table: its worker has found a wrong CRC */
 } site_copy_t;
 
