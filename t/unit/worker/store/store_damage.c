@@ -111,17 +111,59 @@ static void flipped_bits_in_volumes_are_found (void **state)
     assert_true (hurt >= rounds (12, 500));
 }
 
-/* Stores N chunks, closes the store, and flips a bit in each copy of a random chunk's
- * index entry: in its key if IN_KEY is true, and otherwise in its value. A key can also
- * occur without a value, in a branch page. Returns the number of the chunk. */
-static uint64_t damage_index (storetest_t *t, bool in_key, rng_t *rng)
+enum index_part { IN_VALUE, IN_KEY, IN_BRANCH };
+
+/* Returns true if the key at offset AT of the index MAP is in an LMDB branch page. */
+static bool is_in_branch (const uint8_t *map, off_t at)
+{
+    return map[at - at % sysconf (_SC_PAGESIZE) + 10] == 1; /* the page's flags */
+}
+
+/* Damages PART of each index entry of chunk VICTIM. Returns the number of places. */
+static size_t damage_entry (storetest_t *t, uint64_t victim, enum index_part part,
+                            rng_t *rng)
 {
     static uint8_t map[4 * MIB];
     char path[512];
     copykey_t key;
-    uint8_t packed[COPYKEY_LEN];
+    uint8_t packed[COPYKEY_LEN], highest[COPYKEY_LEN];
     entry_t entry;
     size_t hits = 0;
+
+    snprintf (path, sizeof path, "%s/index/data.mdb", t->dirs[0]);
+    int fd = open (path, O_RDWR);
+    ssize_t len = pread (fd, map, sizeof map - ENTRY_PACKED, 0);
+    assert_true (len > 0);
+    free (storetest_chunk (victim, size_of (victim), &key, NULL));
+    copykey_pack (&key, packed);
+    memset (highest, 0xff, sizeof highest);
+    for (off_t at = 0; at + COPYKEY_LEN <= len; at++) {
+        const uint8_t *value = map + at + COPYKEY_LEN;
+
+        if (memcmp (map + at, packed, sizeof packed) != 0)
+            continue;
+        if (part == IN_BRANCH && is_in_branch (map, at)) {
+            assert_int_equal (pwrite (fd, highest, COPYKEY_LEN, at), COPYKEY_LEN);
+            hits++;
+        }
+        if (part == IN_BRANCH || entry_unpack (value, ENTRY_PACKED, packed, &entry) < 0)
+            continue;
+        off_t in = part == IN_KEY ? (off_t)rng_below (rng, COPYKEY_LEN)
+                                  : COPYKEY_LEN + (off_t)rng_below (rng, ENTRY_PACKED);
+        uint8_t b = (uint8_t)(map[at + in] ^ 16);
+        assert_int_equal (pwrite (fd, &b, 1, at + in), 1);
+        hits++;
+    }
+    close (fd);
+    return hits;
+}
+
+/* Stores N chunks, and damages PART of the index entry of one of them while the store
+ * is closed. Returns the number of that chunk. */
+static uint64_t open_with_damaged_index (storetest_t *t, enum index_part part,
+                                         rng_t *rng)
+{
+    uint64_t victim = part == IN_BRANCH ? 0 : rng_below (rng, N);
 
     storetest_init (t, 1);
     storetest_open (t);
@@ -129,28 +171,9 @@ static uint64_t damage_index (storetest_t *t, bool in_key, rng_t *rng)
         storetest_put (t, i, size_of (i), 1);
     storetest_wait_all (t);
     storetest_close (t);
-    snprintf (path, sizeof path, "%s/index/data.mdb", t->dirs[0]);
-    int fd = open (path, O_RDWR);
-    ssize_t len = pread (fd, map, sizeof map, 0);
-    assert_true (len > 0);
-    uint64_t victim = rng_below (rng, N);
-    free (storetest_chunk (victim, size_of (victim), &key, NULL));
-    copykey_pack (&key, packed);
-    for (off_t at = 0; at + COPYKEY_LEN + ENTRY_PACKED <= len; at++) {
-        if (memcmp (map + at, packed, sizeof packed) != 0)
-            continue;
-        bool has_value =
-            entry_unpack (map + at + COPYKEY_LEN, ENTRY_PACKED, packed, &entry) == 0;
-        if (!in_key && !has_value)
-            continue;
-        off_t in = in_key ? (off_t)rng_below (rng, COPYKEY_LEN)
-                          : COPYKEY_LEN + (off_t)rng_below (rng, ENTRY_PACKED);
-        uint8_t b = (uint8_t)(map[at + in] ^ 16);
-        assert_int_equal (pwrite (fd, &b, 1, at + in), 1);
-        hits += has_value;
-    }
-    close (fd);
-    assert_true (hits > 0);
+    while (damage_entry (t, victim, part, rng) == 0)
+        assert_true (part == IN_BRANCH && ++victim < N); /* few keys are in a branch */
+    storetest_open (t);
     return victim;
 }
 
@@ -172,8 +195,7 @@ static void flipped_bits_in_the_index_are_found (void **state)
     rng_seed (&rng, 12);
     for (uint64_t r = 0; r < rounds (6, 200); r++) {
         storetest_t t;
-        uint64_t victim = damage_index (&t, false, &rng);
-        storetest_open (&t);
+        uint64_t victim = open_with_damaged_index (&t, IN_VALUE, &rng);
         int rc = storetest_check (&t, victim, size_of (victim));
         assert_true (rc == DFS_OK || rc == DFS_EDAMAGED);
         expect_all_after_restart (&t);
@@ -190,8 +212,7 @@ static void the_scrubber_finds_damaged_index_keys (void **state)
         storetest_t t;
         store_disk_t disk;
         dfs_error_t err;
-        damage_index (&t, true, &rng);
-        storetest_open (&t);
+        open_with_damaged_index (&t, r == 0 ? IN_BRANCH : IN_KEY, &rng);
         assert_int_equal (store_scrub (t.store, UINT64_MAX, UINT64_MAX, &err),
                           DFS_EDAMAGED);
         store_disks (t.store, &disk, 1);
