@@ -5,6 +5,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/clock.h"
+#include "common/units.h"
 #include "msgs/frames/frame.h"
 #include "msgs/transport/envelope.h"
 #include "msgs/transport/sock.h"
@@ -266,6 +268,24 @@ int sock_connect_sealed (void *sock, const char *host, uint16_t port,
         return fail (err, DFS_ESYS, "cannot connect to %s: %s", endpoint,
                      zmq_strerror (errno));
     return DFS_OK;
+}
+
+void sock_detach (void *sock, void *monitor)
+{
+    char endpoint[256];
+    size_t len = sizeof endpoint;
+    if (!sock || zmq_getsockopt (sock, ZMQ_LAST_ENDPOINT, endpoint, &len) < 0 ||
+        !endpoint[0] || zmq_unbind (sock, endpoint) < 0)
+        return;
+    uint64_t deadline = clock_mono () + SEC;
+    for (uint64_t now; monitor && (now = clock_mono ()) < deadline;) {
+        sock_event_t event;
+        zmq_pollitem_t item = {.socket = monitor, .events = ZMQ_POLLIN};
+        if (!sock_monitor_read (monitor, &event))
+            sock_poll_ns (&item, 1, (int64_t)(deadline - now));
+        else if (event.event == ZMQ_EVENT_CLOSED)
+            return;
+    }
 }
 
 void sock_close (void **sock_p)

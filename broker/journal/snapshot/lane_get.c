@@ -58,6 +58,7 @@ static int connect_to (fetch_t *f, dfs_error_t *err)
         return rc;
     if (f->sock && port == f->port && strcmp (host, f->host) == 0)
         return DFS_OK;
+    sock_detach (f->sock, NULL);
     sock_close (&f->sock);
     f->sock = sock_new (hooks->zmq, SOCK_PEER, hooks->secret, NULL, err);
     if (!f->sock)
@@ -209,6 +210,7 @@ static int fetch (lane_t *self, fetch_t *f, bool *fatal, dfs_error_t *err)
                          "this broker cannot install a copy of the metadata");
     if (rc == DFS_OK)
         rc = install (f, fatal, err);
+    sock_detach (f->sock, NULL);
     sock_close (&f->sock);
     io_close (f->fd);
     io_unlink (self->part_path, NULL);

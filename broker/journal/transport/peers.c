@@ -361,7 +361,8 @@ static int bind_router (peers_t *self, dfs_error_t *err)
     self->router = sock_new (p->zmq, SOCK_PEERS, p->secret, NULL, err);
     if (!self->router)
         return err->code;
-    self->monitor = sock_monitor (p->zmq, self->router, BAD_PEERS_EVENTS, err);
+    self->monitor =
+        sock_monitor (p->zmq, self->router, BAD_PEERS_EVENTS | ZMQ_EVENT_CLOSED, err);
     if (!self->monitor)
         return err->code;
     return sock_bind (self->router, p->bind ? p->bind : "*", p->port, &self->port, err);
@@ -431,8 +432,10 @@ void peers_destroy (peers_t **self_p)
     if (!self)
         return;
     peers_stop (self);
-    if (self->router)
+    if (self->monitor) {
+        sock_detach (self->router, self->monitor);
         sock_monitor_close (self->router, &self->monitor);
+    }
     sock_close (&self->router);
     mailbox_destroy (&self->orders, order_free);
     pthread_cond_destroy (&self->wake);

@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -196,52 +198,67 @@ static void test_start_and_stop (void **state)
     trio_destroy ();
 }
 
-static uint16_t port_of (size_t i)
-{
-    pthread_mutex_lock (&trio.lock);
-    uint16_t port = trio.nodes[i].port;
-    pthread_mutex_unlock (&trio.lock);
-    return port;
-}
+/* The test shares this with the process that floods the broker. */
+typedef struct flood {
+    atomic_uint port; /* of the broker; 0 before its first start */
+    atomic_uint sent;
+    atomic_bool stop;
+} flood_t;
 
-static void *ask_on (void *arg)
+/* Sends snapshot requests to the broker until FLOOD says to stop. This runs in its own
+ * process, as a real peer does: libzmq leaks parts of messages on the sending side when
+ * connections break during a flood, and the leak check is meant for the broker. */
+static int run_flood (flood_t *flood, pid_t parent)
 {
-    atomic_bool *stop = arg;
-    uint8_t ask[32] = {1};
-    while (!*stop) {
-        uint16_t port = port_of (0);
+    const uint8_t ask[32] = {1};
+    void *zmq = zmq_ctx_new ();
+    while (!flood->stop && getppid () == parent) {
+        unsigned port = flood->port;
         if (!port) {
             usleep (1000);
             continue;
         }
-        fake_t b = fake_new ("b2", port);
-        while (!*stop && port_of (0) == port) {
+        void *sock = sock_new (zmq, SOCK_PEER, NULL, NULL, NULL);
+        if (!sock || sock_connect (sock, NULL, "127.0.0.1", (uint16_t)port, NULL, NULL))
+            return 1;
+        while (!flood->stop && flood->port == port && getppid () == parent) {
             for (int i = 0; i < 100; i++)
-                peers_send_on (b.sock, "b2", PEERS_ASK, ask, sizeof ask);
+                if (peers_send_on (sock, "b2", PEERS_ASK, ask, sizeof ask) == 0)
+                    flood->sent++;
             usleep (200);
         }
-        sock_close (&b.sock);
+        sock_close (&sock);
     }
-    return NULL;
+    return 0;
 }
 
 /* A broker that is asked for its state stops all the same. */
 static void test_asked_at_the_end (void **state)
 {
     (void)state;
-    atomic_bool stop = false;
-    pthread_t thread;
+    flood_t *flood = mmap (NULL, sizeof *flood, PROT_READ | PROT_WRITE,
+                           MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true (flood != MAP_FAILED);
+    pid_t parent = getpid (), child = fork ();
+    assert_true (child >= 0);
+    if (child == 0)
+        _exit (run_flood (flood, parent));
     trio_new (2, false);
-    assert_int_equal (pthread_create (&thread, NULL, ask_on, &stop), 0);
     for (int i = 0; i < 8; i++) {
         trio_start (0);
+        flood->port = trio.nodes[0].port;
+        unsigned before = flood->sent;
+        TRIO_UNTIL (flood->sent > before);
         usleep (100000);
         journal_t *journal = trio.nodes[0].journal; /* its port stays known */
         trio.nodes[0].journal = NULL;
         journal_close (&journal);
     }
-    stop = true;
-    pthread_join (thread, NULL);
+    flood->stop = true;
+    int status;
+    assert_int_equal (waitpid (child, &status, 0), child);
+    assert_int_equal (status, 0);
+    munmap (flood, sizeof *flood);
     trio_destroy ();
 }
 
