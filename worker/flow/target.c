@@ -235,7 +235,7 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
         item->next_body = 0;
     }
     uint64_t left = item->stored_len - item->sent;
-    if (!store_prefetch (item->chunk, item->sent, left))
+    if (!item->data && !store_prefetch (item->chunk, item->sent, left))
         return TARGET_WAITING;
     size_t want = left < FRAME_MAX ? (size_t)left : FRAME_MAX;
     size_t held = share_held (self->share);
