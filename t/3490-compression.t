@@ -4,13 +4,9 @@ test_description="Compressed chunks take less space, and every interface returns
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/mounts.sh"
+. "$srcdir/t/lib/stripes.sh"
 fuse_prereq
 
-# text_file PATH BYTES SEED: hexadecimal digits, which shrink to about half their size.
-text_file () {
-    random_file "$1.raw" $(($2 / 2 + 1)) "$3" &&
-        perl -e 'local $/; print substr unpack ("H*", <STDIN>), 0, $ARGV[0]' "$2" <"$1.raw" >"$1"
-}
 # stored_in MIN MAX FILE: the replicas of the chunks of FILE take that many MiB in the volumes.
 stored_in () {
     dfs-client explain --json "$3" | grep -oE "[0-9a-f]{64}" | sort -u >digests &&
@@ -18,9 +14,6 @@ stored_in () {
         grep -Ff digests records | grep -iE "^ *(seal|chunk) " >replicas &&
         bytes=$(sed -n "s/.* length=\([0-9]*\).*/\1/p" replicas | awk "{n += \$1} END {print n + 0}") &&
         echo "$3 takes $bytes bytes" && test $bytes -ge $(($1 * 1048576)) && test $bytes -le $(($2 * 1048576))
-}
-range_of () { # FILE OFFSET LENGTH
-    tail -c +$(($2 + 1)) "$1" | head -c "$3"
 }
 
 test_expect_success 'a new cluster compresses by default' '
