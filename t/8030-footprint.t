@@ -24,8 +24,15 @@ test_expect_success 'an empty cluster of three brokers and three workers takes u
 # The limit of a reserve is 1/256 of the file system.
 test "$(df --output=avail --block-size=1G . | tail -n 1)" -ge 16 && test_set_prereq LARGE_DISK
 
-test_expect_success LARGE_DISK 'the spare file of a worker grows with its data' '
-    test "$(mib c/data/w1/spare)" -le 2 && random_file f 5000000 1 && dfs-client put f /f &&
+volumes_below () { # MIB
+    test "$(mib c/data/w1/volumes)" -lt "$1"
+}
+test_expect_success LARGE_DISK 'an idle worker keeps little more than its large chunks' '
+    random_file f $((36 << 20)) 1 && dfs-client put f /f && wait_until 30 volumes_below 39 && test "$(mib c/data/w1/spare)" -le 2
+'
+
+test_expect_success LARGE_DISK 'the spare file of a worker grows with the number of its replicas' '
+    random_file f 5500000 3 && mkdir many && split -a 3 -b 5000 f many/ && dfs-client put -r many /many &&
     wait_until 30 has_mib 8 c/data/w1/spare
 '
 

@@ -34,6 +34,8 @@ typedef struct volume {
     uint64_t live_bytes; /* of entries in the index */
     uint64_t live_count; /* places that index entries name */
     uint64_t allocated;  /* up to here space is allocated ahead; 0: not known */
+    uint64_t idle_end;   /* END at the keeper's last turn */
+    unsigned idle_turns; /* the keeper's turns since END changed */
     uint64_t carried;    /* bytes of notes that compaction brought: still wanted */
     bool scattered;      /* its file system cannot allocate space ahead */
     bool bad;            /* do not compact: something in it cannot be read */
@@ -296,6 +298,9 @@ int volume_take (disk_t *self, uint64_t len, volume_t **vol, uint64_t *offset,
                  dfs_error_t *err);
 /* Gives back what is allocated behind the last item. Locked. */
 void volume_trim (disk_t *self, volume_t *vol);
+/* Trims the active volume if it has not grown during the last few calls. The keeper
+ * calls this function once a second. Locked. */
+void volume_trim_idle (disk_t *self);
 /* The next item goes into a new volume. Locked. */
 int volume_roll (disk_t *self, dfs_error_t *err);
 /* Reserves an extent under a header. The volume is held and has one more in flight.

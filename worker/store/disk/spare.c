@@ -31,12 +31,14 @@ bool spare_give (disk_t *disk)
     return true;
 }
 
-/* The index is smaller than the data, so the file doubles as the data grows. The caller
- * holds the disk's lock. */
+/* The index and the records of deletions need less than a page for each replica, so the
+ * file doubles as their number grows. The caller holds the disk's lock. */
 static uint64_t wanted_size (disk_t *disk)
 {
-    uint64_t limit = disk_capacity (disk) / SPARE_SHARE, size = SPARE_MIN;
-    while (size < disk->used && size < SPARE_MAX)
+    uint64_t limit = disk_capacity (disk) / SPARE_SHARE, size = SPARE_MIN, replicas = 0;
+    for (size_t i = 0; i < disk->n_volumes; i++)
+        replicas += disk->volumes[i]->live_count;
+    while (size < replicas * VOLUME_ALIGN && size < SPARE_MAX)
         size *= 2;
     return size <= limit ? size : volume_align (limit < SPARE_MIN ? SPARE_MIN : limit);
 }

@@ -18,6 +18,7 @@
 #define OPEN_MAX_IDLE 256        /* volumes kept open that nobody uses */
 #define AHEAD_MAX     (32 * MIB) /* space allocated before it is asked for */
 #define AHEAD_SHARE   256        /* … of the capacity */
+#define IDLE_TURNS    5          /* of the keeper, after which that space is returned */
 
 int volume_path (const disk_t *self, uint32_t number, char *out, size_t cap)
 {
@@ -301,6 +302,18 @@ void volume_trim (disk_t *self, volume_t *vol)
     io_ftruncate (vol->fd, vol->end, NULL); /* a hint: a start cuts it, too */
     vol->allocated = 0;
     volume_done (self, vol);
+}
+
+void volume_trim_idle (disk_t *self)
+{
+    volume_t *vol = self->active;
+
+    if (!vol)
+        return;
+    vol->idle_turns = vol->end == vol->idle_end ? vol->idle_turns + 1 : 0;
+    vol->idle_end = vol->end;
+    if (vol->idle_turns >= IDLE_TURNS && vol->inflight == 0)
+        volume_trim (self, vol);
 }
 
 int volume_roll (disk_t *self, dfs_error_t *err)

@@ -113,6 +113,7 @@ static void tend (disk_t *self, uint64_t now, uint64_t since, bool scrub)
     pthread_mutex_lock (&self->lock);
     uint64_t capacity = disk_capacity (self);
     bool crowded = self->used > capacity / 100 * 85;
+    volume_trim_idle (self);
     pthread_mutex_unlock (&self->lock);
     uint64_t budget = rate / SEC * since + rate % SEC * since / SEC;
     if (disk_compact (self, budget, crowded ? CROWDED_PERCENT : COMPACT_PERCENT,
