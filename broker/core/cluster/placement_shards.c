@@ -54,11 +54,20 @@ static bool has_part (const shard_placement_t *request, const worker_t *worker,
     return false;
 }
 
-static bool has_space (const shard_placement_t *request, const worker_t *worker)
+/* Quarantined replicas do not make a worker nearly full, because it frees them when it
+ * needs the space. Each conversion adds to them, so counting them would stall it. */
+static bool has_space (const core_t *core, const shard_placement_t *request,
+                       const worker_t *worker)
 {
-    uint64_t spare = request->optional ? worker->beat.capacity / SPARE_PART : 0;
+    const core_facts_t *facts = &core->config.facts;
+    uint64_t available = worker_free_space (worker);
+    uint64_t needed = request->length + worker->beat.capacity / SPARE_PART;
 
-    return worker_free_space (worker) >= request->length + spare;
+    if (available < request->length)
+        return false;
+    return !request->optional || available >= needed ||
+           facts->bytes (facts->arg, worker->member.id) + worker->granted + needed <=
+               worker->beat.capacity;
 }
 
 worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
@@ -79,7 +88,7 @@ worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
             (placement_domain_load (worker, request->holders) >= request->most &&
              !PLANTED (BUG_DOMAIN_CROWDED)))
             continue;
-        if (!has_space (request, worker)) {
+        if (!has_space (core, request, worker)) {
             request->full = true;
             continue;
         }
