@@ -235,6 +235,7 @@ const level_field_t level_fields[] = {
     {&dfs__op_setattr__descriptor, "setuid", LEVEL_FIRST},
     {&dfs__attr__descriptor, "setuid", LEVEL_FIRST},
     {&dfs__rec_inode__descriptor, "setuid", 3},
+    {&dfs__rec_inode__descriptor, "recount_from", 3},
 
     /* For gateways. An older broker replies with no settings. */
     {&dfs__users__descriptor, "settings_of", LEVEL_FIRST},
@@ -287,5 +288,6 @@ const level_value_t level_values[] = {
     {&dfs__job_kind__descriptor, "JOB_COPIED", 2},
     {&dfs__job_kind__descriptor, "JOB_COUNT", 2},
     {&dfs__job_kind__descriptor, "JOB_ROLLBACK", 3},
+    {&dfs__job_kind__descriptor, "JOB_RECOUNT", 3},
 };
 const size_t level_n_values = sizeof level_values / sizeof level_values[0];

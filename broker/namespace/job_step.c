@@ -8,6 +8,7 @@
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/job.h"
+#include "broker/namespace/records/recount.h"
 #include "broker/namespace/restore/restore.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/retention/erase.h"
@@ -51,6 +52,9 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         break;
     case DFS__JOB_KIND__JOB_COUNT:
         rc = dirstat_backfill_step (op, job, err);
+        break;
+    case DFS__JOB_KIND__JOB_RECOUNT:
+        rc = recount_step (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_RESTORE:
     case DFS__JOB_KIND__JOB_ROLLBACK:

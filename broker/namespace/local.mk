@@ -43,6 +43,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
 	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
 	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
+	broker/namespace/records/recount.c broker/namespace/records/recount.h \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
 	broker/namespace/access/logout.c \
@@ -161,6 +162,10 @@ UNIT_TESTS += t/unit/broker/namespace/ops/ns_inodes
 t_unit_broker_namespace_ops_ns_inodes_SOURCES = t/unit/broker/namespace/ops/ns_inodes.c \
 	$(ns_fixture)
 t_unit_broker_namespace_ops_ns_inodes_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/records/ns_recount
+t_unit_broker_namespace_records_ns_recount_SOURCES = \
+	t/unit/broker/namespace/records/ns_recount.c $(ns_fixture)
+t_unit_broker_namespace_records_ns_recount_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/records/ns_open_files
 t_unit_broker_namespace_records_ns_open_files_SOURCES = \
 	t/unit/broker/namespace/records/ns_open_files.c $(ns_fixture)

@@ -329,8 +329,8 @@ int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t 
         change->requester = cause;
         cause->refs++;
     }
-    change->directory = kind != &dfs__op_job_step__descriptor &&
-                        kind != &dfs__op_prune__descriptor &&
+    change->job_step = kind == &dfs__op_job_step__descriptor;
+    change->directory = !change->job_step && kind != &dfs__op_prune__descriptor &&
                         kind != &dfs__op_session_expire__descriptor;
     propose_now (links, change, op);
     return DFS_OK;
@@ -402,6 +402,10 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
              * again, in an endless loop. */
             more_work |= !refused;
             directory |= change->directory && (!refused || result->code == DFS_EEXIST);
+            /* The last step of a recount names the file whose chunks changed policy. */
+            change->policy = change->job_step && result->has_inode;
+            if (change->policy)
+                report_committed (links, change, result);
         }
         complete (links, change, result, mail->rows[i].index);
     }

@@ -28,6 +28,7 @@ typedef struct pending_change {
     bool directory;            /* the registry must be refreshed afterward */
     bool member;               /* changes members, users or policies */
     bool policy;               /* assigns another policy to files */
+    bool job_step;             /* is an OpJobStep */
     bool attr;                 /* the client wants the resulting attributes */
     job_t *requester;          /* admin request that awaits this internal change */
     size_t held_bytes;         /* memory held during the core's check */

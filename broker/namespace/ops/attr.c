@@ -11,9 +11,13 @@
 #include "broker/namespace/retention/retention.h"
 #include "msgs/path.h"
 
-int remake_pages (op_t *op, const Dfs__RecInode *rec, uint32_t policy, uint64_t *root,
-                  dfs_error_t *err)
+int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *err)
 {
+    rec->recount_from = 0;
+    rec->has_recount_from =
+        rec->extents > REMAKE_EXTENTS && namespace_level (op->ns) >= 3;
+    if (rec->has_recount_from)
+        return page_share (op, rec->root, 1, err);
     if (rec->extents > REMAKE_EXTENTS)
         return fail (err, DFS_ETOOBIG,
                      "file has too many extents to change its policy");
@@ -27,7 +31,7 @@ int remake_pages (op_t *op, const Dfs__RecInode *rec, uint32_t policy, uint64_t 
         rc = page_leaves (op, policy, list, n, leaves, &n_leaves, err);
     if (rc == 0)
         rc = page_build (op, leaves, n_leaves, &whole, err);
-    *root = whole.page;
+    rec->root = whole.page;
     return rc;
 }
 
@@ -99,7 +103,6 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = change_attributes (op, setattr, rec, err);
     if (rc < 0)
         return rc;
-    uint64_t root = rec->root;
     bool remake = false;
     if (setattr->has_policy) {
         rc = catalog_assign (&op->ns->catalog, setattr->policy, err);
@@ -107,16 +110,15 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
             rc = retention_check_reassign (op, rec->policy, setattr->policy, err);
         if (rc < 0)
             return rc;
-        remake = root && setattr->policy != rec->policy;
+        remake = rec->root && setattr->policy != rec->policy;
     }
     rc = 0;
     if (remake)
-        rc = remake_pages (op, rec, setattr->policy, &root, err);
-    else if (root)
-        rc = page_share (op, root, 1, err); /* the past record keeps its own */
+        rc = remake_pages (op, rec, setattr->policy, err);
+    else if (rec->root)
+        rc = page_share (op, rec->root, 1, err); /* the past record keeps its own */
     if (rc < 0)
         return rc;
-    rec->root = root;
     if (setattr->has_policy)
         set_field (rec, policy, setattr->policy);
     answer (op, at.inode, rec);

@@ -40,6 +40,8 @@ static void copy_content (Dfs__RecInode *to, const Dfs__RecInode *from)
     message_tell (to, hole_bytes, from->hole_bytes);
     to->has_root = from->root != 0;
     to->root = from->root;
+    to->has_recount_from = from->has_recount_from;
+    to->recount_from = from->recount_from;
     to->has_chain = from->has_chain;
     to->chain = from->chain;
     to->has_tree = from->has_tree;
@@ -52,15 +54,12 @@ static void copy_content (Dfs__RecInode *to, const Dfs__RecInode *from)
 int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
                        dfs_error_t *err)
 {
-    uint64_t root = then->root;
     int rc = 0;
 
-    if (root)
-        rc = rec->policy == then->policy
-                 ? page_share (op, root, 1, err)
-                 : remake_pages (op, then, rec->policy, &root, err);
     copy_content (rec, then);
-    rec->root = root;
+    if (rec->root)
+        rc = rec->policy == then->policy ? page_share (op, rec->root, 1, err)
+                                         : remake_pages (op, rec, rec->policy, err);
     rec->version = op->index;
     set_field (rec, generation, op->index);
     return rc;

@@ -262,6 +262,7 @@ static void set_content (plan_t *plan, uint64_t root, Dfs__RecInode *rec)
     message_tell (rec, hole_bytes, holes + (append ? plan->old->hole_bytes : 0));
     rec->has_root = root != 0;
     rec->root = root;
+    rec->has_recount_from &= append;
     rec->has_chain = plan->hashes.has_chain;
     rec->chain = plan->hashes.chain;
     rec->has_tree = plan->hashes.has_tree;

@@ -72,9 +72,9 @@ int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *
 /* DFS_EPOLICY unless chunks that were placed under policy PLACED (0: 1) are enough for
  * POLICY: which one a file is to have may have changed since its client looked. */
 int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t *err);
-/* The extents of REC counted under POLICY: a tree of its own in *ROOT. Refused before
- * anything is changed when there are too many. */
-int remake_pages (op_t *op, const Dfs__RecInode *rec, uint32_t policy, uint64_t *root,
-                  dfs_error_t *err);
+/* Gives REC, in memory, its own reference to a tree whose extents count under POLICY.
+ * If one entry cannot count them all, REC keeps its tree and is marked for a recount
+ * (recount.h). Below level 3 such a file is refused, before anything is changed. */
+int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *err);
 
 #endif

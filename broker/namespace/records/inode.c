@@ -7,6 +7,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/usage.h"
 #include "msgs/path.h"
 #include "msgs/unpack.h"
@@ -196,6 +197,8 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
                           newest ? PUT_LAST : PUT_NEW, err);
     if (rc == 0)
         rc = usage_change (op, NULL, rec, err);
+    if (rc == 0 && rec->has_recount_from)
+        rc = recount_start (op, id, err);
     return rc < 0 || id == ROOT_INODE ? rc
                                       : dirstat_change (op, rec->parent, &more, err);
 }
@@ -253,6 +256,8 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
     rc = dirstat_change (op, old->parent, &by, err);
     if (rc == 0)
         rc = usage_change (op, old, rec, err);
+    if (rc == 0 && rec->has_recount_from && !old->has_recount_from)
+        rc = recount_start (op, id, err);
     if (rc < 0)
         return rc;
     rec->since = op->index;

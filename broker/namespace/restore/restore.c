@@ -313,6 +313,7 @@ static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
                 ? job->index > at
                 : job->kind != DFS__JOB_KIND__JOB_UPLOAD &&
                       job->kind != DFS__JOB_KIND__JOB_COPIED &&
+                      job->kind != DFS__JOB_KIND__JOB_RECOUNT &&
                       job->kind != DFS__JOB_KIND__JOB_SNAPSHOT)
             return fail (err, DFS_EAGAIN,
                          "the restore waits for other work on the metadata");

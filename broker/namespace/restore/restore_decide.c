@@ -168,33 +168,6 @@ static int keep_settings (restore_t *r, pair_t *pair, dfs_error_t *err)
                : xattrs_keep_settings (r->arena, current, pair->want.rec, err);
 }
 
-/* Returns DFS_ETOOBIG if the old content has too many extents to move to the file's
- * current policy in one entry. A restored file keeps its current policy. */
-static int check_policy (restore_t *r, const pair_t *pair, dfs_error_t *err)
-{
-    pair_t latest = *pair;
-    uint64_t end;
-
-    if (!pair->want.id || pair->want.rec->extents <= REMAKE_EXTENTS)
-        return 0;
-    if (pair->decision != DECISION_KEEP) {
-        latest.have.id = pair->want.id;
-        int rc = r->state->in_place
-                     ? inode_latest (r->op->view, r->arena, pair->want.id,
-                                     &latest.have.rec, &end, err)
-                     : 0;
-        if (rc <= 0)
-            return rc;
-    }
-    return latest.have.rec->policy == pair->want.rec->policy ||
-                   restore_same_content (r, &latest)
-               ? 0
-               : fail (err, DFS_ETOOBIG,
-                       "the old version has another policy, and too many extents to "
-                       "change "
-                       "it; restore it to a new path");
-}
-
 static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     int rc = pair->have.id ? read_record (r, r->op->view, &pair->have, err) : 0;
@@ -210,8 +183,7 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc < 0)
         return rc;
     pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
-    rc = keep_settings (r, pair, err);
-    return rc < 0 ? rc : check_policy (r, pair, err);
+    return keep_settings (r, pair, err);
 }
 
 int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)

@@ -219,7 +219,7 @@ static void change_policy (world_t *w, size_t i)
     op.op_case = DFS__OP__OP_SETATTR;
     op.setattr = &set;
     int code = ns_code (ns_apply (w->fx, &op));
-    assert_true (code == 0 || code == DFS_ETOOBIG);
+    assert_ok (code);
 }
 
 static void run (uint64_t seed, uint64_t steps)
