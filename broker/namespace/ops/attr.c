@@ -7,6 +7,7 @@
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/recent_changes.h"
+#include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/retention/retention.h"
 #include "msgs/path.h"
@@ -123,5 +124,7 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         set_field (rec, policy, setattr->policy);
     answer (op, at.inode, rec);
     recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
-    return inode_replace (op, at.inode, rec, err);
+    op->shares = namespace_level (op->ns) >= 3; /* the content does not change */
+    rc = inode_replace (op, at.inode, rec, err);
+    return rc == 0 && remake ? recount_share_tree (op, at.inode, rec, err) : rc;
 }

@@ -4,13 +4,17 @@
 #include "broker/namespace/records/recount.h"
 
 #include "broker/namespace/content/page.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/past.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "msgs/unpack.h"
 
 enum {
     /* Records that are reserved for the index pages on one path from the root. */
     PATH_RECORDS = PAGE_LEVELS * (PAGE_CHILDREN + 1),
     LEAF_RECORDS = 2 * PAGE_EXTENTS,
+    SHARED_MAX = 64, /* history records that one entry gives the new tree */
 };
 
 int recount_start (op_t *op, uint64_t id, dfs_error_t *err)
@@ -75,6 +79,53 @@ static int recount_tree (op_t *op, Dfs__RecInode *rec, uint64_t start, branch_t 
                   : page_index (op, page->level, children, page->n_child, tree, err);
 }
 
+/* Replaces the tree of PAST, the history record of inode ID that ended at index END. */
+static int replace_tree (op_t *op, uint64_t id, uint64_t end, Dfs__RecInode *past,
+                         uint64_t root, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    int rc = page_share (op, root, 1, err);
+
+    if (rc == 0)
+        rc = page_release (op, past->root, err);
+    if (rc < 0)
+        return rc;
+    past->root = root;
+    set_field (past, recount_from, 0);
+    return table_write (op, T_PAST_INODE, key, key_pair (key, id, ~end), &past->base,
+                        PUT_ANY, err);
+}
+
+int recount_share_tree (op_t *op, uint64_t id, const Dfs__RecInode *rec,
+                        dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const size_t key_len = key_id (key, id);
+    uint64_t end = UINT64_MAX;
+    int rc = 0;
+
+    if (namespace_level (op->ns) < 3 || rec->has_recount_from)
+        return 0;
+    for (int i = 0; rc == 0 && i < SHARED_MAX; i++) {
+        const void *value;
+        size_t len;
+
+        rc = past_last (op->view, T_PAST_INODE, key, key_len, end - 1, &value, &len,
+                        &end, err);
+        if (rc <= 0)
+            return rc;
+        Dfs__RecInode *past =
+            unpack_record (&dfs__rec_inode__descriptor, op->scratch, value, len);
+        if (!past)
+            return broken (op->view, err, DFS_EDAMAGED, "cannot decode an inode", id);
+        if (inode_layout (past) != inode_layout (rec))
+            return 0;
+        rc = past->root == rec->root ? 0
+                                     : replace_tree (op, id, end, past, rec->root, err);
+    }
+    return rc;
+}
+
 int recount_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
@@ -96,5 +147,7 @@ int recount_step (op_t *op, const Dfs__RecJob *job, dfs_error_t *err)
     if (!rec->has_recount_from)
         set_field (op->result, inode, job->root);
     rc = inode_amend (op, job->root, rec, err);
+    if (rc == 0)
+        rc = recount_share_tree (op, job->root, rec, err);
     return rc < 0 ? rc : !rec->has_recount_from;
 }

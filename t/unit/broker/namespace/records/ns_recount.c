@@ -159,6 +159,57 @@ static void new_content_ends_the_recount (void **state)
     assert_int_equal (ns_refs (fx, 'A') + ns_refs (fx, 'Z'), 0);
 }
 
+static void put_under (ns_fixture_t *fx, const char *how, const char *tags,
+                       uint32_t policy)
+{
+    Dfs__OpCommit *commit = ns_commit_op (fx, how, "/f", tags);
+
+    set_field (commit, policy, policy);
+    assert_ok (ns_code (ns_commit (fx, commit)));
+}
+
+static void history_with_the_same_content_follows_the_file (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    put_under (fx, "c", "AB", 2);
+    const Dfs__Attr first = *ns_stat (fx, "/f");
+    put_under (fx, "r", "BC", 2);
+    assign (fx, "/f", 2, DFS_OK); /* adds a history record */
+    assign (fx, "/f", 1, DFS_OK);
+    assert_int_equal (replicas_of (fx, 'C'), 2);
+    assert_int_equal (ns_refs (fx, 'C'), 1);
+    assert_int_equal (replicas_of (fx, 'B'), 3); /* the first version has it too */
+    assert_string_equal (ns_content_of (fx, first.inode, first.version), "AB");
+    assert_int_equal (ns_faults (fx), 0);
+    settle (fx);
+    assert_int_equal (replicas_of (fx, 'B'), 2);
+    assert_string_equal (ns_content (fx, "/f"), "BC");
+}
+
+static void history_follows_a_large_file_after_the_last_step (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    make_file (fx);
+    assign (fx, "/f", 1, DFS_OK);
+    while (namespace_next_job (fx->ns))
+        step (fx);
+    assert_ok (ns_code (ns_prune (fx, 0, 10000))); /* only frees the old pages */
+    assert_int_equal (replicas_of (fx, 'Z'), 2);
+    assert_int_equal (replicas_of (fx, 'A'), 3);
+}
+
+static void a_copy_keeps_its_policy (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    put_under (fx, "c", "AB", 2);
+    assert_ok (ns_cp (fx, "/f", "/g"));
+    assign (fx, "/f", 1, DFS_OK);
+    assert_int_equal (replicas_of (fx, 'A'), 3);
+}
+
 static void level_2_refuses_the_change (void **state)
 {
     ns_fixture_t fx;
@@ -183,6 +234,9 @@ int main (void)
         TEST (another_assignment_starts_again),
         TEST (writes_and_appends_proceed_meanwhile),
         TEST (new_content_ends_the_recount),
+        TEST (history_with_the_same_content_follows_the_file),
+        TEST (history_follows_a_large_file_after_the_last_step),
+        TEST (a_copy_keeps_its_policy),
         cmocka_unit_test (level_2_refuses_the_change),
     };
 
