@@ -148,6 +148,7 @@ typedef struct core_status {
     /* Moves to a bucket, counted in the same way. */
     uint64_t bucket_queued, bucket_running, bucket_done, bucket_bytes;
     uint64_t bucket_blocked; /* no bucket accepts chunks */
+    uint64_t bucket_damaged; /* lost chunks whose object is damaged or missing */
     /* in memory */
     uint64_t memory_chunks; /* that something is going on with */
     uint64_t memory_timers;

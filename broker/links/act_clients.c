@@ -81,7 +81,9 @@ void act_fetching (links_t *self, const action_t *action)
         piece->piece = f->piece;
         piece->worker = f->worker;
         put_code (self, piece, f->code);
-        if (f->code == DFS_ENOTLEADER)
+        if (f->text)
+            piece->text = links_strdup (self, f->text);
+        else if (f->code == DFS_ENOTLEADER)
             piece->text =
                 links_strdup (self, "the chunk must be decoded from its shards, which "
                                     "only the leader can order");

@@ -80,6 +80,17 @@ uint32_t health_copies (const core_t *core, const core_chunk_t *found,
     return n + list_copies (core, found, purpose, true, out ? out + n : NULL);
 }
 
+worker_t *health_damaged_bucket (const core_t *core, const core_chunk_t *found)
+{
+    for (uint32_t i = 0; i < found->n_copies && i < CORE_REPLICAS; i++) {
+        worker_t *worker = members_find (core, found->copies[i].worker);
+
+        if (worker && worker->member.bucket && found->copies[i].damaged)
+            return worker;
+    }
+    return NULL;
+}
+
 bool health_has_replica (const core_t *core, const core_chunk_t *found,
                          enum purpose purpose, uint32_t worker)
 {
@@ -254,9 +265,13 @@ static chunk_health_t classify_with_bucket (core_t *core, const core_chunk_t *fo
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim)
 {
-    return health_buckets (core, found, FOR_ANY, NULL) > 0
-               ? classify_with_bucket (core, found, claim)
-               : classify_disks (core, found, claim);
+    chunk_health_t health = health_buckets (core, found, FOR_ANY, NULL) > 0
+                                ? classify_with_bucket (core, found, claim)
+                                : classify_disks (core, found, claim);
+
+    health.lost_object =
+        health.next == NEXT_LOST && health_damaged_bucket (core, found) != NULL;
+    return health;
 }
 
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,

@@ -29,6 +29,8 @@ uint32_t health_buckets (const core_t *core, const core_chunk_t *found,
 /* Does the same for replicas and objects together, and lists the objects last. */
 uint32_t health_copies (const core_t *core, const core_chunk_t *found,
                         enum purpose purpose, worker_t *out[CORE_REPLICAS]);
+/* Returns a worker whose bucket has damaged or lost its object of FOUND, or NULL. */
+worker_t *health_damaged_bucket (const core_t *core, const core_chunk_t *found);
 /* Returns whether WORKER has a replica or an object that counts for PURPOSE. */
 bool health_has_replica (const core_t *core, const core_chunk_t *found,
                          enum purpose purpose, uint32_t worker);
@@ -152,6 +154,7 @@ typedef struct health {
     bool urgent;      /* an upload depends on the repair */
     bool coded;       /* a stripe is the form in which the chunk is to be kept */
     bool archived;    /* a bucket has the chunk, and is to keep it */
+    bool lost_object; /* the step is NEXT_LOST, and an object is damaged or missing */
     bool trim_shards; /* NEXT_TRIM drops all shards instead of a replica */
     /* > 0: a new replica helps only if it shares fewer location components than this
      * with every other replica. */

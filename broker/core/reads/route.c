@@ -3,6 +3,7 @@
  * workers. */
 #include "broker/core/reads/route.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,6 +120,41 @@ static int plan_piece (core_t *core, const core_session_t *session,
     return DFS_OK;
 }
 
+#define BUCKET_TEXT_MAX 256
+
+/* Returns a text, owned by the actions, that names the bucket of WORKER between BEFORE
+ * and AFTER. */
+static const char *name_bucket (core_t *core, const char *before,
+                                const worker_t *worker, const char *after)
+{
+    char *text = actions_alloc (core->out, BUCKET_TEXT_MAX);
+
+    snprintf (text, BUCKET_TEXT_MAX, "%sthe S3 bucket of worker %s%s", before,
+              worker->member.name, after);
+    return text;
+}
+
+/* Amends the failed REPLY if a bucket should have been able to serve CHUNK. */
+static void blame_bucket (core_t *core, const core_chunk_t *chunk,
+                          core_fetching_t *reply)
+{
+    worker_t *buckets[CORE_REPLICAS], *damaged = health_damaged_bucket (core, chunk);
+
+    if (reply->code != DFS_EUNAVAIL && reply->code != DFS_ELOST)
+        return;
+    if (health_buckets (core, chunk, FOR_ANY, buckets) > 0) {
+        reply->text = name_bucket (
+            core, "cannot read from ", buckets[0],
+            worker_live (buckets[0])
+                ? ": the bucket fails or is too slow (see 'dfs-client status')"
+                : ": the worker is unreachable");
+    } else if (damaged) {
+        reply->code = reply->code == DFS_ELOST ? DFS_EDAMAGED : reply->code;
+        reply->text = name_bucket (core, "", damaged,
+                                   " has returned wrong bytes or lacks the object");
+    }
+}
+
 static void order (core_t *core, core_session_t *session, const event_fetch_t *fetch,
                    const event_extent_t *found)
 {
@@ -137,13 +173,17 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
         read_plan_t plan;
 
         plan.n = 0;
-        replies[i].piece = piece->piece;
-        replies[i].code = found[i].code;
+        replies[i] = (core_fetching_t){.piece = piece->piece, .code = found[i].code};
         if (found[i].code == DFS_OK)
             replies[i].code = plan_piece (core, session, piece, &found[i].chunk,
                                           fetch->stored, &plan);
-        if (plan.n == 0)
+        if (plan.n == 0) {
+            if (found[i].code == DFS_OK)
+                blame_bucket (core, &found[i].chunk, &replies[i]);
             continue;
+        }
+        if (plan.workers[0]->member.bucket)
+            replies[i].text = name_bucket (core, "", plan.workers[0], "");
         core->figures.reads++;
         core->figures.reads_hedged += piece->second;
         replies[i].worker = plan.workers[0]->member.id;

@@ -103,6 +103,12 @@ static void note_waiting (links_t *self, const core_status_t *core,
                      "cannot move %" PRIu64 " chunk%s to a bucket: no worker with a "
                      "bucket accepts chunks",
                      core->bucket_blocked, plural (core->bucket_blocked));
+    if (core->bucket_damaged > 0)
+        status_note (self, out,
+                     "cannot read %" PRIu64 " chunk%s: a bucket has returned wrong "
+                     "bytes or lacks the objects (check them again with 'dfs-client "
+                     "admin scrub')",
+                     core->bucket_damaged, plural (core->bucket_damaged));
     for (size_t i = 0; i < out->n_placement_unmet; i++) {
         const Dfs__UnmetRule *rule = out->placement_unmet[i];
 

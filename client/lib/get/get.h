@@ -115,6 +115,7 @@ struct get_piece {
     uint64_t unreachable_at, unreachable_next; /* since when, and `next` then */
     uint64_t seq;       /* of the Fetch */
     uint32_t worker;
+    uint32_t bucket_worker; /* the last one that had to fetch it from a bucket, or 0 */
     get_attempt_t *second;  /* the same bytes of another worker, the first being slow */
     uint32_t second_worker; /* 0: the broker has not said yet */
     uint64_t second_seq;    /* of its Fetch */

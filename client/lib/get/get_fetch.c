@@ -261,7 +261,8 @@ static void nowhere (get_piece_t *piece, int code, const char *text)
         get->came > 0 && !piece->damaged && now - piece->failed_at < BACK_WAIT;
     bool passing = code == DFS_EAGAIN || code == DFS_EUNAVAIL ||
                    (code == DFS_ELOST && (settling || back_soon));
-    if (piece->damaged && !piece->soft && now - piece->failed_at > DAMAGED_WAIT) {
+    if (piece->damaged && !piece->soft && code != DFS_EDAMAGED &&
+        now - piece->failed_at > DAMAGED_WAIT) {
         chunk_failed (piece, DFS_EDAMAGED, "every replica is damaged");
         return;
     }
@@ -296,8 +297,9 @@ static void unreachable (get_piece_t *piece, const char *text)
         return;
     }
     get->waited_out = true;
+    bool explained = strcmp (text, dfs_error_text (DFS_EUNAVAIL)) != 0;
     chunk_failed (piece, DFS_EUNAVAIL,
-                  "all workers that hold a replica are unreachable");
+                  explained ? text : "all workers that hold a replica are unreachable");
 }
 
 static get_attempt_t *own_attempt (const get_t *get, uint64_t id)
@@ -313,6 +315,8 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
         const Dfs__FetchingPiece *from = body->pieces[i];
         get_attempt_t *attempt = own_attempt (get, from->piece);
         get_piece_t *piece = attempt ? attempt->piece : NULL;
+        if (piece && from->worker != 0 && from->text)
+            piece->bucket_worker = from->worker;
         if (piece && piece->second == attempt) {
             piece->second_worker = from->worker;
             if (from->worker == 0)

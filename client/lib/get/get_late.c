@@ -148,6 +148,18 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 
 /* --- late --- */
 
+/* A worker sends nothing before it has downloaded and verified the whole piece from its
+ * bucket, and a new request would start that download again. */
+static bool is_late (const get_piece_t *piece, uint64_t now, uint64_t late)
+{
+    uint64_t bucket_late = piece->get->dfs->timeout_ns / 2;
+
+    if (piece->worker != 0 && piece->worker == piece->bucket_worker &&
+        bucket_late > late)
+        late = bucket_late;
+    return piece->heard_at == 0 || now - piece->heard_at >= late;
+}
+
 void get_late (get_t *get, uint64_t now)
 {
     get_piece_t *piece, *next;
@@ -161,7 +173,7 @@ void get_late (get_t *get, uint64_t now)
     ask_twice (get, now, twice);
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
-        if (piece->running || piece->inbox || now - piece->heard_at < late)
+        if (piece->running || piece->inbox || !is_late (piece, now, late))
             continue;
         get_cancel (piece->attempt);
         if (piece->worker != 0)
