@@ -332,7 +332,7 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     sweep_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core);
-    convert_worker_changed (core);
+    convert_worker_changed (core, worker);
     repair_worker_changed (core, worker);
     core_ring (core, TIMER_PLACE);
 }

@@ -98,11 +98,12 @@ static void pass_soon (core_t *core)
     core_alarm (core, TIMER_CONVERT, self->pass_at);
 }
 
-void convert_worker_changed (core_t *core)
+void convert_worker_changed (core_t *core, const worker_t *worker)
 {
     const convert_tally_t *tally = &core->convert->tally;
 
-    if (tally->no_domains + tally->no_room + tally->no_bucket > 0)
+    /* Moves that failed with their bucket were not counted as blocked. */
+    if (tally->no_domains + tally->no_room > 0 || worker->member.bucket)
         pass_soon (core);
 }
 
@@ -356,11 +357,13 @@ void convert_committed (core_t *core, const event_t *event)
             cold_first_delay (&found.code) > 0 || found.n_copies == 0 ||
             found.length < STRIPE_BYTES_MIN)
             continue;
+        bool bucket = cold_delay (&found.code, CONVERT_CODE) > 0 ||
+                      (cold_delay (&found.code, CONVERT_BUCKET) == 0 &&
+                       can_start (core, &found, CONVERT_BUCKET));
+
         self->fresh[(self->first + self->n_fresh++) % FRESH_MAX] =
             (struct convert_fresh){found.key, found.length,
-                                   cold_delay (&found.code, CONVERT_CODE) == 0
-                                       ? CONVERT_CODE
-                                       : CONVERT_BUCKET};
+                                   bucket ? CONVERT_BUCKET : CONVERT_CODE};
         self->fresh_bytes += found.length;
     }
     core_ring (core, TIMER_CONVERT);

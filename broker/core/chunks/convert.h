@@ -12,8 +12,8 @@ extern const core_part_t convert_part;
 
 /* Requests a scan, because a term has begun or the code of a policy has changed. */
 void convert_wake (core_t *core);
-/* Requests a scan if chunks are blocked, because a worker has changed. */
-void convert_worker_changed (core_t *core);
+/* Requests a scan if the change of WORKER may allow a conversion that was blocked. */
+void convert_worker_changed (core_t *core, const worker_t *worker);
 /* Queues the committed chunks whose policies ask for a conversion at once. */
 core_event_f convert_committed;
 /* Converts a cold chunk back to replicas, unless its policies ignore reads. */

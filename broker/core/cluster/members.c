@@ -320,13 +320,15 @@ void members_set_condition (core_t *core, worker_t *worker, int condition)
      * would still accept some. */
     if (condition == CONDITION_OK && worker->beat.capacity > 0 && !has_space (worker))
         condition = CONDITION_FULL;
-    if (worker->condition != condition) {
+    bool changed = worker->condition != condition;
+    if (changed) {
         core_log (core, LOG_WARN, "worker_condition", "node=%s condition=%s",
                   worker->member.name, worker_condition_name (condition));
         worker->condition_since = core->now;
     }
     worker->condition = condition;
-    if (members_update_eligible (core, worker))
+    /* A bucket is never eligible, but moves and repairs wait for its recovery. */
+    if (members_update_eligible (core, worker) || (changed && worker->member.bucket))
         members_notify (core, worker, worker->state);
 }
 
