@@ -57,6 +57,7 @@ UNIT_TESTS += t/sim/core/stripe_sim
 t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.h \
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
+	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c \
 	$(core_sources)
 t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_stripe_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Simulates erasure coding in the world of stripe_world.h, and checks that the cases
- * find each planted bug. SIM_CASE, SIM_SEED and SIM_SEEDS select the runs, and SIM_BUG
- * plants a bug. */
+/* Simulates erasure coding and buckets in the world of stripe_world.h, and checks that
+ * the cases find each planted bug. SIM_CASE, SIM_SEED and SIM_SEEDS select the runs,
+ * and SIM_BUG plants a bug. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -257,7 +257,45 @@ static void disturb (site_t *site, uint32_t *wipes)
         site_feed (site, (event_t){.type = EVENT_HOT, .u.hot = site_key (chunk, 0)});
 }
 
+static void disturb_bucket (site_t *site)
+{
+    uint64_t choice = rng_below (&site->rng, 8);
+
+    if (choice < 3)
+        site_set_policy (site, site->config.replicas,
+                         archiving (site->config.code, choice * 5 * SEC));
+    else if (choice < 6)
+        site_set_fault (site, choice == 3 ? BUCKET_DOWN : BUCKET_WORKS);
+    else if (choice == 6)
+        site_set_fault (site, BUCKET_LIES);
+}
+
 /* Each round loses at most one disk, which every form of a chunk tolerates. */
+static void storm (site_config_t config)
+{
+    config.domains = config.seed % 2 ? 4 : 0;
+    config.lost = 5;
+    config.wrong = 10;
+    config.shard_delay_ns = config.seed % 3 * 10 * SEC;
+    site_t *site = new_settled (config);
+
+    for (int round = 0; round < 3; round++) {
+        uint32_t wipes = 1;
+
+        for (int i = 0; i < 25; i++) {
+            disturb (site, &wipes);
+            if (config.bucket > 0)
+                disturb_bucket (site);
+            site_run_to_step (site, site->steps + rng_below (&site->rng, 12));
+        }
+        site_set_fault (site, BUCKET_WORKS);
+        start_all (site);
+        site_run (site, 70 * SEC); /* until the late transfers have arrived */
+        site_settle (site, site->config.code.k > 0);
+    }
+    site_destroy (&site);
+}
+
 static void test_storm (void **state)
 {
     EACH_SEED (30)
@@ -265,37 +303,34 @@ static void test_storm (void **state)
         site_config_t config = six_workers (seed);
 
         config.workers = 8;
-        config.domains = seed % 2 ? 4 : 0;
-        config.lost = 5;
-        config.wrong = 10;
-        config.shard_delay_ns = seed % 3 * 10 * SEC;
-        site_t *site = new_settled (config);
+        storm (config);
+    }
+}
 
-        for (int round = 0; round < 3; round++) {
-            uint32_t wipes = 1;
+static void test_bucket_storm (void **state)
+{
+    EACH_SEED (30)
+    {
+        site_config_t config = six_workers (seed);
 
-            for (int i = 0; i < 25; i++) {
-                disturb (site, &wipes);
-                site_run_to_step (site, site->steps + rng_below (&site->rng, 12));
-            }
-            start_all (site);
-            site_run (site, 70 * SEC); /* until the late transfers have arrived */
-            site_settle (site, site->config.code.k > 0);
-        }
-        site_destroy (&site);
+        config.workers = config.bucket = 9;
+        storm (config);
     }
 }
 
 static void test_planted (void **state)
 {
     static void (*const finders[BUGS]) (void **) = {
+        [BUG_TRIM_UNHASHED] = test_bucket_wrong_objects,
         [BUG_DROP_UNCHECKED] = test_wrong_shards,
         [BUG_STRIPES_MIXED] = test_old_stripes,
         [BUG_SHARD_TWICE] = test_losses,
         [BUG_DOMAIN_CROWDED] = test_blocked,
     };
 
-    for (int bug = BUGS_OF_REPLICAS; bug < BUGS; bug++) {
+    for (int bug = 0; bug < BUGS; bug++) {
+        if (bug < BUGS_OF_REPLICAS && !finders[bug])
+            continue;
         int status = 0;
         pid_t child = fork ();
 
@@ -332,6 +367,13 @@ int main (void)
         cmocka_unit_test (test_drain_and_balance),
         cmocka_unit_test (test_reads),
         cmocka_unit_test (test_storm),
+        cmocka_unit_test (test_bucket_policies),
+        cmocka_unit_test (test_bucket_each_step),
+        cmocka_unit_test (test_bucket_wrong_objects),
+        cmocka_unit_test (test_bucket_faults),
+        cmocka_unit_test (test_bucket_recovery),
+        cmocka_unit_test (test_bucket_reads_decide),
+        cmocka_unit_test (test_bucket_storm),
         cmocka_unit_test (test_planted),
     };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The helpers that the cases of stripe_sim share, and the cases in stripe_cases.c. All
+/* The helpers that the cases of stripe_sim share, and the cases in its other files. All
  * run on one thread. */
 #ifndef T_SIM_CORE_STRIPE_SIM_H
 #define T_SIM_CORE_STRIPE_SIM_H
@@ -25,6 +25,10 @@ site_t *new_settled (site_config_t config);
 /* Returns a worker that has shard INDEX of CHUNK on its disk. */
 uint32_t holder_of (const site_t *site, uint32_t chunk, uint32_t index);
 void start_all (site_t *site);
+/* Returns six workers and a bucket worker, with two replicas and no other form. */
+site_config_t with_bucket (uint64_t seed);
+/* Returns CODE with the permission to move chunks to a bucket. */
+chunk_code_t archiving (chunk_code_t code, uint64_t after_ns);
 
 void test_codes (void **state);
 void test_each_step (void **state);
@@ -36,5 +40,11 @@ void test_blocked (void **state);
 void test_reads_decide (void **state);
 void test_at_commit (void **state);
 void test_periodic_check (void **state);
+void test_bucket_policies (void **state);
+void test_bucket_each_step (void **state);
+void test_bucket_wrong_objects (void **state);
+void test_bucket_faults (void **state);
+void test_bucket_recovery (void **state);
+void test_bucket_reads_decide (void **state);
 
 #endif

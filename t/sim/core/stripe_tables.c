@@ -196,9 +196,11 @@ static int apply_changes (void *arg, const event_changes_t *report, uint64_t *ma
         if (change->kind == CHANGE_GONE)
             site_remove (table, report->worker, change->key.part);
         else
-            site_put (table, &(site_copy_t){report->worker, change->key.part,
-                                            change->birth, change->stripe, false,
-                                            change->kind == CHANGE_DAMAGED});
+            site_put (table, &(site_copy_t){.worker = report->worker,
+                                            .part = change->key.part,
+                                            .birth = change->birth,
+                                            .stripe = change->stripe,
+                                            .damaged = change->kind == CHANGE_DAMAGED});
     }
     *mark = worker->mark += report->n;
     return DFS_OK;
@@ -255,7 +257,10 @@ static bool may_trim (site_t *self, const core_reclaim_t *row)
         uint16_t part = row->keep_k ? stripe_part (row->keep_k, i) : 0;
 
         REQUIRE (self, row->keep[i] != row->worker || part != row->key.part);
-        kept += !find_drop (self, chunk, part, row->keep[i]);
+        if (!find_drop (self, chunk, part, row->keep[i]))
+            kept += row->keep[i] != self->config.bucket ? 1
+                    : code->bucket                      ? BUCKET_WORTH
+                                                        : 0;
     }
     if (row->keep_k == 0)
         return self->chunks[chunk].refs > 0 && kept >= self->config.replicas;

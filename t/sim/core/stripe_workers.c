@@ -90,6 +90,10 @@ void site_wipe_worker (site_t *self, uint32_t worker)
     site_stop_worker (self, worker);
     self->workers[worker].incarnation++;
     self->workers[worker].n_changes = 0;
+    if (worker == self->config.bucket) {
+        site_list_bucket (self);
+        return;
+    }
     for (uint32_t c = 0; c < self->config.chunks; c++) {
         site_remove (&self->chunks[c].disks, worker, -1);
         site_check_restorable (self, c);
@@ -100,12 +104,17 @@ void site_heartbeats (site_t *self, const site_task_t *task)
 {
     for (uint32_t w = 1; w <= self->config.workers; w++)
         if (self->workers[w].welcomed)
-            site_feed (
-                self, (event_t){.type = EVENT_HEARTBEAT,
-                                .u.heartbeat = {.worker = w,
-                                                .incarnation = self->workers[w].process,
-                                                .capacity = self->config.capacity,
-                                                .used = site_used (self, w)}});
+            site_feed (self,
+                       (event_t){.type = EVENT_HEARTBEAT,
+                                 .u.heartbeat = {
+                                     .worker = w,
+                                     .incarnation = self->workers[w].process,
+                                     .condition = w == self->config.bucket &&
+                                                          self->fault == BUCKET_DOWN
+                                                      ? CONDITION_READ_ONLY
+                                                      : CONDITION_OK,
+                                     .capacity = self->config.capacity,
+                                     .used = site_used (self, w)}});
     site_later (self, 500 * MS, task);
 }
 
@@ -127,8 +136,8 @@ static void send_changes (site_t *self, const site_task_t *task)
                                              .n = worker->sent - from}});
 }
 
-static void report (site_t *self, int kind, uint32_t chunk, const site_copy_t *copy,
-                    uint64_t upload)
+void site_report (site_t *self, int kind, uint32_t chunk, const site_copy_t *copy,
+                  uint64_t upload)
 {
     site_worker_t *worker = &self->workers[copy->worker];
 
@@ -149,7 +158,7 @@ void site_damage (site_t *self, uint32_t chunk, uint32_t at)
 {
     const site_copy_t copy = self->chunks[chunk].disks.of[at];
 
-    report (self, CHANGE_DAMAGED, chunk, &copy, 0);
+    site_report (self, CHANGE_DAMAGED, chunk, &copy, 0);
     site_remove (&self->chunks[chunk].disks, copy.worker, copy.part);
     site_check_restorable (self, chunk);
 }
@@ -168,6 +177,7 @@ static void store_copy (site_t *self, const site_task_t *task)
     site_chunk_t *chunk = &self->chunks[task->chunk];
     int at = site_find (&chunk->disks, task->worker, task->copy.part);
     site_copy_t copy = task->copy;
+    int code = DFS_OK;
 
     if (at >= 0 && chunk->disks.of[at].birth > copy.birth) {
         if (chunk->disks.of[at].stripe.id != copy.stripe.id)
@@ -175,17 +185,21 @@ static void store_copy (site_t *self, const site_task_t *task)
         copy.birth = chunk->disks.of[at].birth;
     }
     if (at < 0 && site_used (self, task->worker) + length_of (chunk, &copy) >
-                      self->config.capacity) {
+                      self->config.capacity)
+        code = DFS_ENOSPC;
+    else if (task->worker == self->config.bucket)
+        code = site_write_object (self, task->chunk, &copy);
+    if (code != DFS_OK) {
         site_feed (self,
                    (event_t){.type = EVENT_REFUSED,
                              .u.refused = {.worker = task->worker,
                                            .key = site_key (task->chunk, copy.part),
-                                           .code = DFS_ENOSPC}});
+                                           .code = code}});
         return;
     }
     site_put (&chunk->disks, &copy);
     site_check_restorable (self, task->chunk);
-    report (self, CHANGE_STORED, task->chunk, &copy, task->upload);
+    site_report (self, CHANGE_STORED, task->chunk, &copy, task->upload);
 }
 
 void site_transfer (site_t *self, const grant_t *grant, uint32_t target,
@@ -211,12 +225,14 @@ static void replicate (site_t *self, const site_task_t *task)
     const grant_t *grant = &task->action.u.replicate.grant;
     const site_copies_t *disks = &self->chunks[site_chunk_of (&grant->key)].disks;
     int at = site_find (disks, task->worker, grant->key.part);
+    int code = at < 0 ? DFS_ENOENT : DFS_OK;
 
-    if (at >= 0 && !grant->gather)
+    if (task->worker == self->config.bucket)
+        code = site_read_object (self, site_chunk_of (&grant->key));
+    if (code == DFS_OK && !grant->gather)
         site_transfer (self, grant, grant->targets[0], disks->of[at]);
-    reply (
-        self, task->worker, grant->term,
-        (event_order_t){.order = grant->order, .code = at < 0 ? DFS_ENOENT : DFS_OK});
+    reply (self, task->worker, grant->term,
+           (event_order_t){.order = grant->order, .code = code});
 }
 
 /* Gathers the shards of a Recode into ROWS, and returns its result. */
@@ -312,7 +328,7 @@ static void accept_recode (site_t *self, size_t at, site_task_t *task)
                        : order->new_stripe != 0 && chunk->stored >= STRIPE_BYTES_MIN &&
                              chunk->stored <= STRIPE_BYTES_MAX);
     self->steps++;
-    self->splits += order->from.id == 0;
+    self->splits += order->from.id == 0 && task->grants[0].key.part > 0;
     self->checks += order->check;
     self->gathers += order->from.id != 0 && order->n > 0;
     self->read.recodes += order->keep;
@@ -336,13 +352,16 @@ static void verify_or_drop (site_t *self, const site_task_t *task)
                                     .code = at < 0 ? DFS_ENOENT : DFS_OK,
                                     .read_day = chunk->read_day,
                                     .read_days = chunk->read_days};
+        if (task->worker == self->config.bucket && !drop &&
+            !task->action.u.verify_order.peek)
+            rows[i].code = site_read_object (self, c);
         if (at < 0 || !drop)
             continue;
         if (chunk->disks.of[at].birth >= task->rows[i].limit) {
             rows[i].code = DFS_ECONFLICT;
             continue;
         }
-        report (self, CHANGE_GONE, c, &chunk->disks.of[at], 0);
+        site_report (self, CHANGE_GONE, c, &chunk->disks.of[at], 0);
         site_remove (&chunk->disks, task->worker, task->rows[i].key.part);
         site_check_restorable (self, c);
     }

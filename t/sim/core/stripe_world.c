@@ -69,6 +69,10 @@ void site_check_restorable (const site_t *self, uint32_t chunk)
     for (uint32_t i = 0; i < disks->n; i++) {
         uint32_t indexes = 0;
 
+        if (disks->of[i].worker == self->config.bucket) {
+            restorable |= disks->of[i].verified && !disks->of[i].wrong;
+            continue;
+        }
         for (uint32_t k = 0; k < disks->n; k++)
             if (disks->of[k].stripe.id == disks->of[i].stripe.id && !disks->of[k].wrong)
                 indexes |= 1U << disks->of[k].part % 256;
@@ -82,6 +86,7 @@ static bool is_settled (const site_t *self, const site_chunk_t *chunk, bool code
 {
     const chunk_code_t *code = &self->config.code;
     uint32_t replicas = 0, shards = 0, indexes = 0, loads[SITE_WORKERS] = {0};
+    uint32_t objects = 0, want = self->config.replicas;
     uint64_t stripe = 0;
 
     for (uint32_t i = 0; i < chunk->disks.n; i++) {
@@ -89,7 +94,8 @@ static bool is_settled (const site_t *self, const site_chunk_t *chunk, bool code
 
         if (!self->workers[copy->worker].up || self->workers[copy->worker].draining)
             continue;
-        replicas += copy->part == 0;
+        objects += copy->worker == self->config.bucket;
+        replicas += copy->part == 0 && copy->worker != self->config.bucket;
         if (copy->part == 0)
             continue;
         if (copy->wrong || copy->part / 256 != code->k ||
@@ -101,9 +107,14 @@ static bool is_settled (const site_t *self, const site_chunk_t *chunk, bool code
         indexes |= 1U << copy->part % 256;
     }
     if (chunk->refs == 0)
-        return !chunk->wanted && replicas + shards == 0;
+        return !chunk->wanted && replicas + shards + objects == 0;
+    if (code->bucket && chunk->stored >= STRIPE_BYTES_MIN)
+        return objects == 1 && shards == 0 &&
+               replicas == (want > BUCKET_WORTH ? want - BUCKET_WORTH : 0);
+    if (objects > 0)
+        return false;
     if (!coded || chunk->stored < STRIPE_BYTES_MIN || chunk->stored > STRIPE_BYTES_MAX)
-        return replicas == self->config.replicas && shards == 0;
+        return replicas == want && shards == 0;
     return replicas == 0 && shards == code->k + code->m &&
            indexes == (1U << shards) - 1;
 }
@@ -126,7 +137,8 @@ void site_settle (site_t *self, bool coded)
     }
     const core_status_t status = site_status (self);
 
-    REQUIRE (self, status.coding_running == 0 && status.stripes_degraded == 0);
+    REQUIRE (self, status.coding_running + status.bucket_running == 0 &&
+                       status.stripes_degraded == 0);
     REQUIRE (self,
              status.under_replicated == 0 && status.lost == 0 && status.moves == 0);
 }
@@ -211,6 +223,7 @@ void site_announce_member (site_t *self, uint32_t worker)
     event_t event = {.type = EVENT_MEMBER,
                      .u.member = {.id = worker,
                                   .port = 7000,
+                                  .bucket = worker == self->config.bucket,
                                   .draining = self->workers[worker].draining,
                                   .removed = self->workers[worker].removed}};
 

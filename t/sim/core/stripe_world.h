@@ -4,7 +4,8 @@
  *
  * The oracle looks at the workers' disks, never at the core's opinion. It fails if a
  * referenced chunk cannot be restored, if an order combines two stripes, or if a trim
- * relies on a stripe that has wrong bytes or crowds a failure domain. */
+ * relies on a stripe that has wrong bytes or crowds a failure domain. An object in a
+ * bucket counts only after an order has read it back. */
 #ifndef T_SIM_CORE_STRIPE_WORLD_H
 #define T_SIM_CORE_STRIPE_WORLD_H
 
@@ -26,12 +27,13 @@ typedef struct site_config {
     uint64_t seed;
     uint32_t workers;
     uint32_t domains; /* worker W is in domain W modulo this; 0: each has its own */
+    uint32_t bucket;  /* the worker that has a bucket instead of a disk; 0: none */
     uint32_t chunks;
     uint32_t replicas;
     chunk_code_t code;
     uint64_t capacity; /* of a worker; 0: 100 GiB */
     uint32_t lost;     /* percent of the transfers between workers that vanish */
-    uint32_t wrong;    /* percent of the splits that produce a wrong shard */
+    uint32_t wrong;    /* percent of the splits and new objects with wrong bytes */
     uint64_t shard_delay_ns, stripe_check_ns;
 } site_config_t;
 
@@ -41,8 +43,9 @@ typedef struct site_copy {
     uint16_t part;
     uint64_t birth;
     chunk_stripe_t stripe;
-    bool wrong;   /* its CRCs are right, but its bytes are not */
-    bool damaged; /* only in the table: its worker has found a wrong CRC */
+    bool wrong;    /* its CRCs are right, but its bytes are not */
+    bool damaged;  /* in the table, or of an object: its worker has found a wrong CRC */
+    bool verified; /* an order has read the object back */
 } site_copy_t;
 
 typedef struct site_copies {
@@ -79,6 +82,12 @@ typedef struct site_read {
     uint64_t next; /* the end of the contiguous ranges */
 } site_read_t;
 
+enum bucket_fault {
+    BUCKET_WORKS,
+    BUCKET_DOWN, /* every request fails */
+    BUCKET_LIES, /* every object is read with wrong bytes, but stays intact */
+};
+
 typedef struct site {
     site_config_t config;
     rng_t rng;
@@ -88,6 +97,7 @@ typedef struct site {
     uint64_t now, term, conns, upload;
     site_worker_t workers[SITE_WORKERS];
     site_chunk_t chunks[SITE_CHUNKS];
+    enum bucket_fault fault;
     /* The log. TIMES has the log time of each index. */
     uint64_t index, *times;
     size_t cap_times;
@@ -97,6 +107,7 @@ typedef struct site {
     /* Observations. */
     uint64_t steps; /* orders, stored copies, entries and deletions */
     uint64_t splits, checks, gathers, haves, grants;
+    uint64_t objects_written, objects_damaged;
     bool prove;
     site_read_t read;
     uint32_t verified_shards, verified_replicas, verified_bad;
@@ -134,7 +145,7 @@ void site_run (site_t *self, uint64_t duration);
 /* Runs until STEPS reaches that value. Returns false if a minute passes first. */
 bool site_run_to_step (site_t *self, uint64_t steps);
 /* Runs until each chunk is stored exactly as its policy asks, and fails if that takes
- * too long. CODED says whether stripes or replicas are expected. */
+ * too long. CODED says whether stripes or replicas are expected outside a bucket. */
 void site_settle (site_t *self, bool coded);
 bool site_is_settled (const site_t *self, bool coded);
 void site_feed (site_t *self, event_t event);
@@ -166,10 +177,12 @@ void site_propose (site_t *self, const action_t *action);
 
 void site_start_worker (site_t *self, uint32_t worker);
 void site_stop_worker (site_t *self, uint32_t worker);
-/* Stops WORKER and replaces its disk by an empty one. */
+/* Stops WORKER and replaces its disk by an empty one. A bucket keeps its objects. */
 void site_wipe_worker (site_t *self, uint32_t worker);
 /* Makes a scrub find the copy at position AT of CHUNK unreadable. */
 void site_damage (site_t *self, uint32_t chunk, uint32_t at);
+void site_report (site_t *self, int kind, uint32_t chunk, const site_copy_t *copy,
+                  uint64_t upload);
 void site_greet (site_t *self, uint32_t worker);
 void site_heartbeats (site_t *self, const site_task_t *task);
 uint64_t site_used (const site_t *self, uint32_t worker);
@@ -178,6 +191,18 @@ void site_transfer (site_t *self, const grant_t *grant, uint32_t target,
                     site_copy_t copy);
 /* Carries out the action at position AT if it is for a worker. */
 void site_worker_action (site_t *self, size_t at);
+
+/* --- the bucket (stripe_bucket.c) --- */
+
+/* Returns the object of CHUNK, or NULL. */
+site_copy_t *site_object (site_t *self, uint32_t chunk);
+/* These return the worker's result. The caller stores COPY if the write succeeds. */
+int site_read_object (site_t *self, uint32_t chunk);
+int site_write_object (site_t *self, uint32_t chunk, site_copy_t *copy);
+/* With BUCKET_WORKS, the objects on standby become live again. */
+void site_set_fault (site_t *self, enum bucket_fault fault);
+/* Reports all objects, as a worker does that has lost its index. */
+void site_list_bucket (site_t *self);
 
 /* --- the client (stripe_clients.c) --- */
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tests erasure codes in the namespace: the codes of policies and chunks, and the
- * conditions under which an entry drops replicas or shards. */
+/* Tests erasure codes and buckets in the namespace: the settings of policies and
+ * chunks, and the conditions under which an entry drops replicas or shards. */
 #include "msgs/frames/stripe.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 #define TRIM    DFS__DROP_WHY__DROP_TRIM
 #define RECLAIM DFS__DROP_WHY__DROP_RECLAIM
 #define SHARD_0 (2 * 256)
+#define BUCKET  50 /* the ID of the bucket worker */
 
 static copykey_t key_of (uint16_t part)
 {
@@ -26,7 +27,8 @@ static ProtobufCBinaryData packed_key (ns_fixture_t *fx, uint16_t part)
                                  arena_dup (fx->arena, packed, sizeof packed)};
 }
 
-/* Sets the code of policy ID. With a BASE, it creates a variant instead. */
+/* Sets the code of policy ID. With a BASE, it creates a variant with three
+ * replicas instead. */
 static int set_code (ns_fixture_t *fx, uint32_t id, uint32_t base, chunk_code_t code)
 {
     Dfs__PolicyStorage storage = DFS__POLICY_STORAGE__INIT;
@@ -39,8 +41,11 @@ static int set_code (ns_fixture_t *fx, uint32_t id, uint32_t base, chunk_code_t 
     storage.parity_shards = code.m;
     storage.has_code_after_ns = code.after_ns > 0;
     storage.code_after_ns = code.after_ns;
+    storage.has_bucket_after_ns = code.bucket;
+    storage.bucket_after_ns = code.bucket_after_ns;
     policy.id = id;
-    policy.replicas = policy.min_replicas = 2;
+    policy.min_replicas = 2;
+    policy.replicas = base > 0 ? 3 : 2;
     policy.chunk_size = 1 << 22;
     policy.has_variant_of = base > 0;
     policy.variant_of = base;
@@ -151,6 +156,66 @@ static void a_trim_needs_a_complete_stripe (void **state)
     assert_false (drop (fx, TRIM, 0, 2, stripe));
 }
 
+static void add_bucket_worker (ns_fixture_t *fx, uint32_t id)
+{
+    Dfs__Member member = DFS__MEMBER__INIT;
+    Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    member.id = id;
+    member.role = DFS__MEMBER_ROLE__MEMBER_WORKER;
+    member.name = member.host = arena_dup (fx->arena, "cold", sizeof "cold");
+    member.has_bucket = member.bucket = true;
+    set.member = &member;
+    op.op_case = DFS__OP__OP_MEMBER_SET;
+    op.member_set = &set;
+    assert_ok (ns_code (ns_apply (fx, &op)));
+}
+
+static void a_trim_counts_an_object_only_if_all_policies_allow_it (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const reliance_t object = {.n = 1, .workers = {BUCKET}};
+    const reliance_t both = {.n = 2, .workers = {BUCKET, 1}};
+
+    add_bucket_worker (fx, BUCKET);
+    put_under (fx, "/f", 1);
+    assert_false (drop (fx, TRIM, 0, 2, both)); /* not even as one replica */
+    assert_ok (set_code (fx, 1, 0, (chunk_code_t){.bucket = true}));
+    assert_false (drop (fx, TRIM, 0, 2, (reliance_t){.n = 1, .workers = {1}}));
+    assert_true (drop (fx, TRIM, 0, 2, object));
+    assert_true (drop (fx, TRIM, SHARD_0, 2, object));
+    put_under (fx, "/other", 2);
+    assert_false (facts_of (fx).code.bucket);
+    assert_false (drop (fx, TRIM, 0, 3, object));
+    assert_ok (
+        set_code (fx, 2, 0, (chunk_code_t){.bucket = true, .bucket_after_ns = SECOND}));
+    assert_int_equal (facts_of (fx).code.bucket_after_ns, SECOND);
+    assert_true (drop (fx, TRIM, 0, 3, object));
+}
+
+static void an_object_counts_as_two_replicas_until_it_is_dropped (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const reliance_t both = {.n = 2, .workers = {BUCKET, 1}};
+
+    add_bucket_worker (fx, BUCKET);
+    assert_ok (set_code (fx, 1, 0, (chunk_code_t){.bucket = true}));
+    assert_ok (set_code (fx, 3, 1, (chunk_code_t){0}));
+    put_under (fx, "/three", 3);
+    assert_false (drop (fx, TRIM, 0, 2, (reliance_t){.n = 1, .workers = {BUCKET}}));
+    assert_false (
+        drop (fx, TRIM, 0, 2, (reliance_t){.n = 2, .workers = {BUCKET, BUCKET}}));
+    assert_false (drop (fx, TRIM, 0, BUCKET, both)); /* relies on itself */
+    assert_true (drop (fx, TRIM, 0, 2, both));
+    /* The way back cannot rely on the replica that was just dropped. */
+    assert_false (
+        drop (fx, TRIM, 0, BUCKET, (reliance_t){.n = 3, .workers = {1, 2, 3}}));
+    assert_true (
+        drop (fx, TRIM, 0, BUCKET, (reliance_t){.n = 3, .workers = {1, 3, 4}}));
+    assert_false (drop (fx, TRIM, 0, 3, both));
+}
+
 static void reclaim_waits_for_shards (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -196,6 +261,8 @@ int main (void)
     const struct CMUnitTest tests[] = {
         CASE (codes_are_checked_and_combined),
         CASE (a_trim_needs_a_complete_stripe),
+        CASE (a_trim_counts_an_object_only_if_all_policies_allow_it),
+        CASE (an_object_counts_as_two_replicas_until_it_is_dropped),
         CASE (reclaim_waits_for_shards),
         CASE (level_2_knows_no_shards),
     };
