@@ -117,6 +117,8 @@ static enum MHD_Result get_object (request_t *request)
 
     if (io_slurp (request->path, 128 << 20, &data, &size, NULL) < 0)
         return refuse (request, 404, "NoSuchKey");
+    if (is_chunk && in_mode (request, "slow"))
+        sleep (3);
     bool ranged = !in_mode (request, "norange") &&
                   sscanf (lookup (request, MHD_HEADER_KIND, "Range"), "bytes=%zu-%zu",
                           &from, &last) == 2;

@@ -14,6 +14,7 @@
  *   deny      Replies 403 to everything.
  *   redirect  Replies 307 to everything, with the target /redirected on this server.
  *   hang      Does not reply until the mode changes.
+ *   slow      Waits 3 seconds before it sends a chunk's object.
  *   garbage   Flips a bit in every object that it sends, including the label.
  *   corrupt   Flips the last bit that it sends of a chunk's object.
  *   cut       Closes the connection in the middle of a chunk's object.
