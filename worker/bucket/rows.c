@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Changes the states of objects, on any thread. Each function is one update of the
- * index. An object enters quarantine only through a drop, or when a verified object of
- * the same chunk replaces it. */
+ * index. An object enters quarantine only through a drop, when a verified object of the
+ * same chunk replaces it, or when its upload has failed. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -113,6 +113,16 @@ int bucket_record_upload (bucket_t *self, const object_t *object, uint64_t uploa
         set_state (self, row, ROW_STANDBY);
     int rc = ledger_commit (self->ledger, err);
     return rc == DFS_OK && surplus ? DFS_EEXIST : rc;
+}
+
+void bucket_record_rejected (bucket_t *self, const object_t *object)
+{
+    row_t row;
+
+    ledger_begin (self->ledger);
+    if (!ledger_get (self->ledger, object, &row)) /* else a listing has found it */
+        set_state (self, (row_t){.object = *object}, ROW_RETIRED);
+    ledger_commit (self->ledger, NULL); /* without a row, the next listing finds it */
 }
 
 int bucket_record_verified (bucket_t *self, const object_t *object, dfs_error_t *err)

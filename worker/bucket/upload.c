@@ -209,8 +209,11 @@ static int send_and_record (append_t *self, dfs_error_t *err)
         rc = s3_client_put (bucket->s3, object_name (&self->object, name), self->fd,
                             object_size (&self->object), sum, err);
     if (rc == DFS_OK &&
-        (rc = bucket_read_back (bucket, &self->object, err)) == DFS_EDAMAGED)
+        (rc = bucket_read_back (bucket, &self->object, err)) == DFS_EDAMAGED) {
+        /* The leader repeats the move, and each attempt would leave an object. */
+        bucket_record_rejected (bucket, &self->object);
         wrap (err, "the server returns wrong bytes for a new object");
+    }
     if (rc == DFS_OK)
         rc = bucket_record_upload (bucket, &self->object, self->upload, err);
     if (rc == DFS_OK || rc == DFS_EEXIST)

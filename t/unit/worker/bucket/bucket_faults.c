@@ -219,11 +219,18 @@ static void an_upload_counts_only_after_it_was_read_back (void **state)
     assert_int_equal (storetest_check (&f->t, 1, LARGE), DFS_OK);
     fixture_mode (f, "ok");
     expect_recovery (f);
+    fixture_mode (f, "mute");
+    assert_int_equal (storetest_put_wait (&f->t, 4, LARGE, 1), DFS_EUNAVAIL);
+    fixture_mode (f, "ok");
+    expect_recovery (f);
 
-    /* The abandoned object is adopted after it passes, and is never deleted. */
+    /* The object with a lost reply is adopted after it passes. Only the object that was
+     * read back with wrong bytes is deleted. */
     fixture_scrub (f);
-    assert_int_equal (storetest_check (&f->t, 2, LARGE), DFS_OK);
-    assert_int_equal (fixture_requests (f->server_dir, "DELETE"), 0);
+    assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_OK);
+    assert_int_equal (storetest_check (&f->t, 2, LARGE), DFS_ENOENT);
+    assert_int_equal (storetest_check (&f->t, 4, LARGE), DFS_OK);
+    assert_int_equal (fixture_requests (f->server_dir, "DELETE"), 1);
 }
 
 static void wrong_bytes_are_damage (void **state)
