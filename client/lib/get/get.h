@@ -204,6 +204,7 @@ struct get {
     size_t n_slow;
     uint64_t checked_at;   /* for late pieces */
     uint64_t connected_at; /* last reconnection */
+    uint64_t bucket_heard_at; /* the last frame that came from a bucket */
     history_hold_t hold;   /* of the files as they are now */
     bool aborting;
     dfs_error_t why; /* … that */

@@ -309,6 +309,22 @@ static get_attempt_t *own_attempt (const get_t *get, uint64_t id)
     return attempt && attempt->piece->get == get ? attempt : NULL;
 }
 
+/* Keeps the next request for PIECE away from WORKER. Returns false if that is not new.
+ */
+static bool avoid_worker (get_piece_t *piece, uint32_t worker)
+{
+    for (size_t i = 0; i < piece->n_avoid; i++)
+        if (piece->avoid[i] == worker)
+            return false;
+    if (piece->n_avoid == GET_AVOID) {
+        memmove (piece->avoid, piece->avoid + 1,
+                 (GET_AVOID - 1) * sizeof *piece->avoid);
+        piece->n_avoid--;
+    }
+    piece->avoid[piece->n_avoid++] = worker;
+    return true;
+}
+
 static void fetching (get_t *get, const Dfs__Fetching *body)
 {
     for (size_t i = 0; i < body->n_pieces; i++) {
@@ -327,6 +343,9 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
             continue;
         if (piece->state == PIECE_COMING && from->worker != 0)
             piece->worker = from->worker; /* another took it over */
+        /* The worker's refusal has overtaken this reply. */
+        if (piece->state == PIECE_WAIT && piece->worker == 0 && from->worker != 0)
+            avoid_worker (piece, from->worker);
         if (piece->state != PIECE_ASKED)
             continue;
         get_file_t *file = piece->file;
@@ -374,7 +393,6 @@ void get_piece_again (get_piece_t *piece, uint32_t worker, bool soft, int code,
                       const char *text)
 {
     get_t *get = piece->get;
-    bool known = worker == 0;
     char id[COPYKEY_TEXT], path[600];
 
     client_log (get->dfs, LOG_WARN,
@@ -385,21 +403,12 @@ void get_piece_again (get_piece_t *piece, uint32_t worker, bool soft, int code,
         piece->failed_at = clock_mono ();
     piece->soft = piece->soft || soft;
     piece->damaged = piece->damaged || (code == DFS_EDAMAGED && !soft);
-    for (size_t i = 0; i < piece->n_avoid; i++)
-        known = known || piece->avoid[i] == worker;
-    bool goes_on = get_second_takes_over (piece);
-    if (!known) {
-        if (piece->n_avoid == GET_AVOID) {
-            memmove (piece->avoid, piece->avoid + 1,
-                     (GET_AVOID - 1) * sizeof *piece->avoid);
-            piece->n_avoid--;
-        }
-        piece->avoid[piece->n_avoid++] = worker;
-        if (!goes_on)
-            get_piece_move (piece, PIECE_WANT);
+    bool is_new = worker != 0 && avoid_worker (piece, worker);
+    if (get_second_takes_over (piece))
         return;
-    }
-    if (!goes_on)
+    if (is_new)
+        get_piece_move (piece, PIECE_WANT);
+    else
         wait_and_ask (piece); /* not again at once */
 }
 

@@ -344,6 +344,8 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     if (piece->second != attempt)
         piece->first_silent = false;
     piece->heard_at = clock_mono ();
+    if (piece->bucket_worker != 0)
+        get->bucket_heard_at = piece->heard_at;
     get_frame_t *copy = malloc (sizeof *copy);
     assert (copy);
     copy->next = NULL;

@@ -148,16 +148,17 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 
 /* --- late --- */
 
-/* A worker sends nothing before it has downloaded and verified the whole piece from its
- * bucket, and a new request would start that download again. */
+/* A worker downloads one piece after another from its bucket, and sends nothing of a
+ * piece before it has verified all of it. A new request would start that again. */
 static bool is_late (const get_piece_t *piece, uint64_t now, uint64_t late)
 {
-    uint64_t bucket_late = piece->get->dfs->timeout_ns / 2;
+    const get_t *get = piece->get;
 
-    if (piece->worker != 0 && piece->worker == piece->bucket_worker &&
-        bucket_late > late)
-        late = bucket_late;
-    return piece->heard_at == 0 || now - piece->heard_at >= late;
+    if (piece->heard_at == 0 || piece->worker == 0 ||
+        piece->worker != piece->bucket_worker)
+        return now - piece->heard_at >= late;
+    late = get->dfs->timeout_ns / 2;
+    return now >= piece->heard_at + late && now >= get->bucket_heard_at + late;
 }
 
 void get_late (get_t *get, uint64_t now)
