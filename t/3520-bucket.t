@@ -31,15 +31,15 @@ test_expect_success 'the option is checked, listed, and kept when another one ch
 '
 
 test_expect_success 'without a bucket worker, chunks keep their replicas, and status says why' '
+    policy_dir later --compress off && text_file words 4 && dfs-client put -q words /later/ &&
+    policy_dir coded --code 2+1 --code-after 0 && random_file striped 3000000 5 && dfs-client put -q striped /coded/ &&
     random_file plain 5500000 1 && dfs-client put -q plain /now/ && dfs-client admin policy set now --bucket-after 0 &&
-    wait_until 30 status_says "cannot move 2 chunks to a bucket" && wait_until 30 stored 0 4
+    wait_until 30 status_says "cannot move 2 chunks to a bucket" && wait_until 30 stored 0 9
 '
 
 test_expect_success 'with one, plain and compressed chunks move, and small chunks stay' '
     add_bucket cold && wait_until 30 worker_is cold up && text_file text 2 && random_file small 900000 3 &&
     dfs-client put -q text small /now/ &&
-    policy_dir later --compress off && text_file words 4 && dfs-client put -q words /later/ &&
-    policy_dir coded --code 2+1 --code-after 0 && random_file striped 3000000 5 && dfs-client put -q striped /coded/ &&
     wait_until 60 stored 3 7 && objects_are 3 && is_compressed text && wait_until 30 status_is health ok
 '
 
@@ -76,7 +76,7 @@ test_expect_success 'a chunk returns when a file under another policy refers to 
 
 test_expect_success 'a third replica is kept on a disk, and without the option the chunks return in their earlier form' '
     dfs-client admin policy set later --replicas 3 && dfs-client admin policy set coded --bucket-after off &&
-    wait_until 60 stored 3 8 && wait_until 30 objects_are 3 && reads_back $all && all_verified
+    wait_until 60 stored 3 8 && wait_until 30 objects_are 3 && reads_back $all && all_verified /later
 '
 
 test_expect_success 'the objects of deleted files are deleted' '

@@ -26,10 +26,11 @@ test_expect_success 'a cluster has two workers with disks, a bucket worker and a
     random_file data 2000000 1 && dfs-client put -q data /data && wait_until 30 stored 0 2
 '
 
+# A server that garbles only chunks passes the next probe, so the status shows that fault only for a second.
 for fault in "corrupt:wrong bytes" "fail:503" "hang:timed out"; do
     test_expect_success "during the move, the mode ${fault%:*} leaves the replicas in place" '
         wait_until 30 status_is health ok && echo "${fault%:*}" >s3/mode && move_after 0 &&
-        wait_until 60 grep "object_not_stored .*${fault#*:}" c/logs/cold.log && move_after off &&
+        wait_until 60 grep " bucket_failed .*${fault#*:}" c/logs/cold.log && move_after off &&
         { test "${fault%:*}" = corrupt || wait_until 30 status_says "cold: bucket: .*${fault#*:}"; } &&
         stored 0 2 && reads_back /data && recovers
     '

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="A move to a slow bucket continues after a kill of the bucket worker or the leader"
+test_description="A move to a slow bucket continues after a kill of the bucket worker or the leader, and reads bring a chunk back"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/bucket.sh"
 
@@ -12,6 +12,11 @@ start_move () {
 # was_read N: the object of the last file was requested at least N times. The second read is that of the trim.
 was_read () {
     test "$(grep -c "^GET .*$digest" s3/requests)" -ge "$1"
+}
+# read_days_ago N: reads /hot while the clock of the bucket worker is N days behind.
+read_days_ago () {
+    OTHERCLOCK=$((-86400 * $1)) LD_PRELOAD=$builddir/t/lib/.libs/otherclock.so \
+        ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 dfs-cluster restart c cold && reads_back /hot
 }
 kill_and_start () {
     dfs-cluster kill c "$1" KILL && rm -f s3/mode && dfs-cluster start c "$1"
@@ -35,14 +40,22 @@ test_expect_success 'the bucket worker is killed while the trim reads the object
     start_move third && wait_until 60 was_read 2 && kill_and_start cold && wait_until 60 stored 3 0 && reads_back /third
 '
 
-test_expect_success 'a client waits for a slow bucket, and does not start the download again' '
-    echo slow >s3/mode && : >s3/requests && dfs-client --timeout 120 cat /third >got && cmp got third &&
-    was_read 1 && ! was_read 2 && rm s3/mode
+# The three downloads together take longer than half of the timeout.
+test_expect_success 'a client waits for a slow bucket, and does not start a download again' '
+    echo slow >s3/mode && : >s3/requests && mkdir back && dfs-client --timeout 16 get -q /first /second /third back &&
+    cmp first back/first && cmp second back/second && cmp third back/third &&
+    test "$(grep -c "^GET .*[.]v1" s3/requests)" -eq 3 && rm s3/mode
+'
+
+test_expect_success 'a chunk that is read on three days returns to the disks' '
+    random_file hot 1500000 9 && dfs-client put -q hot / && wait_until 60 stored 4 0 &&
+    dfs-client admin policy set default --bucket-after 1d && read_days_ago 2 && read_days_ago 1 && stored 4 0 &&
+    read_days_ago 0 && wait_until 60 stored 3 2 && reads_back /hot
 '
 
 test_expect_success 'the object of the interrupted upload is found by a scrub, and deleted with its file' '
     dfs-client admin scrub && wait_until 30 grep bucket_compared c/logs/cold.log && all_verified &&
-    dfs-client rm /first /second /third && wait_until 60 objects_are 0 && cluster_down c && s3_stop
+    dfs-client rm /first /second /third /hot && wait_until 60 objects_are 0 && cluster_down c && s3_stop
 '
 
 test_done
