@@ -264,6 +264,7 @@ const level_field_t level_fields[] = {
     /* Buckets. */
     {&dfs__member__descriptor, "bucket", 3},
     {&dfs__hello__descriptor, "bucket", 3},
+    {&dfs__policy_storage__descriptor, "bucket_after_ns", 3},
 
     /* Erasure coding. */
     {&dfs__envelope__descriptor, "recode", 3},
