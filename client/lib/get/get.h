@@ -115,6 +115,7 @@ struct get_piece {
     uint64_t unreachable_at, unreachable_next; /* since when, and `next` then */
     uint64_t seq;       /* of the Fetch */
     uint32_t worker;
+    uint32_t bucket_worker; /* the last one that had to fetch it from a bucket, or 0 */
     get_attempt_t *second;  /* the same bytes of another worker, the first being slow */
     uint32_t second_worker; /* 0: the broker has not said yet */
     uint64_t second_seq;    /* of its Fetch */
@@ -203,6 +204,7 @@ struct get {
     size_t n_slow;
     uint64_t checked_at;   /* for late pieces */
     uint64_t connected_at; /* last reconnection */
+    uint64_t bucket_heard_at; /* the last frame that came from a bucket */
     history_hold_t hold;   /* of the files as they are now */
     bool aborting;
     dfs_error_t why; /* … that */
