@@ -191,7 +191,7 @@ typedef struct core_fetching {
     uint64_t piece;
     uint32_t worker; /* 0: no worker, and CODE says why */
     int code;
-    const char *text; /* NULL, or the bucket that is the source or the cause of CODE */
+    const char *text; /* NULL, the bucket that is the source, or the cause of CODE */
 } core_fetching_t;
 
 typedef struct action_fetching {

@@ -134,9 +134,9 @@ static const char *name_bucket (core_t *core, const char *before,
     return text;
 }
 
-/* Amends the failed REPLY if a bucket should have been able to serve CHUNK. */
-static void blame_bucket (core_t *core, const core_chunk_t *chunk,
-                          core_fetching_t *reply)
+/* Amends the failed REPLY if a bucket or a stripe should have served CHUNK. */
+static void explain_failure (core_t *core, const core_chunk_t *chunk,
+                             core_fetching_t *reply)
 {
     worker_t *buckets[CORE_REPLICAS], *damaged = health_damaged_bucket (core, chunk);
 
@@ -152,6 +152,8 @@ static void blame_bucket (core_t *core, const core_chunk_t *chunk,
         reply->code = reply->code == DFS_ELOST ? DFS_EDAMAGED : reply->code;
         reply->text = name_bucket (core, "", damaged,
                                    " has returned wrong bytes or lacks the object");
+    } else if (chunk->n_shards > 0) {
+        reply->text = "too few of its shards are intact and reachable";
     }
 }
 
@@ -179,7 +181,7 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
                                           fetch->stored, &plan);
         if (plan.n == 0) {
             if (found[i].code == DFS_OK)
-                blame_bucket (core, &found[i].chunk, &replies[i]);
+                explain_failure (core, &found[i].chunk, &replies[i]);
             continue;
         }
         if (plan.workers[0]->member.bucket)

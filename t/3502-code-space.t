@@ -1,0 +1,59 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Coded and compressed files take the promised space, and workers stay small (a gigabyte with DFS_LONG)"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/stripes.sh"
+
+# The allowance for reserves and indexes is 2 MiB for each worker in the short run.
+mib=128 limit=$((128 * 155 / 100 + 12))
+test -z "${DFS_LONG-}" || mib=1024 limit=$((1024 * 155 / 100))
+
+# used CLUSTER: the MiB that the file system has allocated to the workers' directories.
+used () {
+    du -sc --block-size=1M "$1"/data/w* | awk 'END { print $1 }'
+}
+uses_at_most () {
+    test "$(used "$1")" -le "$2"
+}
+# Sanitizers add memory of their own.
+ldd "$builddir/worker/dfs-worker" | grep -q "lib[at]san" || test_set_prereq PLAIN_BUILD
+
+test_expect_success "$mib MiB of random data take 1.55 times their size on six workers" '
+    cluster_make c --workers 6 --replicas 2 && patient && add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s" &&
+    dfs-cluster start c && dfs-client admin policy set default --code 4+2 --code-after 0 &&
+    random_file f $((mib << 20)) 1 && dfs-client put f /f && wait_until 120 is_coded /f 6 && wait_until 60 uses_at_most c $limit &&
+    echo "$(used c) MiB" && dfs-client cat /f | cmp - f
+'
+
+test_expect_success 'the file is readable without two workers' '
+    dfs-cluster kill c w1 KILL && dfs-cluster kill c w4 KILL && dfs-client get /f back && cmp f back && rm back
+'
+
+test_expect_success PLAIN_BUILD 'no worker has used more than 256 MiB of memory' '
+    for w in w2 w3 w5 w6; do
+        peak=$(awk "/^VmHWM/ { print \$2 }" /proc/$(cluster_pid c $w)/status) && echo "$w: $peak KiB" && test $peak -le 262144 || return 1
+    done
+'
+
+# Two replicas of the file would need 384 MiB.
+test_expect_success 'an import with --code-after 0 fits where its replicas would not' '
+    cluster_down c && rm -r c && cluster_make small --workers 3 --replicas 2 && patient &&
+    sed -i "s,^\( *data = data/w.\)\$,\1\n        capacity = 120MiB," small/cluster.cfg &&
+    add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s" && dfs-cluster start small &&
+    dfs-client admin policy set default --code 2+1 --code-after 0 &&
+    random_file f $((192 << 20)) 2 && dfs-client put f /f && wait_until 120 is_coded /f 3 && dfs-client cat /f | cmp - f && cluster_down small
+'
+
+# tree_takes CLUSTER on|off: prints the KiB that this project's source takes with that compression setting.
+tree_takes () {
+    { cluster_up "$1" --workers 2 --replicas 2 && dfs-client admin policy set default --compress "$2" && dfs-client put -r tree /tree &&
+        dfs-client get -r /tree "$1.back" && diff -r tree "$1.back" && cluster_down "$1"; } >&2 &&
+        du -sc --block-size=1K "$1"/data/w*/volumes | awk 'END { print $1 }'
+}
+test_expect_success 'a source tree takes less than half of the space with compression' '
+    mkdir tree && (cd "$srcdir" && find broker worker client msgs common -name "*.[ch]" | tar -cf - -T -) | tar -C tree -xf - &&
+    plain=$(tree_takes plain off) && compressed=$(tree_takes compressed on) && echo "$compressed KiB instead of $plain KiB" &&
+    test $((compressed * 2)) -lt $plain
+'
+
+test_done
