@@ -150,9 +150,7 @@ static bool is_held (void *arg, uint64_t *index)
 
 static uint64_t count_bytes (void *arg, uint32_t worker)
 {
-    const site_t *self = arg;
-
-    return site_used (self, worker) - self->workers[worker].ballast;
+    return site_used (arg, worker);
 }
 
 static uint64_t find_index (void *arg, uint64_t time_ns)

@@ -67,7 +67,7 @@ typedef struct site_chunk {
 typedef struct site_worker {
     bool up, welcomed, draining, removed;
     uint64_t conn, process, incarnation;
-    uint64_t ballast; /* bytes in use besides the chunks */
+    uint64_t ballast; /* live bytes besides the simulated chunks */
     core_change_t *changes;
     size_t n_changes, cap_changes, sent;
     uint64_t mark, marked_incarnation; /* in the location table */
