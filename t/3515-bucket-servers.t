@@ -21,7 +21,7 @@ policy_cases () (
     url=$1 && shift && rm -rf c && cold_cluster --workers 2 &&
         add_bucket cold --bucket "$url/policy" --bucket-credentials "$PWD/credentials" "$@" &&
         wait_until 30 worker_is cold up && dfs-client admin policy set default --bucket-after 0 &&
-        random_file plain 5500000 1 && text_file text 2 && dfs-client put -q plain text / &&
+        random_file plain 5500000 1 && text_file text 3000000 2 && dfs-client put -q plain text / &&
         wait_until 60 stored 3 0 && listed "$url" 3 && reads_back /plain /text && all_verified &&
         dfs-client rm /plain /text && wait_until 60 listed "$url" 0 && cluster_down c
 )

@@ -31,14 +31,14 @@ test_expect_success 'the option is checked, listed, and kept when another one ch
 '
 
 test_expect_success 'without a bucket worker, chunks keep their replicas, and status says why' '
-    policy_dir later --compress off && text_file words 4 && dfs-client put -q words /later/ &&
+    policy_dir later --compress off && text_file words 3000000 4 && dfs-client put -q words /later/ &&
     policy_dir coded --code 2+1 --code-after 0 && random_file striped 3000000 5 && dfs-client put -q striped /coded/ &&
     random_file plain 5500000 1 && dfs-client put -q plain /now/ && dfs-client admin policy set now --bucket-after 0 &&
     wait_until 30 status_says "cannot move 2 chunks to a bucket" && wait_until 30 stored 0 9
 '
 
 test_expect_success 'with one, plain and compressed chunks move, and small chunks stay' '
-    add_bucket cold && wait_until 30 worker_is cold up && text_file text 2 && random_file small 900000 3 &&
+    add_bucket cold && wait_until 30 worker_is cold up && text_file text 3000000 2 && random_file small 900000 3 &&
     dfs-client put -q text small /now/ &&
     wait_until 60 stored 3 7 && objects_are 3 && is_compressed text && wait_until 30 status_is health ok
 '

@@ -2,6 +2,8 @@
 # Helpers for tests of buckets. Source this file after cluster.sh. The cluster is ./c, and every
 # bucket is on the loopback interface.
 
+. "$srcdir/t/lib/stripes.sh"
+
 export AWS_EC2_METADATA_DISABLED=true
 
 # s3_start, s3_stop: run the server of t/lib/s3_server.h, whose state is in ./s3.
@@ -51,15 +53,11 @@ stored () {
     in_bucket "$1" && test $(($(json ssd.copies storage.json) + $(json hdd.copies storage.json))) -eq "$2"
 }
 
-# text_file PATH SEED: creates a file of one chunk that shrinks by a quarter, and stays above 1 MiB.
-text_file () {
-    random_file "$1.raw" 1500000 "$2" && base64 "$1.raw" >"$1"
-}
 # reads_back PATH…: each file, and a range of it, has the content of the local file with that base name.
 reads_back () {
     for bucket_path; do
         dfs-client cat "$bucket_path" >got && cmp got "${bucket_path##*/}" &&
             rm got && dfs-client get -q --range 700000-799999 "$bucket_path" got &&
-            tail -c +700001 "${bucket_path##*/}" | head -c 100000 | cmp - got || return
+            range_of "${bucket_path##*/}" 700000 100000 | cmp - got || return
     done
 }

@@ -80,6 +80,19 @@ static void test_get_no_replica (void **state)
     assert_tidy (world);
 }
 
+/* The client must learn which workers have refused, or it asks until its timeout. */
+static void test_get_refusal_overtakes (void **state)
+{
+    world_t *world = *state;
+    dfs_get_item_t item;
+    free (store (world, "/f", 262144));
+    world->fake->knobs.refuse = 7;
+    world->fake->knobs.overtake = 1;
+    assert_int_equal (get_one (world, "/f", path_in (world, "out"), &item),
+                      DFS_EDAMAGED);
+    assert_tidy (world);
+}
+
 static void test_get_late (void **state)
 {
     world_t *world = *state;
@@ -314,6 +327,7 @@ int main (void)
         CASE (test_get_disorder),
         CASE (test_get_damaged),
         CASE (test_get_spoilt),
+        CASE (test_get_refusal_overtakes),
         CASE (test_get_taken_for_dead),
         CASE (test_get_no_replica),
         CASE (test_get_late),

@@ -61,6 +61,7 @@ typedef struct fake_knobs {
     atomic_int away;         /* pieces that no worker can send just now */
     atomic_int dead;     /* … as all who have them are dead, but for the first few */
     atomic_uint refuse;  /* bit per worker: sends FRAME_REFUSE */
+    atomic_uint overtake; /* frames arrive before the reply that names their worker */
     atomic_uint silent;  /* bit per worker: takes orders, sends nothing */
     atomic_uint reverse; /* frames of a piece come last first */
     atomic_uint twice;   /* each frame comes twice */

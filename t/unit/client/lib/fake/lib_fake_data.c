@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "common/error.h"
@@ -306,7 +307,9 @@ void fake_fetch (fake_t *self, const Dfs__Envelope *asked)
     body.n_pieces = ask->n_pieces;
     env.body_case = DFS__ENVELOPE__BODY_FETCHING;
     env.fetching = &body;
-    fake_send (self, &env);
+    bool overtake = self->knobs.overtake;
+    if (!overtake)
+        fake_send (self, &env);
     for (size_t i = 0; i < ask->n_pieces; i++) {
         const Dfs__Piece *piece = ask->pieces[i];
         int w = (int)pieces[i].worker - 1;
@@ -319,5 +322,9 @@ void fake_fetch (fake_t *self, const Dfs__Envelope *asked)
         unsigned limit = self->knobs.hang_up;
         if (w == 0 && limit && ++self->served[w] % limit == 0)
             sock_close (&self->stream[w]); /* what is queued is lost */
+    }
+    if (overtake) {
+        usleep (20000);
+        fake_send (self, &env);
     }
 }
