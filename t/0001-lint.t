@@ -115,7 +115,8 @@ members changes
 hello liveness directory
 eligible policies credit
 sessions placement health
-chunks drops walk cold
+chunks drops walk
+cold
 verify recode
 repair
 sweep balance convert
