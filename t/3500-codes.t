@@ -34,10 +34,6 @@ read_until () (
     mkdir -p reader && cd reader && ln -sf ../random ../text . &&
         until test -e "../$1"; do reads_back || exit 1; done
 )
-lost_some () {
-    dfs-client status --json >status.json
-    test "$(json chunks_lost status.json)" -gt 0
-}
 resurrect () {
     kill_nodes b1 && rm -r c/data/b1 && wait_until 240 dfs-cluster resurrect --go c && wait_until 60 health_is ok
 }
@@ -47,10 +43,10 @@ backup_has () { # PATH: a worker has a metadata backup with the current version 
             -ge "$(perl -ne 'print $1 if /"version": *(\d+)/' stat.json)"
 }
 
-test_expect_success 'existing files convert in place while they are read' '
-    cluster_up c --workers 6 --replicas 2 && dfs-client mkdir /cold &&
+test_expect_success 'existing files convert in place while they are read, although a snapshot has them' '
+    cluster_make c --workers 6 --replicas 2 && patient && short_grace && dfs-cluster start c && dfs-client mkdir /cold &&
     random_file random 14000000 1 && text_file text 12600000 2 && dfs-client put random text /cold && all_replicated &&
-    dfs-client admin backup before &&
+    dfs-client admin backup before && dfs-client snapshot create first &&
     { read_until coded & } && reader=$! &&
     dfs-client admin policy create archive --replicas 2 --compress on --code 4+2 --code-after 0 &&
     dfs-client admin policy assign -r archive /cold && wait_until 60 all_coded 6 && : >coded && wait $reader &&
@@ -78,9 +74,14 @@ for pair in $pairs; do
     '
 done
 
-test_expect_success 'without three workers, a read fails and status reports the loss' '
+test_expect_success 'without three workers, a read fails and names the cause' '
     dfs-cluster stop c w1 w2 w3 && test_expect_code 6 dfs-client get --timeout 2 /cold/random lost 2>err && cat err &&
     grep "shards" err && test ! -e lost && start_workers w1 w2 w3 && reads_back && wait_until 120 all_coded 6
+'
+
+test_expect_success 'a copy of an old version gets the replicas of its own policy' '
+    dfs-client cp --at first /cold/random /old && wait_until 60 is_replicated /old 2 && dfs-client cat /old | cmp - random &&
+    dfs-client admin policy assign archive /old && wait_until 60 all_coded 6
 '
 
 test_expect_success 'after resurrect, the files are readable without two workers' '

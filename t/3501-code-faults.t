@@ -18,11 +18,12 @@ at_most () {
 shards_on () { # WORKER
     copies_of /f && grep -c "^$1 " copies
 }
-has_shards () { # WORKER LEAST
-    test "$(shards_on "$1")" -ge "$2" && is_coded /f 6
+has_shards () { # WORKER LEAST [SHARDS]
+    test "$(shards_on "$1")" -ge "$2" && is_coded /f "${3-6}"
 }
-holds_nothing () {
-    copies_on "$1" >held && test ! -s held
+is_drained () {
+    dfs-client status >status
+    grep "$1 is drained" status
 }
 # begun PATTERN: a part of /f matches, which is 0 for a replica.
 begun () {
@@ -36,16 +37,11 @@ crash () {
 crash_someone () {
     pick 3 && if test $(($1 % 2)) -eq 1; then crash "w$((picked + 1))"; else crash "$(who_leads)"; fi
 }
-set_capacity () {
-    for node; do
-        sed -i "s,^\( *data = data/$node\)\$,\1\n        capacity = 400MiB," c/cluster.cfg || return 1
-    done
-}
 
 # The limit on repair traffic makes a conversion last long enough to be interrupted.
 test_expect_success 'three servers store 4+2, once the chunks are old enough' '
-    cluster_make c --brokers 3 --workers 3 --replicas 2 && patient && set_capacity w1 w2 w3 && no_scrub &&
-    add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s" && add_setting repair "bandwidth = 100MiB" "shard-delay = 1s" &&
+    cluster_make c --brokers 3 --workers 3 --replicas 2 && patient && no_scrub &&
+    short_grace && add_setting repair "bandwidth = 100MiB" "shard-delay = 1s" &&
     dfs-cluster start c && dfs-client admin policy set default --code 4+2 --code-after 1h &&
     random_file f $((32 << 20)) 1 && dfs-client put f /f && is_replicated /f 2 &&
     dfs-client admin policy set default --code-after 1s && wait_until 60 at_most 2 && reads_back
@@ -72,22 +68,29 @@ test_expect_success 'the shards of a replaced disk are rebuilt' '
     dfs-cluster stop c w1 && reads_back && dfs-cluster start c w1
 '
 
-test_expect_success 'rebalancing moves shards to a new worker' '
-    wait_until 120 at_most 2 && dfs-cluster add-worker c w4 && set_capacity w4 && dfs-cluster restart c w4 && wait_until 60 worker_is w4 up &&
-    dfs-client admin rebalance && wait_until 120 has_shards w4 8 && wait_until 120 at_most 2 && reads_back
+test_expect_success 'stripes spread to a new worker' '
+    wait_until 120 at_most 2 && dfs-cluster add-worker c w4 && wait_until 120 has_shards w4 8 && wait_until 120 at_most 2 && reads_back
 '
 
-test_expect_success 'a drain empties a worker, and the stripes still survive the loss of another' '
-    dfs-client admin drain w2 && wait_until 120 holds_nothing w2 && wait_until 120 at_most 2 && wait_until 60 dfs-client admin remove w2 &&
-    dfs-cluster stop c w2 w4 && reads_back && dfs-cluster start c w4 && wait_until 120 at_most 2
+test_expect_success 'after a drain, the stripes survive the loss of another worker' '
+    dfs-client admin drain w2 && wait_until 120 is_drained w2 && dfs-client admin remove w2 && dfs-cluster stop c w2 &&
+    wait_until 120 at_most 2 && dfs-cluster stop c w4 && reads_back && dfs-cluster start c w4 && wait_until 120 at_most 2
 '
 
 test_expect_success 'a drain that leaves too few servers for the code restores the replicas' '
-    dfs-client admin drain w4 && wait_until 120 holds_nothing w4 && wait_until 120 is_replicated /f 2 && reads_back && all_verified /f
+    dfs-client admin drain w4 && wait_until 120 is_drained w4 && dfs-client admin remove w4 && dfs-cluster stop c w4 &&
+    wait_until 120 is_replicated /f 2 && reads_back && all_verified /f
 '
 
 test_expect_success 'the cluster stops cleanly, and the metadata is consistent' '
     cluster_down c && for b in b1 b2 b3; do dfs-broker --config "$DFS_CONFIG" --node $b --fsck || return 1; done
+'
+
+test_expect_success 'rebalancing moves shards to an empty worker' '
+    rm -r c && cluster_make c --workers 3 --replicas 2 && patient && short_grace && set_capacity 100MiB w1 w2 w3 && dfs-cluster start c &&
+    dfs-client admin policy set default --code 2+1 --code-after 0 && dfs-client put f /f && wait_until 60 is_coded /f 3 &&
+    dfs-cluster add-worker c w4 && set_capacity 100MiB w4 && dfs-cluster restart c w4 && wait_until 60 worker_is w4 up &&
+    dfs-client admin rebalance && wait_until 120 has_shards w4 4 3 && dfs-cluster stop c w1 && reads_back && cluster_down c
 '
 
 test_done

@@ -19,7 +19,7 @@ uses_at_most () {
 ldd "$builddir/worker/dfs-worker" | grep -q "lib[at]san" || test_set_prereq PLAIN_BUILD
 
 test_expect_success "$mib MiB of random data take 1.55 times their size on six workers" '
-    cluster_make c --workers 6 --replicas 2 && patient && add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s" &&
+    cluster_make c --workers 6 --replicas 2 && patient && short_grace &&
     dfs-cluster start c && dfs-client admin policy set default --code 4+2 --code-after 0 &&
     random_file f $((mib << 20)) 1 && dfs-client put f /f && wait_until 120 is_coded /f 6 && wait_until 60 uses_at_most c $limit &&
     echo "$(used c) MiB" && dfs-client cat /f | cmp - f
@@ -35,13 +35,16 @@ test_expect_success PLAIN_BUILD 'no worker has used more than 256 MiB of memory'
     done
 '
 
-# Two replicas of the file would need 384 MiB.
+# Two replicas of the files would need 480 MiB. The limit on repair traffic slows the conversion,
+# so the uploads must wait for it.
+import () {
+    for i in $(seq 60); do random_file f $((4 << 20)) 1$i && dfs-client put f /import/$i || return 1; done
+}
 test_expect_success 'an import with --code-after 0 fits where its replicas would not' '
-    cluster_down c && rm -r c && cluster_make small --workers 3 --replicas 2 && patient &&
-    sed -i "s,^\( *data = data/w.\)\$,\1\n        capacity = 120MiB," small/cluster.cfg &&
-    add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s" && dfs-cluster start small &&
-    dfs-client admin policy set default --code 2+1 --code-after 0 &&
-    random_file f $((192 << 20)) 2 && dfs-client put f /f && wait_until 120 is_coded /f 3 && dfs-client cat /f | cmp - f && cluster_down small
+    cluster_down c && rm -r c && cluster_make small --workers 5 --replicas 2 && patient && short_grace &&
+    set_capacity 95MiB w1 w2 w3 w4 w5 && add_setting repair "bandwidth = 40MiB" && dfs-cluster start small &&
+    dfs-client admin policy set default --code 4+1 --code-after 0 && dfs-client mkdir /import && import &&
+    wait_until 120 is_coded /import/60 5 && dfs-client cat /import/60 | cmp - f && cluster_down small
 '
 
 # tree_takes CLUSTER on|off: prints the KiB that this project's source takes with that compression setting.

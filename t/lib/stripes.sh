@@ -65,3 +65,17 @@ add_setting () {
         sed -i "s/^$setting_section\$/&\n    $setting_line/" "$DFS_CONFIG" || return 1
     done
 }
+
+# short_grace: surplus copies are dropped after a second, and their space is freed after another.
+short_grace () {
+    add_setting policy "upload-timeout = 1s" "reclaim-grace = 1s"
+}
+
+# set_capacity SIZE WORKER…: applies from the next start of each worker.
+set_capacity () {
+    capacity_size=$1
+    shift
+    for capacity_worker; do
+        sed -i "s,^\( *data = data/$capacity_worker\)\$,\1\n        capacity = $capacity_size," "$DFS_CONFIG" || return 1
+    done
+}
