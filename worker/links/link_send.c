@@ -158,12 +158,26 @@ static void fill_scrub (broker_link_t *self, const store_scrub_t *scrub,
     self->scrub_passed = scrub->passed;
 }
 
+/* Returns whether DISK is a full SSD whose chunks can move down to an HDD. That is the
+ * normal state of a tier, and the worker still accepts chunks. */
+static bool overflows (const broker_link_t *self, const store_disk_t *disk)
+{
+    if (disk->disk_class != DISK_SSD || disk->condition != CONDITION_FULL)
+        return false;
+    for (size_t i = 0; i < self->n_disks; i++)
+        if (self->disks[i].usable && self->disks[i].disk_class == DISK_HDD &&
+            self->disks[i].condition == CONDITION_OK)
+            return true;
+    return false;
+}
+
 /* What is wrong with the first disk that has trouble; false when all are well. */
 static bool describe_trouble (const broker_link_t *self, char *text, size_t size)
 {
     for (size_t i = 0; i < self->n_disks; i++) {
         const store_disk_t *d = &self->disks[i];
-        if (d->usable && d->condition == CONDITION_OK && !d->trouble[0])
+        if (d->usable && (d->condition == CONDITION_OK || overflows (self, d)) &&
+            !d->trouble[0])
             continue;
         snprintf (text, size, "%s: %s", d->dir,
                   d->trouble[0] ? d->trouble
