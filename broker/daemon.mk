@@ -43,12 +43,14 @@ broker_libbroker_a_SOURCES = \
 	broker/links/clients/frontend_brokers.c \
 	broker/links/clients/frontend_policy.c \
 	broker/links/clients/frontend_read.c \
+	broker/links/clients/verify_rows.c broker/links/clients/verify_rows.h \
 	broker/links/clients/frontend_reclaim.c \
 	broker/links/clients/frontend_scrub.c \
 	broker/links/clients/frontend_status.c \
 	broker/links/clients/frontend_write.c \
 	broker/links/clients/login.c broker/links/clients/login.h \
 	broker/links/clients/reads.c broker/links/clients/reads.h \
+	broker/state/lookup_census.c \
 	broker/state/lookup_core.c \
 	broker/state/lookup_reclaim.c \
 	broker/state/lookup_job.c \

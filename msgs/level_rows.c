@@ -275,6 +275,16 @@ const level_field_t level_fields[] = {
     {&dfs__replica__descriptor, "stripe", LEVEL_FIRST},
     {&dfs__replica__descriptor, "stored_length", LEVEL_FIRST},
     {&dfs__reclaim_copy__descriptor, "part", LEVEL_FIRST},
+    /* Reports on stored forms, which change nothing. */
+    {&dfs__replica__descriptor, "bucket", LEVEL_FIRST},
+    {&dfs__located_chunk__descriptor, "data_shards", LEVEL_FIRST},
+    {&dfs__located_chunk__descriptor, "parity_shards", LEVEL_FIRST},
+    {&dfs__verify__descriptor, "shards", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "census", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "census_reply", LEVEL_FIRST},
+    {&dfs__census__descriptor, "*", LEVEL_FIRST},
+    {&dfs__failure__descriptor, "*", LEVEL_FIRST},
+    {&dfs__census_reply__descriptor, "*", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

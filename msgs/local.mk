@@ -41,6 +41,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/frames/bundle.c msgs/frames/bundle.h \
 	msgs/frames/cells.c msgs/frames/cells.h \
 	msgs/frames/frame.c msgs/frames/frame.h \
+	msgs/frames/redundancy.c msgs/frames/redundancy.h \
 	msgs/frames/stripe.c msgs/frames/stripe.h \
 	msgs/frames/frame_send.c msgs/frames/frame_send.h \
 	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
@@ -87,9 +88,11 @@ t_fuzz_invitation_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_LDADD = msgs/libmsgs.la
 t_fuzz_unpack_SOURCES = t/fuzz/unpack.c
 t_fuzz_unpack_LDADD = msgs/libmsgs.la
-UNIT_TESTS += t/unit/msgs/cells t/unit/msgs/stripe t/fuzz/cells
+UNIT_TESTS += t/unit/msgs/cells t/unit/msgs/stripe t/unit/msgs/redundancy t/fuzz/cells
 t_unit_msgs_cells_SOURCES = t/unit/msgs/cells.c
 t_unit_msgs_cells_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_redundancy_SOURCES = t/unit/msgs/redundancy.c
+t_unit_msgs_redundancy_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_unit_msgs_stripe_SOURCES = t/unit/msgs/stripe.c
 t_unit_msgs_stripe_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_fuzz_cells_SOURCES = t/fuzz/cells.c

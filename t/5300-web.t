@@ -21,6 +21,21 @@ test_expect_success NODE 'of a server that fell silent just now nobody says that
 	EOF
 '
 
+test_expect_success NODE 'the page names each problem of a conversion' '
+    cat >page/try.js <<-EOF && node page/try.js
+	import assert from "node:assert/strict";
+	import {conversions} from "./storage.js";
+	const idle = {queued: 0, active: 0, done: 0, bytes_done: 0, blocked: 0, no_domains: 0, no_space: 0};
+	const say = (coding, bucket, degraded = 0) =>
+	    conversions({coding: {...idle, ...coding}, to_bucket: {...idle, ...bucket}, stripes_degraded: degraded}).join(" ");
+	assert.equal(say({}, {}), "");
+	assert.equal(say({}, {}, 1), "1 stripe lacks a shard.");
+	assert.match(say({no_domains: 2}, {}), /^2 chunks .* too few failure domains/);
+	assert.match(say({no_space: 3}, {}), /^3 chunks .* nearly full/);
+	assert.match(say({}, {queued: 4, blocked: 5}), /^Moves to a bucket: 4 chunks queued.* 5 chunks cannot move/);
+	EOF
+'
+
 test_expect_success 'a cluster with a gateway' '
     cluster_up c --workers 3 --gateways 1 && web=http://127.0.0.1:$(gateway_port c g1 web)
 '

@@ -45,6 +45,9 @@ figures_agree () {
 	dfs_logical_bytes 300000
 	dfs_chunks $(json chunks s.json)
 	dfs_stored_bytes $(json bytes_stored s.json)
+	dfs_stripes_degraded 0
+	dfs_storage_stored_bytes{tier="ssd",form="plain"} $(json storage.tiers.ssd.forms.plain.bytes_stored s.json)
+	dfs_storage_stored_bytes{tier="hdd",form="plain"} $((600000 - $(json storage.tiers.ssd.bytes_stored s.json)))
 	dfs_worker_state{worker="w2",state="up"} 1
 	dfs_broker_leads{broker="b1"} 1
 	dfs_cluster_health{state="ok"} 1

@@ -68,6 +68,7 @@ SHELL_TESTS += \
 	t/3510-tiers.t \
 	t/3515-bucket-servers.t \
 	t/3516-bucket-worker.t \
+	t/3530-savings.t \
 	t/3600-resurrect.t \
 	t/4000-strangers.t \
 	t/4010-brokers.t \

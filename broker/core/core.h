@@ -159,6 +159,8 @@ void core_status (const core_t *self, core_status_t *out);
 size_t core_workers (const core_t *self, core_worker_status_t *out, size_t max);
 /* All of them, returned owned; *N is their number. */
 core_worker_status_t *core_all_workers (const core_t *self, size_t *n);
+/* Returns the usable disk of worker ID at POSITION, which starts at 0, or NULL. */
+const core_store_t *core_worker_disk (const core_t *self, uint32_t id, size_t position);
 /* Chunks without a live copy that files refer to, at most MAX; returns their number. */
 size_t core_lost (const core_t *core, copykey_t *out, size_t max);
 /* State of a worker (enum worker_state), WORKER_REMOVED when not known. */

@@ -127,6 +127,14 @@ core_worker_status_t *core_all_workers (const core_t *core, size_t *n)
     return out;
 }
 
+const core_store_t *core_worker_disk (const core_t *core, uint32_t id, size_t position)
+{
+    const worker_t *worker = members_find (core, id);
+
+    return worker && position < worker->n_stores ? &worker->stores[position].store
+                                                 : NULL;
+}
+
 int core_worker_state (const core_t *core, uint32_t id)
 {
     const worker_t *worker = members_find (core, id);

@@ -298,6 +298,7 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
     Dfs__LocatedChunk *c = message_new (arena, located_chunk);
     copykey_t *key = arena_need (arena, sizeof *key);
     location_t found[LOCATIONS_MAX];
+    chunk_facts_t facts = {0};
     int n = 0;
 
     key_of (e, key);
@@ -309,8 +310,10 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
         c->has_inlined = c->inlined = true;
     else
         n = locations_find (tables->locations, key, found, err);
-    if (n < 0)
+    if (n < 0 || (n > 0 && namespace_chunk (tables->ns, key, &facts, err) < 0))
         return NULL;
+    message_tell (c, data_shards, facts.code.k);
+    message_tell (c, parity_shards, facts.code.m);
     for (int i = 0; i < n; i++) {
         size_t k = 0;
         while (k < c->n_replicas && (c->replicas[k]->worker != found[i].worker ||
@@ -446,6 +449,7 @@ static const struct {
     {DFS__ENVELOPE__BODY_EXTENTS, do_extents, &dfs__extents_reply__descriptor},
     {DFS__ENVELOPE__BODY_LOCATE, do_locate, &dfs__located__descriptor},
     {DFS__ENVELOPE__BODY_VERIFY, do_verify, NULL},
+    {DFS__ENVELOPE__BODY_CENSUS, lookup_census, &dfs__census_reply__descriptor},
     {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
     {DFS__ENVELOPE__BODY_MOMENT, do_moment, &dfs__moment_reply__descriptor},
     {DFS__ENVELOPE__BODY_SNAPSHOTS, do_snapshots, &dfs__snapshots_reply__descriptor},

@@ -124,6 +124,7 @@ core_facts_t lookup_facts (tables_t *tables);
 /* Fills in OUT, the empty answer to JOB; or why there is none. */
 typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *err);
 lookup_f lookup_explain;
+lookup_f lookup_census;
 bounds_t lookup_bounds (const tables_t *tables);
 /* Owned; NULL when the namespace is damaged. */
 mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_t *err);

@@ -23,7 +23,8 @@ const tool_verb_t status_verbs[] = {
      .run = verb_status,
      .description =
          "Show the health of the cluster (ok, degraded or critical), its brokers and "
-         "workers, and any repair or reclaim in progress. If there is no leader, any "
+         "workers, the stored data, and any repair, conversion or reclaim in progress. "
+         "If there is no leader, any "
          "reachable broker reports its own view.\n\nLAG is the number of log entries "
          "that a broker has not yet confirmed. QUARANTINED is the part of USED that "
          "holds no live replica: deleted replicas whose space is not yet released, and "
@@ -36,11 +37,15 @@ const tool_verb_t status_verbs[] = {
      .options = df_options,
      .json = true,
      .run = verb_df,
-     .description = "Show the disk usage of each worker, and how it divides into "
-                    "files, history and snapshots. These sizes include all replicas. "
-                    "The last figure estimates how much more file data fits.\n\n"
-                    "With PATH, show how much file data fits at that path, taking "
-                    "quotas into account.",
+     .description =
+         "Show the disk usage of each worker, and how it divides into "
+         "files, history and snapshots. These sizes include all replicas. "
+         "The last figure estimates how much more file data fits.\n\n"
+         "A second table lists the replicas and shards by tier and form. DATA "
+         "is their size without compression and parity. SAVED compares STORED "
+         "with uncompressed replicas of the same data.\n\n"
+         "With PATH, show how much file data fits at that path, taking "
+         "quotas into account.",
      .examples = "dfs-client df\n"
                  "dfs-client df /projects\n"},
     {.name = "monitor",
@@ -65,9 +70,12 @@ const tool_verb_t status_verbs[] = {
      .description = "Show the chunk count, the deduplication ratio and the largest "
                     "files below PATH (default: /), and how the replicas of the "
                     "cluster are distributed over the workers. The command also lists "
-                    "each file with a chunk that no live worker has.",
+                    "each file with a chunk that no live worker has.\n\n"
+                    "With --fail, predict instead how many chunks would become "
+                    "unreadable or need repair if all the named parts failed at once.",
      .examples = "dfs-client analyze\n"
-                 "dfs-client analyze -n 5 /photos\n"},
+                 "dfs-client analyze -n 5 /photos\n"
+                 "dfs-client analyze --fail w2 --fail dc1/rack3\n"},
     {.name = "verify",
      .args = "[PATH]",
      .help = "check the replicas of files against their checksums",
@@ -75,11 +83,12 @@ const tool_verb_t status_verbs[] = {
      .json = true,
      .run = verb_verify,
      .description =
-         "Make the workers hash every replica of every chunk at or below PATH "
+         "Make the workers hash every replica and shard of every chunk at or below "
+         "PATH "
          "(default: /). The command reports each damaged, missing or unreachable "
-         "replica, and waits for repair as long as repair makes progress.\n\n"
-         "The exit status is 7 if a replica was damaged or missing, even if it is now "
-         "repaired, and 6 if replicas were only unreachable.",
+         "one, and waits for repair as long as repair makes progress.\n\n"
+         "The exit status is 7 if one was damaged or missing, even if it is now "
+         "repaired, and 6 if some were only unreachable.",
      .examples = "dfs-client verify /photos\n"},
     {.name = "explain",
      .args = "PATH",
@@ -88,9 +97,11 @@ const tool_verb_t status_verbs[] = {
      .json = true,
      .run = verb_explain,
      .description =
-         "List the replicas of each chunk of the file PATH, with their worker, "
-         "location and last verification. The command then reports whether the replica "
-         "count and the spread over failure domains meet the policy of the file.",
+         "List the replicas and shards of each chunk of the file PATH, with their "
+         "worker, location, last verification, form and stored size. SURVIVES is the "
+         "number of workers that the chunk can still lose. The command then reports "
+         "whether their count and their spread over failure domains meet the policy of "
+         "the file.",
      .examples = "dfs-client explain /docs/report.pdf\n"},
     {0},
 };

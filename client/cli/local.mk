@@ -53,6 +53,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
 	client/cli/transfer/walk.c client/cli/transfer/walk.h \
 	client/cli/status/analyze.c \
+	client/cli/status/layout.c client/cli/status/layout.h \
+	client/cli/status/what_if.c client/cli/status/what_if.h \
 	client/cli/status/contents.c client/cli/status/contents.h \
 	client/cli/status/explain.c \
 	client/cli/status/health.c \

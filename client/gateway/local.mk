@@ -15,6 +15,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/tls.c client/gateway/http/tls.h \
 	client/gateway/http/url.c client/gateway/http/url.h \
 	client/gateway/metrics/exporter.c client/gateway/metrics/exporter.h \
+	client/gateway/metrics/storage_metrics.c client/gateway/metrics/storage_metrics.h \
 	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/gateway.h \
 	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
@@ -83,6 +84,7 @@ web_assets = \
 	client/gateway/web/files.js client/gateway/web/icons.js \
 	client/gateway/web/main.js client/gateway/web/past.js \
 	client/gateway/web/safety.js client/gateway/web/servers.js \
+	client/gateway/web/storage.js \
 	client/gateway/web/speed.js client/gateway/web/types.js client/gateway/web/uploads.js \
 	client/gateway/web/words.js
 client/gateway/web/assets.c: $(web_assets) client/gateway/web/assets.awk
@@ -125,4 +127,4 @@ endif
 SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t \
 	t/5300-web.t t/5310-web-safety.t t/5400-metrics.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/suite.py \
-	t/s3/features.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/tsconfig.json
+	t/s3/features.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/storage.mjs t/web/tsconfig.json

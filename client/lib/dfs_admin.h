@@ -110,16 +110,64 @@ enum dfs_form { DFS_FORM_PLAIN, DFS_FORM_COMPRESSED, DFS_FORM_SHARD };
 #define DFS_FORMS_MAX 4
 typedef struct dfs_form_usage {
     uint64_t copies;       /* replicas or shards */
-    uint64_t true_bytes;   /* their size before compression */
+    uint64_t true_bytes;   /* their size before compression, without parity */
     uint64_t stored_bytes; /* their size on disk, without headers */
 } dfs_form_usage_t;
+/* The progress of converting cold chunks, in chunks. */
+typedef struct dfs_conversion {
+    uint64_t queued, running;
+    uint64_t done, bytes; /* since this broker became the leader */
+} dfs_conversion_t;
 typedef struct dfs_storage {
     dfs_form_usage_t usage[DFS_TIERS_MAX][DFS_FORMS_MAX];
     uint64_t bytes_moved_down, bytes_moved_up; /* since each worker started */
     uint64_t workers_uncounted;                /* they have not reported their usage */
+    dfs_conversion_t coding, bucket; /* to erasure-coded stripes; to a bucket */
+    /* Chunks that stay replicated, because too few failure domains accept shards, the
+     * workers are nearly full, or no bucket accepts chunks. */
+    uint64_t coding_no_domains, coding_no_space, bucket_blocked;
+    uint64_t stripes_degraded; /* they lack a shard, and count as under-replicated */
     uint64_t reserved[8];
 } dfs_storage_t;
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err);
+
+/* The live data on one worker, as of its last heartbeat. */
+typedef struct dfs_worker_storage {
+    bool bucket; /* the worker has an S3 bucket instead of disks */
+    dfs_form_usage_t usage[DFS_TIERS_MAX][DFS_FORMS_MAX];
+} dfs_worker_storage_t;
+/* These functions return further details of a STATUS that dfs_status has filled,
+ * without another request. WORKER is one of its workers. The results are borrowed, and
+ * valid until dfs_status_clear. */
+const dfs_storage_t *dfs_status_storage (const dfs_status_t *status);
+const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
+                                                const dfs_worker_info_t *worker);
+
+/* The readable chunks that files, history or snapshots refer to, and the predicted
+ * effect of a failure on them. Sizes are before compression, unless noted. */
+typedef struct dfs_census {
+    /* Each chunk counts as coded, in a bucket or replicated, in this order. REPLICAS
+     * belong to the replicated chunks. */
+    uint64_t replicated_chunks, replicas, coded_chunks, bucket_chunks;
+    /* replicated chunks whose stored size is outside the range that can be coded */
+    uint64_t small_chunks, small_bytes, large_chunks, large_bytes;
+    uint64_t unreadable_chunks, unreadable_bytes; /* after the failure */
+    /* Degraded chunks lose a replica or shard, but stay readable. Of these, the exposed
+     * ones may not survive the loss of another worker, and the remaining workers are
+     * too few to meet the policy of the unplaceable ones. */
+    uint64_t degraded_chunks, exposed_chunks, unplaceable_chunks;
+    /* the losses of the degraded chunks, and their stored size */
+    uint64_t repair_replicas, repair_shards, repair_bytes;
+    uint64_t workers_left, bytes_free; /* the remaining workers that accept chunks */
+    uint64_t sample; /* not 0: the counts are extrapolated from so many chunks */
+    uint64_t reserved[8];
+} dfs_census_t;
+/* Counts the chunks of the cluster, and predicts the effect of N simultaneous FAILURES.
+ * Each names a worker ("w2"), one of its usable disks ("w2:1") or a failure domain
+ * ("dc1/rack2"). An unknown name returns DFS_ENOENT. The function stops after about
+ * MAX_CHUNKS, unless that is 0. It changes nothing. */
+int dfs_census (dfs_t *dfs, const char *const *failures, size_t n, uint64_t max_chunks,
+                dfs_census_t *census, dfs_error_t *err);
 
 typedef struct dfs_replica {
     uint32_t worker;
@@ -140,12 +188,35 @@ typedef struct dfs_chunk_info {
 } dfs_chunk_info_t;
 typedef int (dfs_chunk_f) (const dfs_chunk_info_t *chunk, void *arg);
 /* Calls EACH for every chunk of a file, with its replicas and the time at which each
- * was last verified. */
+ * was last verified. For an erasure-coded chunk, each worker that has shards appears as
+ * one replica. If too few shards remain, only the failed ones appear. */
 int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
                 dfs_error_t *err);
 /* Works like dfs_locate, but first makes the workers rehash every replica. */
 int dfs_verify (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
                 dfs_error_t *err);
+
+#define DFS_BUCKET_REPLICAS 2 /* an object in a bucket counts as so many replicas */
+/* The stored form of one replica or shard. */
+typedef struct dfs_stored {
+    enum dfs_form form;
+    bool compressed; /* also set for the shards of a compressed chunk */
+    bool bucket;
+    uint32_t shard; /* the index of a shard; those below data_shards hold data */
+    uint64_t bytes; /* 0: unknown, as for a damaged one */
+    uint64_t reserved[4];
+} dfs_stored_t;
+typedef struct dfs_layout {
+    dfs_chunk_info_t chunk;     /* REPLICAS has a row for each replica and each shard */
+    const dfs_stored_t *stored; /* for each of these rows */
+    uint32_t data_shards, parity_shards; /* of the shards' code; 0: there is no shard */
+} dfs_layout_t;
+typedef int (dfs_layout_f) (const dfs_layout_t *layout, void *arg);
+/* Works like dfs_locate, or like dfs_verify if VERIFY is set, but reports each shard
+ * and the stored forms. The shards of a chunk belong to one stripe. */
+int dfs_layout (dfs_t *dfs, const char *path, bool verify, dfs_layout_f *each,
+                void *arg, dfs_error_t *err);
+
 /* Starts a scrub of all replicas on WORKER, or on every worker if WORKER is NULL, and
  * returns at once. *WORKERS, if not NULL, receives the number of workers that were
  * asked. Requires an administrator. */

@@ -10,12 +10,13 @@ libdfs_sources = \
 	client/lib/access/users.c client/lib/access/users.h \
 	client/lib/admin/admin.c \
 	client/lib/admin/backup.c \
+	client/lib/admin/census.c \
 	client/lib/admin/health.c \
 	client/lib/admin/locate.c \
 	client/lib/admin/policy_variant.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \
-	client/lib/admin/storage.c \
+	client/lib/admin/storage.c client/lib/admin/storage.h \
 	client/lib/admin/upgrade.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \

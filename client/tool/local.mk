@@ -7,6 +7,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/node_versions.c client/tool/node_versions.h \
 	client/tool/output.c client/tool/output.h \
 	client/tool/output_status.c \
+	client/tool/output_storage.c client/tool/output_storage.h \
 	client/tool/paths.c client/tool/paths.h \
 	client/tool/progress.c client/tool/progress.h \
 	client/tool/table.c client/tool/table.h \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/tool/output.h"
+#include "client/tool/output_storage.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
@@ -48,10 +49,18 @@ static void workers_text (const dfs_status_t *s)
         table_row (table, w->name, w->state, w->condition, w->endpoint, w->location,
                    NULL);
         table_add (table, "%" PRIu64, w->chunks);
-        table_add (table, "%s", units_format_size (used, sizeof used, w->bytes_used));
-        table_add (table, "%s", units_format_size (held, sizeof held, out_held (w)));
-        table_add (table, "%s",
-                   dead ? "-" : units_format_size (left, sizeof left, w->bytes_free));
+        if (dfs_worker_storage (s, w)->bucket)
+            table_row (table,
+                       units_format_size (
+                           used, sizeof used,
+                           out_worker_usage (s, w, DFS_TIER_BUCKET, OUT_ALL).stored),
+                       "-", "(bucket)", NULL);
+        else
+            table_row (table, units_format_size (used, sizeof used, w->bytes_used),
+                       units_format_size (held, sizeof held, out_held (w)),
+                       dead ? "-"
+                            : units_format_size (left, sizeof left, w->bytes_free),
+                       NULL);
         if (dead)
             table_add (table, "-");
         else
@@ -122,7 +131,14 @@ void out_status (const dfs_status_t *s)
     out_brokers (s);
     putchar ('\n');
     workers_text (s);
-    printf ("\nchunks: %" PRIu64 " under-replicated, %" PRIu64 " lost, %" PRIu64
+    putchar ('\n');
+    if (out_usage (s, OUT_ALL, OUT_ALL).copies > 0) {
+        out_storage_table (s);
+        putchar ('\n');
+    }
+    out_storage_summary (s);
+    out_conversions (s);
+    printf ("chunks: %" PRIu64 " under-replicated, %" PRIu64 " lost, %" PRIu64
             " over-replicated, %" PRIu64 " to move\n",
             s->chunks_under_replicated, s->chunks_lost, s->chunks_surplus,
             s->chunks_moving);
@@ -201,6 +217,7 @@ static json_t *workers_json (const dfs_status_t *s)
         json_object_set_new (o, "trouble",
                              w->trouble[0] ? out_text (w->trouble) : json_null ());
         json_object_set_new (o, "heard_ago_ms", out_number (w->heard_ago_ns / MS));
+        out_worker_storage_json (s, w, o);
         json_array_append_new (array, o);
     }
     return array;
@@ -310,5 +327,6 @@ json_t *out_status_json (const dfs_status_t *s)
         json_array_append_new (notes, out_text (s->notes[i]));
     json_object_set_new (o, "notes", notes);
     json_object_set_new (o, "placement_unmet", unmet_json (s));
+    json_object_set_new (o, "storage", out_storage_json (s));
     return o;
 }

@@ -68,6 +68,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_EXTENTS] = {frontend_lookup, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_LOCATE] = {frontend_lookup, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_VERIFY] = {frontend_lookup, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_CENSUS] = {frontend_lookup, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_FETCH] = {frontend_fetch, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_CANCEL] = {frontend_cancel, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_PLACE] = {frontend_place, LINK_AUTHENTICATED, false},

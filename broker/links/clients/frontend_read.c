@@ -3,16 +3,19 @@
  * to the storage thread and return through frontend_lookup_done. Fetch and Cancel
  * requests go to the core. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/clients/verify_rows.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "msgs/auth/handle.h"
 #include "msgs/path.h"
 
@@ -281,6 +284,7 @@ static void name_replicas (links_t *self, job_t *job)
             chunk->replicas[n++] = r;
             r->name = m->name;
             r->location = m->location;
+            message_tell (r, bucket, m->bucket);
         }
         chunk->n_replicas = n;
     }
@@ -351,10 +355,18 @@ void frontend_verify_done (links_t *self, const action_t *action)
     out = links_new_message (self, verify_reply);
     message_set (out, chunks, reply->chunks);
     message_tell (out, next_offset, job->next_offset);
-    for (size_t i = 0; i < reply->n; i++) {
+    const core_verified_t *rows = reply->replicas;
+    core_verified_t *merged = NULL;
+    size_t n = reply->n;
+    if (!job->env->verify->shards) {
+        merged = memory_zalloc ((n + 1) * sizeof *merged);
+        n = verify_rows_as_replicas (rows, n, merged);
+        rows = merged;
+    }
+    for (size_t i = 0; i < n; i++) {
         Dfs__VerifiedReplica *r =
             links_add (self, out, replicas, links_new_message (self, verified_replica));
-        const core_verified_t *v = &reply->replicas[i];
+        const core_verified_t *v = &rows[i];
         const Dfs__Member *m = registry_worker_by_id (self->registry, v->worker);
         r->key = links_key (self, &v->key);
         r->worker = v->worker;
@@ -363,6 +375,7 @@ void frontend_verify_done (links_t *self, const action_t *action)
         message_set (r, bytes, v->bytes);
         message_set (r, verified_at_ns, v->verified_at);
     }
+    free (merged);
     if (reply->code < 0)
         job_refuse (job, reply->code, dfs_error_text (reply->code));
     else {

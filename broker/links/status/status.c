@@ -12,6 +12,19 @@
 #include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
+static Dfs__FormUsage *usage_row (links_t *self, uint32_t tier, uint32_t form,
+                                  const form_usage_t *usage)
+{
+    Dfs__FormUsage *row = links_new_message (self, form_usage);
+
+    row->form = form;
+    row->copies = usage->copies;
+    row->true_bytes = usage->true_bytes;
+    row->stored_bytes = usage->stored_bytes;
+    message_set (row, disk_class, tier);
+    return row;
+}
+
 static Dfs__WorkerStatus *worker_status_of (links_t *self,
                                             const core_worker_status_t *w)
 {
@@ -31,6 +44,13 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
     message_set (out, behind, w->behind);
     message_set (out, flaps, w->flaps);
     message_set (out, damped_ns, w->damped_ns);
+    message_tell (out, bucket, w->member.bucket);
+    for (uint32_t tier = DISK_SSD; tier < DISK_CLASSES; tier++)
+        for (uint32_t form = 0; form < FORMS; form++)
+            if (beat->usage.forms[tier][form].copies > 0)
+                links_add (
+                    self, out, usage,
+                    usage_row (self, tier, form, &beat->usage.forms[tier][form]));
     if (beat->trouble[0])
         out->trouble = links_strdup (self, beat->trouble);
     out->has_heard_ago_ns = w->heard > 0;
@@ -93,18 +113,10 @@ static void fill_usage (links_t *self, const mail_totals_t *mail,
                 form_usage_add (&sums[tier][form], &usage->forms[tier][form]);
     }
     for (uint32_t tier = DISK_SSD; tier < DISK_CLASSES; tier++)
-        for (uint32_t form = 0; form < FORMS; form++) {
-            Dfs__FormUsage *row;
-
-            if (sums[tier][form].copies == 0)
-                continue;
-            row = links_add (self, out, usage, links_new_message (self, form_usage));
-            row->form = form;
-            row->copies = sums[tier][form].copies;
-            row->true_bytes = sums[tier][form].true_bytes;
-            row->stored_bytes = sums[tier][form].stored_bytes;
-            message_set (row, disk_class, tier);
-        }
+        for (uint32_t form = 0; form < FORMS; form++)
+            if (sums[tier][form].copies > 0)
+                links_add (self, out, usage,
+                           usage_row (self, tier, form, &sums[tier][form]));
 }
 
 /* Lists the failure domain levels at which the placement rule is not met, each with an

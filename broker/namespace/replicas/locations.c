@@ -117,6 +117,14 @@ int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
     return disk && disk->incarnation == incarnation;
 }
 
+bool locations_on_disk (const locations_t *self, const location_t *copy,
+                        const uint8_t store[16])
+{
+    const disk_t *disk = disks_live (self, copy->disk);
+
+    return disk && memcmp (disk->store, store, sizeof disk->store) == 0;
+}
+
 int locations_keep (locations_t *self, uint32_t worker, const locations_store_t *stores,
                     size_t n, dfs_error_t *err)
 {

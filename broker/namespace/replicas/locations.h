@@ -51,6 +51,9 @@ int locations_renew (locations_t **self_p, const char *dir, dfs_error_t *err);
 /* What is known of a store: 1 and sequence applied, or 0. */
 int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
                     uint64_t incarnation, uint64_t *seq);
+/* Returns whether COPY is on the disk with the ID STORE. */
+bool locations_on_disk (const locations_t *self, const location_t *copy,
+                        const uint8_t store[16]);
 typedef struct locations_store {
     uint8_t id[16];
     uint64_t incarnation;

@@ -8,16 +8,23 @@
 #include <string.h>
 
 #include "client/cli/status/contents.h"
+#include "client/cli/status/what_if.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
+#include "client/tool/output_storage.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
 
+enum { KEY_FAIL = 256 };
+
 const tool_option_t analyze_options[] = {
     {'n', "files", "N",
      "list the N largest files (default: 20); JSON output lists all files"},
+    {KEY_FAIL, "fail", "NAME",
+     "predict the effect of losing a worker, a disk (WORKER:N) or a failure domain; "
+     "may be repeated"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     {0, NULL, NULL, NULL},
 };
@@ -37,9 +44,12 @@ typedef struct survey {
     size_t n, max;
     contents_t contents; /* of the files, or a sample of them: one of 2^bits */
     uint32_t bits;
+    dfs_census_t census; /* of the whole cluster */
+    bool has_census;     /* false: the broker is too old */
 } survey_t;
 
 #define SAMPLE 2000000 /* contents that are kept in memory, about */
+#define CENSUS 200000  /* chunks from which the stored forms are estimated */
 
 static void survey_content (uint64_t id, uint64_t length, bool inlined, void *arg)
 {
@@ -140,14 +150,19 @@ static double ratio (uint64_t a, uint64_t b)
     return b ? (double)a / (double)b : 1.0;
 }
 
-/* What is on dead workers is no copy that counts. */
+static uint64_t shards_of (const dfs_status_t *status)
+{
+    return out_usage (status, OUT_ALL, DFS_FORM_SHARD).copies;
+}
+
+/* Counts the replicas on the workers that are not dead. */
 static uint64_t copies_of (const dfs_status_t *status)
 {
     uint64_t copies = 0;
     for (size_t i = 0; i < status->n_workers; i++)
         if (strcmp (status->workers[i].state, "dead") != 0)
             copies += status->workers[i].copies;
-    return copies;
+    return copies > shards_of (status) ? copies - shards_of (status) : 0;
 }
 
 /* How old the numbers of the live workers are at most. */
@@ -161,10 +176,15 @@ static uint64_t told_ago (const dfs_status_t *status)
     return most;
 }
 
-/* Copies for each unique chunk; inline content has none on workers. */
-static double replication (const dfs_status_t *s)
+/* Returns the replicas per unique chunk. Chunks that are inline, erasure-coded or in a
+ * bucket do not count. */
+static double replication (const dfs_status_t *s, const dfs_census_t *census)
 {
     uint64_t copies = copies_of (s);
+    if (census->coded_chunks + census->bucket_chunks > 0)
+        return census->replicated_chunks
+                   ? (double)census->replicas / (double)census->replicated_chunks
+                   : 0;
     return s->chunks && copies ? (double)copies / (double)s->chunks : 0;
 }
 
@@ -203,6 +223,40 @@ static json_t *unique_json (const dfs_status_t *status, const survey_t *s, bool 
     return o;
 }
 
+static json_t *forms_json (const dfs_census_t *census)
+{
+    return json_pack ("{s:I,s:I,s:I,s:{s:I,s:I},s:{s:I,s:I},s:b}", "replicated",
+                      (json_int_t)census->replicated_chunks, "coded",
+                      (json_int_t)census->coded_chunks, "bucket",
+                      (json_int_t)census->bucket_chunks, "too_small", "chunks",
+                      (json_int_t)census->small_chunks, "bytes",
+                      (json_int_t)census->small_bytes, "too_large", "chunks",
+                      (json_int_t)census->large_chunks, "bytes",
+                      (json_int_t)census->large_bytes, "estimated", census->sample > 0);
+}
+
+static void forms_text (const dfs_census_t *census)
+{
+    char size[32];
+
+    printf ("chunks in the cluster: %" PRIu64 " replicated, %" PRIu64
+            " erasure-coded, %" PRIu64 " in a bucket\n",
+            census->replicated_chunks, census->coded_chunks, census->bucket_chunks);
+    printf ("too small for erasure coding (under 1 MiB as stored): %s in %" PRIu64
+            " chunks\n",
+            units_format_size (size, sizeof size, census->small_bytes),
+            census->small_chunks);
+    if (census->large_chunks > 0)
+        printf ("too large for erasure coding (over 16 MiB as stored): %s in %" PRIu64
+                " chunks\n",
+                units_format_size (size, sizeof size, census->large_bytes),
+                census->large_chunks);
+    if (census->sample > 0)
+        printf ("(these counts are estimated from a sample of %" PRIu64 " chunks)\n",
+                census->sample);
+    putchar ('\n');
+}
+
 /* Takes LOST. */
 static void analyze_json (const dfs_status_t *status, const survey_t *s, json_t *lost)
 {
@@ -217,6 +271,7 @@ static void analyze_json (const dfs_status_t *status, const survey_t *s, json_t 
         json_object_set_new (o, "chunks", out_number (w->copies));
         json_object_set_new (o, "bytes_used", out_number (w->bytes_used));
         json_object_set_new (o, "bytes_free", out_number (w->bytes_free));
+        out_worker_storage_json (status, w, o);
         json_array_append_new (workers, o);
     }
     json_t *o = json_pack (
@@ -228,14 +283,18 @@ static void analyze_json (const dfs_status_t *status, const survey_t *s, json_t 
         "chunks", (json_int_t)copies_of (status), "bytes",
         (json_int_t)status->bytes_stored, "told_ago_ms",
         (json_int_t)(told_ago (status) / MS), "replication_factor",
-        replication (status), "dedup_ratio", ratio (s->bytes, unique_bytes (s)),
-        "workers", workers, "chunks_lost", (json_int_t)status->chunks_lost,
-        "lost_files", lost);
+        replication (status, &s->census), "dedup_ratio",
+        ratio (s->bytes, unique_bytes (s)), "workers", workers, "chunks_lost",
+        (json_int_t)status->chunks_lost, "lost_files", lost);
     assert (o);
     json_object_set_new (o, "unique_of_files", unique_json (status, s, false));
     json_object_set_new (o, "kept_by_history",
                          whole (s) ? unique_json (status, s, true) : json_null ());
     json_object_set_new (o, "chunks_surplus", out_number (status->chunks_surplus));
+    json_object_set_new (json_object_get (o, "stored"), "shards",
+                         out_number (shards_of (status)));
+    json_object_set_new (o, "chunk_forms",
+                         s->has_census ? forms_json (&s->census) : json_null ());
     /* The array of files stands open: the rest of the object follows it. */
     char *text = json_dumps (o, JSON_PRESERVE_ORDER);
     assert (text);
@@ -267,16 +326,22 @@ static void analyze_text (const dfs_status_t *status, const survey_t *s)
     }
     table_row (table, "over-replicated", "", NULL);
     table_add (table, "%" PRIu64, status->chunks_surplus);
-    table_row (table, "", "stored replicas", "", NULL);
-    table_add (table, "%" PRIu64, copies_of (status));
+    table_row (table, "",
+               shards_of (status) ? "stored replicas and shards" : "stored replicas",
+               "", NULL);
+    table_add (table, "%" PRIu64, copies_of (status) + shards_of (status));
     table_row (table, units_format_size (a, sizeof a, status->bytes_stored), NULL);
     table_destroy (&table);
-    printf ("\ndeduplication ratio %.2f:1, %.2f replicas per chunk (default policy: "
+    printf ("\ndeduplication ratio %.2f:1, %.2f replicas per %schunk (default policy: "
             "%u)\n\n",
-            ratio (s->bytes, unique_bytes (s)), replication (status), status->replicas);
+            ratio (s->bytes, unique_bytes (s)), replication (status, &s->census),
+            s->census.coded_chunks + s->census.bucket_chunks > 0 ? "replicated " : "",
+            status->replicas);
     if (s->bits)
         printf ("(deduplication is estimated from a sample of 1 in %u chunks)\n\n",
                 1u << s->bits);
+    if (s->has_census)
+        forms_text (&s->census);
     table = table_new ("llmrrr", stdout);
     table_row (table, "WORKER", "STATE", "LOCATION", "CHUNKS", "USED", "FREE", NULL);
     for (size_t i = 0; i < status->n_workers; i++) {
@@ -284,8 +349,13 @@ static void analyze_text (const dfs_status_t *status, const survey_t *s)
         bool dead = strcmp (w->state, "dead") == 0;
         table_row (table, w->name, w->state, w->location, NULL);
         table_add (table, "%" PRIu64, w->copies);
-        table_row (table, units_format_size (a, sizeof a, w->bytes_used),
-                   dead ? "-" : units_format_size (b, sizeof b, w->bytes_free), NULL);
+        uint64_t in_bucket =
+            out_worker_usage (status, w, DFS_TIER_BUCKET, OUT_ALL).stored;
+        table_row (table, units_format_size (a, sizeof a, w->bytes_used + in_bucket),
+                   dfs_worker_storage (status, w)->bucket ? "(bucket)"
+                   : dead                                 ? "-"
+                          : units_format_size (b, sizeof b, w->bytes_free),
+                   NULL);
     }
     table_destroy (&table);
     if (s->n == 0)
@@ -306,14 +376,11 @@ static void analyze_text (const dfs_status_t *status, const survey_t *s)
         printf ("… and %" PRIu64 " more files\n", s->files - s->n);
 }
 
-int verb_analyze (int argc, char **argv)
+static int survey (int argc, char **argv, size_t max)
 {
-    survey_t s = {.max = 20};
+    survey_t s = {.max = max};
     dfs_list_options_t options = {.recursive = true};
     dfs_error_t err = {0};
-    const char *value;
-    while (tool_next (argc, argv, &value) != -1)
-        s.max = (size_t)tool_number ("--files", value, 100000);
     tool_operands (argc, 0, 1);
     const char *operand = optind < argc ? argv[optind] : "/";
     char *top = path_remote (operand);
@@ -324,6 +391,9 @@ int verb_analyze (int argc, char **argv)
         dfs_stat (dfs, top, true, &st, &err) < 0) /* before anything is printed */
         exit (tool_fail (top, &err));
     dfs_stat_clear (&st);
+    s.has_census = dfs_census (dfs, NULL, 0, CENSUS, &s.census, &err) == 0;
+    if (!s.has_census && err.code != DFS_EVERSION)
+        exit (tool_fail (top, &err));
     s.top = top;
     s.json = tool_common.json;
     while (status.chunks >> s.bits > SAMPLE && s.bits < 30)
@@ -363,5 +433,24 @@ int verb_analyze (int argc, char **argv)
     free (top);
     dfs_status_clear (&status);
     dfs_close (&dfs);
+    return result;
+}
+
+int verb_analyze (int argc, char **argv)
+{
+    const char **failures = calloc ((size_t)argc + 1, sizeof *failures), *value;
+    size_t n = 0, max = 20;
+    int key;
+
+    assert (failures);
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        if (key == KEY_FAIL)
+            failures[n++] = value;
+        else
+            max = (size_t)tool_number ("--files", value, 100000);
+    if (n > 0 && optind < argc)
+        tool_usage ("--fail applies to the whole cluster, and takes no PATH");
+    int result = n > 0 ? what_if_report (failures, n) : survey (argc, argv, max);
+    free (failures);
     return result;
 }

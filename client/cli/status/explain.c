@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/status/layout.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -22,7 +23,20 @@ typedef struct explainer {
     uint64_t chunks, short_of; /* on workers; those with fewer copies than wanted */
     char policy[64];           /* its name; empty: only administrators may ask */
     uint64_t crowded[LEVELS];  /* those that do not meet the rule of a level */
+    /* Erasure-coded chunks count here instead of in CHUNKS. */
+    uint64_t stripes, stripes_short, stripes_crowded;
+    char code[LAYOUT_TEXT]; /* of the stripes */
+    uint64_t in_bucket;     /* chunks */
+    uint32_t weakest;       /* the least redundancy_t.workers of all chunks */
 } explainer_t;
+
+/* The evaluation of a chunk that is not inline. */
+typedef struct verdict {
+    redundancy_t redundancy;
+    bool coded;
+    const char *rule; /* "met", "short" or "crowded" */
+    size_t level;     /* at which replicas share a failure domain; 0: none */
+} verdict_t;
 
 static bool is_there (const char *state)
 {
@@ -36,15 +50,6 @@ static bool is_usable (const dfs_replica_t *r)
     if (!*r->state)
         return r->code == DFS_OK;
     return is_there (r->state) && r->code != DFS_ENOENT && r->code != DFS_EDAMAGED;
-}
-
-/* No worker has it that serves, or may be back at any moment. */
-static bool is_lost (const dfs_chunk_info_t *chunk)
-{
-    for (size_t i = 0; i < chunk->n_replicas; i++)
-        if (is_usable (&chunk->replicas[i]))
-            return false;
-    return !chunk->inlined;
 }
 
 /* --- why there: as many copies as are wanted, in different failure domains --- */
@@ -75,13 +80,16 @@ static size_t domains (const char *const *locations, size_t n, size_t level)
     return found;
 }
 
-/* Copies that count, and where they are (LOCATIONS has room for all). */
-static size_t copies_of (const dfs_chunk_info_t *chunk, const char **locations)
+/* Stores the locations of the usable replicas on disks, or of the usable SHARDS, and
+ * returns their number. LOCATIONS has space for all rows. */
+static size_t locations_of (const dfs_layout_t *layout, bool shards,
+                            const char **locations)
 {
     size_t n = 0;
-    for (size_t i = 0; i < chunk->n_replicas; i++) {
-        const dfs_replica_t *r = &chunk->replicas[i];
-        if (is_usable (r))
+    for (size_t i = 0; i < layout->chunk.n_replicas; i++) {
+        const dfs_replica_t *r = &layout->chunk.replicas[i];
+        if (is_usable (r) && layout_is_shard (layout, i) == shards &&
+            !layout->stored[i].bucket)
             locations[n++] = r->location;
     }
     return n;
@@ -103,13 +111,15 @@ static int by_domain (const void *a, const void *b)
 static void count_domains (explainer_t *e, const dfs_status_t *s)
 {
     const char **all = calloc (s->n_workers + 1, sizeof *all);
+    size_t n = 0;
 
     assert (all);
     for (size_t i = 0; i < s->n_workers; i++)
-        all[i] = s->workers[i].location;
-    qsort (all, s->n_workers, sizeof *all, by_domain);
+        if (!dfs_worker_storage (s, &s->workers[i])->bucket)
+            all[n++] = s->workers[i].location;
+    qsort (all, n, sizeof *all, by_domain);
     for (size_t level = 1; level <= LEVELS; level++)
-        for (size_t i = 0; i < s->n_workers; i++)
+        for (size_t i = 0; i < n; i++)
             e->domains[level - 1] += i == 0 || !same_domain (all[i - 1], all[i], level);
     free (all);
 }
@@ -128,33 +138,68 @@ static size_t unmet_level (const explainer_t *e, const char *const *locations, s
     return 0;
 }
 
-static const char *judge (explainer_t *e, const dfs_chunk_info_t *chunk, size_t *level)
+/* Returns the most entries of the N LOCATIONS that are equal. */
+static size_t fullest_domain (const char *const *locations, size_t n)
 {
-    const char **locations = calloc (chunk->n_replicas + 1, sizeof *locations);
-
-    assert (locations);
-    size_t n = copies_of (chunk, locations);
-    *level = unmet_level (e, locations, n);
-    free (locations);
-    e->chunks++;
-    e->short_of += n < e->file.replicas;
-    if (*level)
-        e->crowded[*level - 1]++;
-    return n < e->file.replicas ? "short" : *level ? "crowded" : "met";
+    size_t most = 0;
+    for (size_t i = 0; i < n; i++) {
+        size_t same = 0;
+        for (size_t k = 0; k < n; k++)
+            same += *locations[i] && strcmp (locations[i], locations[k]) == 0;
+        most = same > most ? same : most;
+    }
+    return most;
 }
 
-static void explain_why (const explainer_t *e)
+/* Evaluates a chunk, and adds it to the totals of E. */
+static verdict_t judge (explainer_t *e, const dfs_layout_t *layout)
 {
-    if (e->chunks == 0)
-        return;
+    const char **locations = calloc (layout->chunk.n_replicas + 1, sizeof *locations);
+    verdict_t v = {.redundancy = layout_redundancy (layout, is_usable)};
+    bool is_short, crowded;
+
+    assert (locations);
+    v.coded = layout_is_coded (layout, &v.redundancy);
+    size_t n = locations_of (layout, v.coded, locations);
+    if (v.coded) {
+        is_short = v.redundancy.shards < layout_width (layout);
+        crowded = fullest_domain (locations, n) > layout->parity_shards;
+        e->stripes++;
+        e->stripes_short += is_short;
+        e->stripes_crowded += crowded;
+        layout_code_text (layout, e->code);
+    } else {
+        bool bucket = v.redundancy.replicas > n;
+        is_short = n + (bucket ? DFS_BUCKET_REPLICAS : 0) < e->file.replicas;
+        v.level = unmet_level (e, locations, n);
+        crowded = v.level > 0;
+        e->chunks++;
+        e->in_bucket += bucket;
+        e->short_of += is_short;
+        if (crowded)
+            e->crowded[v.level - 1]++;
+    }
+    free (locations);
+    if (v.redundancy.workers < e->weakest)
+        e->weakest = v.redundancy.workers;
+    v.rule = is_short ? "short" : crowded ? "crowded" : "met";
+    return v;
+}
+
+static void explain_replicas (const explainer_t *e)
+{
     printf (
-        "\n%s%s requires %u replica%s of each chunk, in different failure domains: ",
+        "%s%s requires %u replica%s of each %schunk, in different failure domains: ",
         *e->policy ? "policy " : "the policy", e->policy, e->file.replicas,
-        e->file.replicas == 1 ? "" : "s");
+        e->file.replicas == 1 ? "" : "s", e->stripes ? "replicated " : "");
     bool met = e->short_of == 0;
     for (size_t i = 0; i < LEVELS; i++)
         met = met && e->crowded[i] == 0;
     puts (met ? "met" : "not met");
+    if (e->in_bucket)
+        printf ("  %" PRIu64 " of %" PRIu64
+                " chunks are in a bucket, which counts as %d replicas\n",
+                e->in_bucket, e->chunks, DFS_BUCKET_REPLICAS);
     if (e->short_of)
         printf ("  %" PRIu64 " of %" PRIu64 " chunks are under-replicated\n",
                 e->short_of, e->chunks);
@@ -166,84 +211,195 @@ static void explain_why (const explainer_t *e)
                     e->crowded[i], e->chunks, i + 1);
 }
 
-static void explain_json (explainer_t *e, const dfs_chunk_info_t *chunk)
+static void explain_stripes (const explainer_t *e)
 {
-    json_t *o = json_object (), *array = json_array ();
+    printf ("code %s requires all shards of each stripe, spread over failure domains: "
+            "%s\n",
+            e->code, e->stripes_short + e->stripes_crowded ? "not met" : "met");
+    if (e->stripes_short)
+        printf ("  %" PRIu64 " of %" PRIu64 " stripes lack a shard\n", e->stripes_short,
+                e->stripes);
+    if (e->stripes_crowded)
+        printf ("  %" PRIu64 " of %" PRIu64
+                " stripes would not survive the loss of one failure domain\n",
+                e->stripes_crowded, e->stripes);
+}
+
+static void explain_why (const explainer_t *e)
+{
+    if (e->chunks + e->stripes == 0)
+        return;
+    putchar ('\n');
+    if (e->chunks)
+        explain_replicas (e);
+    if (e->stripes)
+        explain_stripes (e);
+    if (e->weakest == 0)
+        puts ("parts of the file are unreadable");
+    else if (e->weakest == 1 && e->in_bucket)
+        puts ("the file is readable only while its bucket is reachable");
+    else if (e->weakest == 1)
+        puts ("the loss of one more worker can make the file unreadable");
+    else
+        printf ("the file survives the loss of any %u worker%s\n", e->weakest - 1,
+                e->weakest == 2 ? "" : "s");
+}
+
+/* --- JSON --- */
+
+static json_t *row_json (const dfs_layout_t *layout, size_t i)
+{
+    const dfs_replica_t *r = &layout->chunk.replicas[i];
+    const dfs_stored_t *stored = &layout->stored[i];
+    json_t *row = json_object ();
+    char time[64];
+
+    json_object_set_new (row, "worker", out_text (r->name));
+    json_object_set_new (row, "location", out_text (r->location));
+    json_object_set_new (row, "verified_at",
+                         r->verified_at_ns ? json_string (out_time_json (
+                                                 r->verified_at_ns, time, sizeof time))
+                                           : json_null ());
+    json_object_set_new (row, "state", out_text (r->state));
+    json_object_set_new (row, "usable", json_boolean (is_usable (r)));
+    json_object_set_new (row, "bytes_stored",
+                         stored->bytes ? out_number (stored->bytes) : json_null ());
+    json_object_set_new (row, "compressed", json_boolean (stored->compressed));
+    if (layout_is_shard (layout, i)) {
+        json_object_set_new (row, "index", out_number (stored->shard));
+        json_object_set_new (row, "parity",
+                             json_boolean (stored->shard >= layout->data_shards));
+    } else
+        json_object_set_new (row, "bucket", json_boolean (stored->bucket));
+    return row;
+}
+
+/* V is NULL for an inline chunk. */
+static void explain_json (explainer_t *e, const dfs_layout_t *layout,
+                          const verdict_t *v)
+{
+    const dfs_chunk_info_t *chunk = &layout->chunk;
+    json_t *o = json_object (), *replicas = json_array (), *shards = json_array ();
+    uint32_t workers = v ? v->redundancy.workers : 0;
+    char code[LAYOUT_TEXT];
+
     json_object_set_new (o, "index", out_number (chunk->index));
     json_object_set_new (o, "id", out_text (chunk->id));
     json_object_set_new (o, "offset", out_number (chunk->offset));
     json_object_set_new (o, "size", out_number (chunk->size));
     json_object_set_new (o, "inline", json_boolean (chunk->inlined));
-    json_object_set_new (o, "lost", json_boolean (is_lost (chunk)));
-    for (size_t i = 0; i < chunk->n_replicas; i++) {
-        const dfs_replica_t *r = &chunk->replicas[i];
-        char time[64];
-        json_t *row = json_object ();
-        json_object_set_new (row, "worker", out_text (r->name));
-        json_object_set_new (row, "location", out_text (r->location));
-        json_object_set_new (
-            row, "verified_at",
-            r->verified_at_ns
-                ? json_string (out_time_json (r->verified_at_ns, time, sizeof time))
-                : json_null ());
-        json_object_set_new (row, "state", out_text (r->state));
-        json_array_append_new (array, row);
-    }
-    json_object_set_new (o, "replicas", array);
-    size_t level = 0;
-    const char *rule = chunk->inlined ? NULL : judge (e, chunk, &level);
+    json_object_set_new (o, "lost", json_boolean (v && workers == 0));
+    for (size_t i = 0; i < chunk->n_replicas; i++)
+        json_array_append_new (layout_is_shard (layout, i) ? shards : replicas,
+                               row_json (layout, i));
+    json_object_set_new (o, "replicas", replicas);
     json_object_set_new (o, "policy", *e->policy ? out_text (e->policy) : json_null ());
     json_object_set_new (o, "wanted", out_number (e->file.replicas));
-    json_object_set_new (o, "rule", rule ? out_text (rule) : json_null ());
-    json_object_set_new (o, "unmet_level", level ? out_number (level) : json_null ());
+    json_object_set_new (o, "rule", v ? out_text (v->rule) : json_null ());
+    json_object_set_new (o, "unmet_level",
+                         v && v->level ? out_number (v->level) : json_null ());
+    json_object_set_new (o, "code",
+                         layout->data_shards
+                             ? out_text (layout_code_text (layout, code))
+                             : json_null ());
+    json_object_set_new (o, "shards", shards);
+    json_object_set_new (o, "survives",
+                         workers ? out_number (workers - 1) : json_null ());
     out_array_add (&e->json, o);
 }
 
-static void explain_row (table_t *table, const dfs_chunk_info_t *chunk,
-                         const dfs_replica_t *replica)
+/* --- text --- */
+
+/* Adds the cells that all rows of a chunk share. */
+static void start_row (table_t *table, const dfs_chunk_info_t *chunk)
 {
-    char time[32];
     table_add (table, "%" PRIu64, chunk->index);
     table_add (table, "%" PRIu64, chunk->offset);
     table_add (table, "%" PRIu64, chunk->size);
     table_add (table, "%.16s", chunk->id);
-    if (!replica) {
-        table_row (table, chunk->inlined ? "(inline in metadata)" : "LOST", "", "", "",
-                   NULL);
-        return;
-    }
-    table_row (table, replica->name, replica->state, replica->location,
-               replica->verified_at_ns
-                   ? out_time (replica->verified_at_ns, time, sizeof time)
-                   : "never",
-               NULL);
 }
 
-static void explain_head (explainer_t *e)
+static void add_form (table_t *table, const dfs_layout_t *layout, size_t i)
 {
-    if (e->table)
-        return;
-    e->table = table_new ("rrrlllll", stdout);
-    table_row (e->table, "CHUNK", "OFFSET", "SIZE", "CHUNK ID", "WORKER", "STATE",
-               "LOCATION", "LAST VERIFIED", NULL);
+    const dfs_stored_t *stored = &layout->stored[i];
+    char text[LAYOUT_TEXT];
+
+    table_add (table, "%s%s%s",
+               layout_is_shard (layout, i)
+                   ? layout_shard_text (layout, stored->shard, text)
+               : stored->bucket ? "in a bucket"
+                                : "replica",
+               stored->compressed ? ", compressed" : "",
+               layout->chunk.replicas[i].code == DFS_EDAMAGED ? ", damaged"
+               : layout->chunk.replicas[i].code == DFS_ENOENT ? ", missing"
+                                                              : "");
+    if (stored->bytes)
+        table_add (table, "%" PRIu64, stored->bytes);
+    else
+        table_add (table, "-");
 }
 
-static int explain_chunk (const dfs_chunk_info_t *chunk, void *arg)
+static void add_survives (table_t *table, const verdict_t *v)
+{
+    if (v->redundancy.workers > 0)
+        table_add (table, "%u", v->redundancy.workers - 1);
+    else
+        table_add (table, "-");
+}
+
+static void explain_text (explainer_t *e, const dfs_layout_t *layout,
+                          const verdict_t *v)
+{
+    const dfs_chunk_info_t *chunk = &layout->chunk;
+    char text[LAYOUT_TEXT];
+    uint32_t listed = 0; /* a bit for each shard */
+
+    if (!e->table) {
+        e->table = table_new ("rrrllllllrr", stdout);
+        table_row (e->table, "CHUNK", "OFFSET", "SIZE", "CHUNK ID", "WORKER", "STATE",
+                   "LOCATION", "LAST VERIFIED", "FORM", "STORED", "SURVIVES", NULL);
+    }
+    if (!v || v->redundancy.workers == 0) {
+        start_row (e->table, chunk);
+        table_row (e->table, v ? "LOST" : "(inline in metadata)", "", "", "", "", "",
+                   "", NULL);
+    }
+    for (size_t i = 0; v && i < chunk->n_replicas; i++) {
+        const dfs_replica_t *r = &chunk->replicas[i];
+
+        start_row (e->table, chunk);
+        table_row (e->table, r->name, r->state, r->location,
+                   r->verified_at_ns ? out_time (r->verified_at_ns, text, sizeof text)
+                                     : "never",
+                   NULL);
+        add_form (e->table, layout, i);
+        add_survives (e->table, v);
+        if (layout_is_shard (layout, i))
+            listed |= 1U << layout->stored[i].shard;
+    }
+    for (uint32_t i = 0; v && v->coded && i < layout_width (layout) && i < 32; i++)
+        if (!(listed >> i & 1)) {
+            start_row (e->table, chunk);
+            table_row (e->table, "-", "", "", "", NULL);
+            table_add (e->table, "%s, missing", layout_shard_text (layout, i, text));
+            table_add (e->table, "-");
+            add_survives (e->table, v);
+        }
+}
+
+static int explain_chunk (const dfs_layout_t *layout, void *arg)
 {
     explainer_t *e = arg;
-    if (!tool_common.json)
-        explain_head (e);
-    if (tool_common.json)
-        explain_json (e, chunk);
-    else {
-        size_t level;
-        if (!chunk->inlined)
-            judge (e, chunk, &level);
-        if (chunk->inlined || is_lost (chunk))
-            explain_row (e->table, chunk, NULL);
-        for (size_t i = 0; i < chunk->n_replicas; i++)
-            explain_row (e->table, chunk, &chunk->replicas[i]);
+    verdict_t verdict, *v = NULL;
+
+    if (!layout->chunk.inlined) {
+        verdict = judge (e, layout);
+        v = &verdict;
     }
+    if (tool_common.json)
+        explain_json (e, layout, v);
+    else
+        explain_text (e, layout, v);
     return 0;
 }
 
@@ -263,7 +419,7 @@ static void find_policy (explainer_t *e, dfs_t *dfs)
 
 int verb_explain (int argc, char **argv)
 {
-    explainer_t e = {0};
+    explainer_t e = {.weakest = UINT32_MAX};
     dfs_error_t err = {0};
     int status = 0;
     while (tool_next (argc, argv, NULL) != -1)
@@ -282,7 +438,7 @@ int verb_explain (int argc, char **argv)
     if (rc == 0)
         find_policy (&e, dfs);
     if (rc == 0)
-        rc = dfs_locate (dfs, path, explain_chunk, &e, &err);
+        rc = dfs_layout (dfs, path, false, explain_chunk, &e, &err);
     if (tool_common.json)
         out_array_end (&e.json);
     else if (rc == 0 && !e.table)

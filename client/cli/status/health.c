@@ -13,6 +13,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
+#include "client/tool/output_storage.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
@@ -67,7 +68,7 @@ static void df_row (table_t *table, const char *name, const char *state, uint64_
     uint64_t size = used + left;
     if (strcmp (state, "dead") == 0) { /* it has room for nothing */
         table_row (table, name, state, "-", units_format_size (b, sizeof b, used), "-",
-                   "-", NULL);
+                   "-", "-", NULL);
         return;
     }
     table_row (table, name, state, units_format_size (a, sizeof a, size),
@@ -75,6 +76,17 @@ static void df_row (table_t *table, const char *name, const char *state, uint64_
                units_format_size (d, sizeof d, held),
                units_format_size (c, sizeof c, left), NULL);
     table_add (table, "%u%%", size ? (unsigned)((double)used / (double)size * 100) : 0);
+}
+
+/* A bucket has no fixed size, and is not part of the total. */
+static void df_bucket_row (table_t *table, const dfs_status_t *s,
+                           const dfs_worker_info_t *w)
+{
+    uint64_t stored = out_worker_usage (s, w, DFS_TIER_BUCKET, OUT_ALL).stored;
+    char used[32];
+
+    table_row (table, w->name, w->state, "(bucket)",
+               units_format_size (used, sizeof used, stored), "-", "-", "-", NULL);
 }
 
 /* Whether two live workers are on one host, by their endpoints. */
@@ -86,7 +98,9 @@ static bool df_share (const dfs_status_t *s)
             const char *port = strrchr (a->endpoint, ':');
             size_t len = port ? (size_t)(port + 1 - a->endpoint) : 0;
             if (len && strncmp (a->endpoint, b->endpoint, len) == 0 &&
-                strcmp (a->state, "up") == 0 && strcmp (b->state, "up") == 0)
+                strcmp (a->state, "up") == 0 && strcmp (b->state, "up") == 0 &&
+                !dfs_worker_storage (s, a)->bucket &&
+                !dfs_worker_storage (s, b)->bucket)
                 return true;
         }
     return false;
@@ -182,9 +196,11 @@ static void df_json (const dfs_status_t *s, const df_parts_t *parts, uint64_t us
         json_object_set_new (row, "bytes_used", out_number (w->bytes_used));
         json_object_set_new (row, "bytes_free", out_number (w->bytes_free));
         json_object_set_new (row, "bytes_live", out_number (w->bytes_live));
+        out_worker_storage_json (s, w, row);
         json_array_append_new (array, row);
     }
     json_object_set_new (o, "workers", array);
+    json_object_set_new (o, "storage", out_storage_json (s));
     out_json (o);
 }
 
@@ -212,10 +228,14 @@ int verb_df (int argc, char **argv)
         table_row (table, "WORKER", "STATE", "SIZE", "USED", "QUARANTINED", "FREE",
                    "USE%", NULL);
         for (size_t i = 0; i < s.n_workers; i++)
-            df_row (table, s.workers[i].name, s.workers[i].state,
-                    s.workers[i].bytes_used, out_held (&s.workers[i]),
-                    s.workers[i].bytes_free);
+            if (!dfs_worker_storage (&s, &s.workers[i])->bucket)
+                df_row (table, s.workers[i].name, s.workers[i].state,
+                        s.workers[i].bytes_used, out_held (&s.workers[i]),
+                        s.workers[i].bytes_free);
         df_row (table, "total", "up", used, held, left);
+        for (size_t i = 0; i < s.n_workers; i++)
+            if (dfs_worker_storage (&s, &s.workers[i])->bucket)
+                df_bucket_row (table, &s, &s.workers[i]);
         table_destroy (&table);
         df_print_parts (dfs, &parts);
         printf ("about %s of file data still fits, with %u replica%s\n",
@@ -224,6 +244,11 @@ int verb_df (int argc, char **argv)
         if (df_share (&s))
             printf ("(if workers share a file system, its free space is counted once "
                     "for each of them)\n");
+        if (out_usage (&s, OUT_ALL, OUT_ALL).copies > 0)
+            putchar ('\n');
+        out_storage_table (&s);
+        out_storage_summary (&s);
+        out_conversions (&s);
     }
     dfs_status_clear (&s);
     dfs_close (&dfs);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/status/layout.h"
 #include "client/cli/util/idset.h"
 #include "client/cli/util/omitted.h"
 #include "client/cli/verbs.h"
@@ -26,6 +27,8 @@ typedef struct broken {
     uint64_t index;
     size_t wanted; /* copies that it had or should have had */
     size_t good;   /* that were whole when last looked at */
+    /* Not empty: the chunk is a stripe with this code, and the counts are shards. */
+    char code[LAYOUT_TEXT];
     bool repaired;
     bool lost; /* nothing it could come back from */
 } broken_t;
@@ -40,6 +43,7 @@ typedef struct verifier {
     pthread_mutex_t lock; /* of everything below: many files are verified at a time */
     idset_t seen; /* hashes of the chunks counted so far, which files can share */
     uint64_t files, chunks, replicas, bytes, corrupt, missing, unreachable, repaired;
+    uint64_t shards, complete, degraded, unreadable; /* the last three count stripes */
     broken_t *broken;
     size_t n_broken, cap_broken, n_lost;
     int status;
@@ -50,27 +54,43 @@ typedef struct file_job {
     char *path;
 } file_job_t;
 
-static void bad_replica (verifier_t *v, const char *path, const dfs_chunk_info_t *chunk,
-                         const dfs_replica_t *replica)
+static bool is_intact (const dfs_replica_t *row)
 {
-    if (replica->code == DFS_EDAMAGED)
+    return row->code == DFS_OK;
+}
+
+static void bad_row (verifier_t *v, const char *path, const dfs_layout_t *layout,
+                     size_t i)
+{
+    const dfs_chunk_info_t *chunk = &layout->chunk;
+    const dfs_replica_t *row = &chunk->replicas[i];
+    bool shard = layout_is_shard (layout, i);
+    char text[LAYOUT_TEXT];
+
+    if (row->code == DFS_EDAMAGED)
         v->corrupt++;
-    else if (replica->code == DFS_ENOENT || replica->code == DFS_ELOST)
+    else if (row->code == DFS_ENOENT || row->code == DFS_ELOST)
         v->missing++;
     else
         v->unreachable++;
-    tool_error (path, "chunk %" PRIu64 " (%.16s…): worker %s: %s", chunk->index,
-                chunk->id, replica->name,
-                replica->code == DFS_ENOENT ? "the replica is missing"
-                                            : dfs_error_text (replica->code));
+    tool_error (path, "chunk %" PRIu64 " (%.16s…): %s%sworker %s: %s", chunk->index,
+                chunk->id,
+                shard ? layout_shard_text (layout, layout->stored[i].shard, text) : "",
+                shard ? " on " : "", row->name,
+                row->code != DFS_ENOENT ? dfs_error_text (row->code)
+                : shard                 ? "the shard is missing"
+                                        : "the replica is missing");
 }
 
-static void note_broken (verifier_t *v, const char *path, const dfs_chunk_info_t *chunk)
+static void note_broken (verifier_t *v, const char *path, const dfs_layout_t *layout,
+                         const redundancy_t *intact)
 {
-    size_t bad = 0, good = 0;
+    const dfs_chunk_info_t *chunk = &layout->chunk;
+    bool coded = layout_is_coded (layout, intact);
+    size_t bad = 0, replicas = 0;
     for (size_t i = 0; i < chunk->n_replicas; i++) {
         int code = chunk->replicas[i].code;
-        good += code == DFS_OK;
+        replicas += !layout_is_shard (layout, i);
         bad += code == DFS_EDAMAGED || code == DFS_ENOENT;
     }
     if (bad == 0)
@@ -83,16 +103,37 @@ static void note_broken (verifier_t *v, const char *path, const dfs_chunk_info_t
     broken_t *broken = &v->broken[v->n_broken++];
     *broken = (broken_t){.path = strdup (path),
                          .index = chunk->index,
-                         .wanted = chunk->n_replicas,
-                         .good = good,
-                         .lost = good == 0};
+                         .wanted = coded ? layout_width (layout) : replicas,
+                         .good = coded ? intact->shards : intact->replicas,
+                         .lost = intact->workers == 0};
+    if (coded)
+        layout_code_text (layout, broken->code);
     assert (broken->path);
     v->n_lost += broken->lost;
     snprintf (broken->id, sizeof broken->id, "%s", chunk->id);
 }
 
-static void count_chunk (verifier_t *v, const char *path, const dfs_chunk_info_t *chunk)
+static void count_stripe (verifier_t *v, const char *path, const dfs_layout_t *layout,
+                          const redundancy_t *intact)
 {
+    if (intact->shards >= layout_width (layout)) {
+        v->complete++;
+        return;
+    }
+    ++*(intact->decodable ? &v->degraded : &v->unreadable);
+    tool_error (path,
+                "chunk %" PRIu64 " (%.16s…): the stripe is %s: %u of %u shards are "
+                "intact, and a read needs %u",
+                layout->chunk.index, layout->chunk.id,
+                intact->decodable ? "degraded" : "unreadable", intact->shards,
+                layout_width (layout), layout->data_shards);
+}
+
+static void count_chunk (verifier_t *v, const char *path, const dfs_layout_t *layout)
+{
+    const dfs_chunk_info_t *chunk = &layout->chunk;
+    redundancy_t intact = layout_redundancy (layout, is_intact);
+
     if (!idset_add (&v->seen, idset_text (0, chunk->id, strlen (chunk->id))))
         return;
     v->chunks++;
@@ -103,22 +144,24 @@ static void count_chunk (verifier_t *v, const char *path, const dfs_chunk_info_t
                     chunk->index, chunk->id);
     }
     for (size_t i = 0; i < chunk->n_replicas; i++) {
-        v->replicas++;
+        ++*(layout_is_shard (layout, i) ? &v->shards : &v->replicas);
         if (chunk->replicas[i].code < 0)
-            bad_replica (v, path, chunk, &chunk->replicas[i]);
+            bad_row (v, path, layout, i);
     }
-    note_broken (v, path, chunk);
+    if (layout_is_coded (layout, &intact))
+        count_stripe (v, path, layout, &intact);
+    note_broken (v, path, layout, &intact);
     dfs_progress_t now = {.bytes = v->bytes};
     progress_update (&now, NULL);
 }
 
-static int verify_chunk (const dfs_chunk_info_t *chunk, void *arg)
+static int verify_chunk (const dfs_layout_t *layout, void *arg)
 {
     file_job_t *file = arg;
     if (progress_interrupted ())
         return DFS_ECANCELED;
     pthread_mutex_lock (&file->v->lock);
-    count_chunk (file->v, file->path, chunk);
+    count_chunk (file->v, file->path, layout);
     pthread_mutex_unlock (&file->v->lock);
     return 0;
 }
@@ -129,7 +172,7 @@ static int file_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 
     return progress_interrupted ()
                ? DFS_ECANCELED
-               : dfs_verify (dfs, file->path, verify_chunk, file, err);
+               : dfs_layout (dfs, file->path, true, verify_chunk, file, err);
 }
 
 static void file_done (void *arg, int code, const dfs_error_t *err)
@@ -169,11 +212,10 @@ static int verify_entry (const char *rel, const dfs_stat_t *st,
 
 /* --- what came back --- */
 
-static bool look_again (const dfs_chunk_info_t *chunk, broken_t *broken)
+static bool look_again (const dfs_layout_t *layout, broken_t *broken)
 {
-    size_t good = 0;
-    for (size_t i = 0; i < chunk->n_replicas; i++)
-        good += chunk->replicas[i].code == DFS_OK;
+    redundancy_t intact = layout_redundancy (layout, is_intact);
+    size_t good = *broken->code ? intact.shards : intact.replicas;
     bool better = good > broken->good;
     broken->good = good;
     broken->repaired = good >= broken->wanted;
@@ -186,15 +228,15 @@ typedef struct look {
     bool better;
 } look_t;
 
-static int look_chunk (const dfs_chunk_info_t *chunk, void *arg)
+static int look_chunk (const dfs_layout_t *layout, void *arg)
 {
     look_t *look = arg;
     for (size_t i = 0; i < look->v->n_broken; i++) {
         broken_t *broken = &look->v->broken[i];
         if (!broken->repaired && !broken->lost &&
             strcmp (broken->path, look->path) == 0 &&
-            strcmp (broken->id, chunk->id) == 0)
-            look->better |= look_again (chunk, broken);
+            strcmp (broken->id, layout->chunk.id) == 0)
+            look->better |= look_again (layout, broken);
     }
     return progress_interrupted () ? DFS_ECANCELED : 0;
 }
@@ -212,7 +254,7 @@ static bool look_round (verifier_t *v, dfs_t *dfs)
             continue;
         dfs_error_t err = {0};
         look.path = v->broken[i].path;
-        dfs_locate (dfs, look.path, look_chunk, &look, &err);
+        dfs_layout (dfs, look.path, false, look_chunk, &look, &err);
     }
     return look.better;
 }
@@ -264,6 +306,7 @@ static json_t *damage_json (const verifier_t *v)
                              out_text (b->lost       ? "lost"
                                        : b->repaired ? "replaced"
                                                      : "pending"));
+        json_object_set_new (o, "code", *b->code ? out_text (b->code) : json_null ());
         json_array_append_new (array, o);
     }
     return array;
@@ -274,11 +317,12 @@ static void damage_text (const verifier_t *v)
     for (size_t i = 0; i < v->n_broken && i < SHOWN_MAX; i++) {
         const broken_t *b = &v->broken[i];
         char *shown = tool_shown (b->path);
-        tool_say ("%s: chunk %" PRIu64 ": %zu of %zu replicas intact, %s\n", shown,
-                  b->index, b->good, b->wanted,
-                  b->lost       ? "no intact replica to repair from"
-                  : b->repaired ? "repaired"
-                                : "repair pending");
+        tool_say ("%s: chunk %" PRIu64 ": %zu of %zu %s intact, %s\n", shown, b->index,
+                  b->good, b->wanted, *b->code ? "shards" : "replicas",
+                  b->lost && *b->code ? "too few to rebuild the others"
+                  : b->lost           ? "no intact replica to repair from"
+                  : b->repaired       ? "repaired"
+                                      : "repair pending");
         free (shown);
     }
     if (v->n_broken > SHOWN_MAX)
@@ -286,26 +330,44 @@ static void damage_text (const verifier_t *v)
                   v->n_broken - SHOWN_MAX);
 }
 
+static void report_json (const verifier_t *v, const char *cipher)
+{
+    json_t *o = json_pack (
+        "{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:s,s:o}", "chunks", (json_int_t)v->chunks,
+        "replicas", (json_int_t)v->replicas, "bytes", (json_int_t)v->bytes, "corrupt",
+        (json_int_t)v->corrupt, "missing", (json_int_t)v->missing, "repaired",
+        (json_int_t)v->repaired, "unreachable", (json_int_t)v->unreachable, "files",
+        (json_int_t)v->files, "cipher", cipher, "damaged", damage_json (v));
+
+    json_object_set_new (o, "shards", out_number (v->shards));
+    json_object_set_new (
+        o, "stripes",
+        json_pack ("{s:I,s:I,s:I}", "complete", (json_int_t)v->complete, "degraded",
+                   (json_int_t)v->degraded, "unreadable", (json_int_t)v->unreadable));
+    out_json (o);
+}
+
 static void verify_report (const verifier_t *v, const char *cipher)
 {
-    char bytes[32];
-    if (tool_common.json)
-        out_json (json_pack ("{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:s,s:o}", "chunks",
-                             (json_int_t)v->chunks, "replicas", (json_int_t)v->replicas,
-                             "bytes", (json_int_t)v->bytes, "corrupt",
-                             (json_int_t)v->corrupt, "missing", (json_int_t)v->missing,
-                             "repaired", (json_int_t)v->repaired, "unreachable",
-                             (json_int_t)v->unreachable, "files", (json_int_t)v->files,
-                             "cipher", cipher, "damaged", damage_json (v)));
-    else {
-        damage_text (v);
-        tool_say (
-            "%" PRIu64 " files, %" PRIu64 " chunks (%s), %" PRIu64 " replicas: %" PRIu64
-            " corrupt, %" PRIu64 " missing, %" PRIu64 " unreachable, %" PRIu64
-            " chunks repaired; encryption in transit: %s\n",
-            v->files, v->chunks, units_format_size (bytes, sizeof bytes, v->bytes),
-            v->replicas, v->corrupt, v->missing, v->unreachable, v->repaired, cipher);
+    char bytes[32], shards[48] = "";
+
+    if (tool_common.json) {
+        report_json (v, cipher);
+        return;
     }
+    damage_text (v);
+    if (v->shards > 0) {
+        snprintf (shards, sizeof shards, ", %" PRIu64 " shards", v->shards);
+        tool_say ("stripes: %" PRIu64 " complete, %" PRIu64 " degraded, %" PRIu64
+                  " unreadable\n",
+                  v->complete, v->degraded, v->unreadable);
+    }
+    tool_say ("%" PRIu64 " files, %" PRIu64 " chunks (%s), %" PRIu64
+              " replicas%s: %" PRIu64 " corrupt, %" PRIu64 " missing, %" PRIu64
+              " unreachable, %" PRIu64 " chunks repaired; encryption in transit: %s\n",
+              v->files, v->chunks, units_format_size (bytes, sizeof bytes, v->bytes),
+              v->replicas, shards, v->corrupt, v->missing, v->unreachable, v->repaired,
+              cipher);
 }
 
 int verb_verify (int argc, char **argv)
@@ -349,7 +411,7 @@ int verb_verify (int argc, char **argv)
     progress_finish_signal ();
     if (v.corrupt || v.missing)
         return dfs_error_status (DFS_EDAMAGED);
-    if (v.unreachable)
+    if (v.unreachable || v.unreadable)
         tool_worst (&v.status, dfs_error_status (DFS_EUNAVAIL));
     return v.status;
 }

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "client/tool/output.h"
+#include "client/tool/output_storage.h"
 #include "common/units.h"
 
 #define COLUMNS_MAX 300
@@ -220,6 +221,8 @@ static void draw_worker (screen_t *s, const view_t *view, const layout_t *l,
     char name[COLUMNS_MAX], full[BAR_MAX + 1], hot[BAR_MAX + 1];
     char used[24], in[24], out[24], chunks[24];
     bool there = strcmp (w->state, "dead") != 0; /* a dead one tells nothing */
+    uint64_t in_bucket =
+        out_worker_usage (view->now, w, DFS_TIER_BUCKET, OUT_ALL).stored;
 
     put_line (s, "%-*s %-9.9s %7s %8s %-*s %10s %10s %-*s", l->name,
               fit (w->name, l->name, name, sizeof name),
@@ -227,9 +230,10 @@ static void draw_worker (screen_t *s, const view_t *view, const layout_t *l,
               : strcmp (w->condition, "ok") == 0 ? w->state
                                                  : w->condition,
               count (chunks, sizeof chunks, w->chunks),
-              units_format_size (used, sizeof used, w->bytes_used), l->bar,
-              there ? bar (full, l->bar, w->bytes_used, w->bytes_used + w->bytes_free)
-                    : "-",
+              units_format_size (used, sizeof used, w->bytes_used + in_bucket), l->bar,
+              there && !in_bucket
+                  ? bar (full, l->bar, w->bytes_used, w->bytes_used + w->bytes_free)
+                  : "-",
               !there ? "-"
                      : speed (in, sizeof in, w->bytes_in,
                               old ? old->bytes_in : UINT64_MAX, view->between_ns),

@@ -100,7 +100,8 @@ void status_warn_few_workers (dfs_t *dfs, const dfs_policy_t *policy)
         return;
     for (size_t i = 0; i < status.n_workers; i++)
         n += strcmp (status.workers[i].state, "removed") != 0 &&
-             strcmp (status.workers[i].state, "draining") != 0;
+             strcmp (status.workers[i].state, "draining") != 0 &&
+             !dfs_worker_storage (&status, &status.workers[i])->bucket;
     dfs_status_clear (&status);
     if (policy->replicas > n)
         tool_error (

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "client/gateway/metrics/storage_metrics.h"
 #include "common/metrics/metrics.h"
 #include "config.h"
 
@@ -13,7 +14,7 @@ static const char *const states[] = {"joining", "up",       "suspect",
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
 
-bool exporter_accepts_replicas (const dfs_worker_info_t *worker)
+static bool accepts_replicas (const dfs_worker_info_t *worker)
 {
     return strcmp (worker->state, "up") == 0 && strcmp (worker->condition, "ok") == 0;
 }
@@ -119,7 +120,7 @@ static void write_workers (const dfs_status_t *s, FILE *file)
             const dfs_worker_info_t *w = &s->workers[i];
             const double values[METRICS] = {
                 [USED] = (double)w->bytes_used,
-                [FREE] = exporter_accepts_replicas (w) ? (double)w->bytes_free : 0,
+                [FREE] = accepts_replicas (w) ? (double)w->bytes_free : 0,
                 [BUSY] = w->disk_permille / 1000.0,
                 [SENT] = (double)w->bytes_out,
                 [RECEIVED] = (double)w->bytes_in,
@@ -148,6 +149,7 @@ static void write_cluster (const dfs_status_t *s, bool fresh, const char *why,
     if (!fresh)
         return;
     write_totals (s, file);
+    storage_metrics_write (s, file);
     write_workers (s, file);
 }
 

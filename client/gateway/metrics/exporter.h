@@ -13,7 +13,5 @@
 /* Writes the body of /metrics to FILE. */
 void exporter_write (const cluster_t *cluster, status_cache_t *status_cache,
                      request_stats_t *stats, FILE *file);
-/* Returns true if WORKER can store new replicas now. */
-bool exporter_accepts_replicas (const dfs_worker_info_t *worker);
 
 #endif

@@ -10,7 +10,10 @@
 #include "client/gateway/metrics/exporter.h"
 #include "client/gateway/web/api.h"
 #include "client/tool/output.h"
+#include "client/tool/output_storage.h"
 #include "common/units.h"
+
+#define WHAT_IF_CHUNKS 500000 /* in a larger cluster, a prediction uses a sample */
 
 static void describe (const dfs_status_t *status, bool fresh, const char *why,
                       void *arg)
@@ -68,16 +71,14 @@ void dashboard_throughput (const gateway_t *gateway, request_t *request)
 
 typedef struct loss {
     const char *worker;
-    bool known, fresh;
-    /* replicas and bytes to repair; free space on the other workers */
-    uint64_t copies, bytes, free_bytes;
-    unsigned others; /* other workers that accept replicas */
+    bool fresh;
+    uint64_t copies, bytes; /* on WORKER, if that is the name of one worker */
     uint32_t replicas, min_replicas;
     uint64_t at_risk; /* chunks that are already under-replicated */
 } loss_t;
 
-static void estimate_loss (const dfs_status_t *status, bool fresh, const char *why,
-                           void *arg)
+static void read_status (const dfs_status_t *status, bool fresh, const char *why,
+                         void *arg)
 {
     loss_t *loss = arg;
     (void)why;
@@ -85,17 +86,29 @@ static void estimate_loss (const dfs_status_t *status, bool fresh, const char *w
     loss->replicas = status->replicas;
     loss->min_replicas = status->min_replicas;
     loss->at_risk = status->chunks_under_replicated;
-    for (size_t i = 0; i < status->n_workers; i++) {
-        const dfs_worker_info_t *w = &status->workers[i];
-        if (strcmp (w->name, loss->worker) == 0) {
-            loss->known = true;
-            loss->copies = w->copies;
-            loss->bytes = w->bytes_live;
-        } else if (exporter_accepts_replicas (w)) {
-            loss->others++;
-            loss->free_bytes += w->bytes_free;
+    for (size_t i = 0; i < status->n_workers; i++)
+        if (strcmp (status->workers[i].name, loss->worker) == 0) {
+            loss->copies = status->workers[i].copies;
+            loss->bytes = status->workers[i].bytes_live;
         }
-    }
+}
+
+/* NAMES is a comma-separated list of workers, disks and failure domains, which the
+ * function overwrites. */
+static int predict (const gateway_t *gateway, char *names, dfs_census_t *census,
+                    dfs_error_t *err)
+{
+    const char **failures = calloc (strlen (names) + 1, sizeof *failures);
+    dfs_t *dfs = backend_dfs (gateway->backend, err);
+    size_t n = 0;
+
+    assert (failures);
+    while (names)
+        failures[n++] = strsep (&names, ",");
+    int rc =
+        dfs ? dfs_census (dfs, failures, n, WHAT_IF_CHUNKS, census, err) : err->code;
+    free (failures);
+    return rc;
 }
 
 /* Returns the names of the policies that keep only one replica, or NULL on error. */
@@ -119,25 +132,24 @@ void dashboard_what_if (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
     char *name = api_query (request, "worker");
+    dfs_census_t census = {0};
     loss_t loss = {.worker = name};
-    status_cache_read (gateway->status_cache, estimate_loss, &loss);
+    status_cache_read (gateway->status_cache, read_status, &loss);
     json_t *single = NULL;
     if (!loss.fresh)
         fail (&err, DFS_EUNAVAIL, "no broker is responding");
-    else if (!loss.known)
-        fail (&err, DFS_ENOENT, "no such worker");
-    else
+    else if (predict (gateway, name, &census, &err) == 0)
         single = single_replica_policies (gateway, &err);
     free (name);
     if (!single) {
         api_reply_error (request, &err);
         return;
     }
-    json_t *o = json_object ();
+    json_t *o = out_failure_json (&census);
     json_object_set_new (o, "copies", out_number (loss.copies));
     json_object_set_new (o, "bytes", out_number (loss.bytes));
-    json_object_set_new (o, "room", out_number (loss.free_bytes));
-    json_object_set_new (o, "others", json_integer (loss.others));
+    json_object_set_new (o, "room", out_number (census.bytes_free));
+    json_object_set_new (o, "others", out_number (census.workers_left));
     json_object_set_new (o, "replicas", json_integer (loss.replicas));
     json_object_set_new (o, "min_replicas", json_integer (loss.min_replicas));
     json_object_set_new (o, "at_risk", out_number (loss.at_risk));

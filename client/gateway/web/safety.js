@@ -69,8 +69,9 @@ export function safety(status, reason) {
     if (down.length > 0)
         return {level: "warning", text: `All data is fully replicated, but ${down.length === 1 ? "broker" : "brokers"} ${
             list(down)} ${down.length === 1 ? "is" : "are"} down.`};
+    const coded = Object.values(status.storage.tiers).some(({forms}) => (forms.coded?.count ?? 0) > 0);
     if (status.replicas < 2)
         return {level: "warning", text: "All files are readable, but the cluster keeps only one replica. A disk failure will lose data."};
-    return {level: "good", text: `Healthy: all data is fully replicated (${status.replicas} replicas, ${
+    return {level: "good", text: `Healthy: all data is fully replicated${coded ? " or erasure-coded" : ""} (${status.replicas} replicas, ${
         count(workers.length, "worker")}).`};
 }

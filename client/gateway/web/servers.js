@@ -3,6 +3,7 @@
 
 import {call} from "./api.js";
 import {ask, complain, make} from "./dom.js";
+import {storageSection} from "./storage.js";
 import {count, duration, list, size} from "./words.js";
 
 /** @typedef {import("./types.js").Status} Status */
@@ -19,31 +20,60 @@ function condition(worker) {
     return worker.condition === "ok" ? null : `The disk is ${worker.condition}.`;
 }
 
-/** What follows when NAME dies, in sentences. @param {string} name @param {Loss} loss */
-export function explain(name, loss) {
-    const lines = [];
-    if (loss.replicas < 2)
-        lines.push(`Files with data on ${name} would be lost, because the cluster keeps only one replica.`);
-    else if (loss.at_risk > 0)
-        lines.push(`${count(loss.at_risk, "chunk")} ${loss.at_risk === 1 ? "is" : "are"} already under-replicated. Any chunk whose last replica is on ${name} would be lost.`);
+/** Describes the repair that would follow a failure. @param {Loss} loss */
+function repair(loss) {
+    const pieces = [];
+    if (loss.repair_replicas > 0)
+        pieces.push(count(loss.repair_replicas, "replica"));
+    if (loss.repair_shards > 0)
+        pieces.push(count(loss.repair_shards, "shard"));
+    const needed = `${list(pieces)} (${size(loss.repair_bytes)})`;
+    const lines = [`${count(loss.degraded_chunks, "chunk")} would stay readable, but would lose ${needed}.`];
+    if (loss.exposed_chunks > 0)
+        lines.push(`Until repair ends, ${count(loss.exposed_chunks, "chunk")} might not survive another failure.`);
+    if (loss.unplaceable_chunks > 0)
+        lines.push(`Too few workers or failure domains would remain to protect ${count(loss.unplaceable_chunks, "chunk")} fully.`);
+    else if (loss.bytes_free < loss.repair_bytes)
+        lines.push(`Repair could not finish, because the other workers have only ${size(loss.bytes_free)} free.`);
     else
-        lines.push("No files would be lost: all data has a replica on another worker.");
-    if (loss.replicas > 1 && loss.single_copy_policies.length > 0)
-        lines.push(`Exception: files under the ${loss.single_copy_policies.length === 1 ? "policy" : "policies"} ${list(loss.single_copy_policies)} have only one replica and could be lost.`);
-    if (loss.replicas > 1) {
-        const needed = `${size(loss.bytes)} in ${count(loss.copies, "chunk")}`;
-        if (loss.copies === 0)
-            lines.push("No data would need to be re-replicated.");
-        else if (loss.others < loss.replicas)
-            lines.push(`${needed} would stay under-replicated until ${name} returns or you add a worker, because each replica needs a separate worker.`);
-        else if (loss.room < loss.bytes)
-            lines.push(`${needed} would need new replicas, but the other workers have only ${size(loss.room)} free.`);
-        else
-            lines.push(`${needed} would be re-replicated. The other workers have enough free space.`);
-    }
-    if (loss.others < loss.min_replicas)
-        lines.push(`Writes would fail, because they need at least ${count(loss.min_replicas, "worker")}.`);
+        lines.push("The other workers have enough free space for the repair.");
     return lines;
+}
+
+/** Describes the predicted effect of a failure, in sentences. @param {Loss} loss */
+export function explain(loss) {
+    const lines = [];
+    if (loss.unreadable_chunks > 0)
+        lines.push(`${size(loss.unreadable_bytes)} in ${count(loss.unreadable_chunks, "chunk")} would become unreadable.`);
+    else
+        lines.push(loss.sample === null ? "No files would be lost." : "No chunk in the sample would be lost.");
+    if (loss.unreadable_chunks > 0 && loss.single_copy_policies.length > 0)
+        lines.push(`Files under the ${loss.single_copy_policies.length === 1 ? "policy" : "policies"} ${list(loss.single_copy_policies)} have only one replica.`);
+    if (loss.degraded_chunks > 0)
+        lines.push(...repair(loss));
+    if (loss.workers_left < loss.min_replicas)
+        lines.push(`Writes would fail, because they need at least ${count(loss.min_replicas, "worker")}.`);
+    if (loss.sample !== null)
+        lines.push(`This estimate uses a sample of ${count(loss.sample, "chunk")}. "dfs-client analyze --fail" checks all of them.`);
+    return lines;
+}
+
+/** Shows the prediction for the comma-separated NAMES in ANSWER. @param {string} names @param {HTMLElement} answer */
+function predict(names, answer) {
+    call("GET", `what-if?worker=${encodeURIComponent(names)}`).then((loss) =>
+        answer.replaceChildren(...explain(loss).map((line) => make("p", {}, line)))).catch(complain);
+}
+
+/** Returns the form that predicts several simultaneous failures. */
+function failuresForm() {
+    const names = make("input", {type: "text", required: "", placeholder: "w1, w2:1, dc1/rack2", "aria-label": "Workers, disks or failure domains"});
+    const answer = make("div", {class: "answer", "aria-live": "polite"});
+    const form = make("form", {class: "tools"}, names, make("button", {type: "submit"}, "What if these fail?"));
+    form.addEventListener("submit", (event) => {
+        event.preventDefault();
+        predict(names.value.split(/[\s,]+/).filter(Boolean).join(","), answer);
+    });
+    return make("div", {class: "failures"}, form, answer);
 }
 
 /** @param {string} name @param {boolean} empty */
@@ -60,10 +90,7 @@ function card(worker) {
     const full = make("meter", {min: "0", max: "1", high: "0.85", optimum: "0"});
     const room = make("p", {class: "note"});
     const answer = make("div", {class: "answer", "aria-live": "polite"});
-    const button = make("button", {type: "button", onclick: () => {
-        call("GET", `what-if?worker=${encodeURIComponent(worker.name)}`).then((loss) =>
-            answer.replaceChildren(...explain(worker.name, loss).map((line) => make("p", {}, line)))).catch(complain);
-    }}, `What if ${worker.name} fails?`);
+    const button = make("button", {type: "button", onclick: () => predict(worker.name, answer)}, `What if ${worker.name} fails?`);
     let draining = false;
     const drain = make("button", {type: "button", onclick: () => {
         askDrain(worker.name, !draining).catch(complain);
@@ -84,10 +111,11 @@ function card(worker) {
         element.classList.toggle("gone", gone);
         trouble.textContent = ill ?? "";
         trouble.hidden = !ill;
-        full.hidden = gone;
+        full.hidden = gone || now.bucket;
         full.value = total > 0 ? now.bytes_used / total : 0;
         full.setAttribute("aria-label", `${now.name} is ${Math.round(full.value * 100)}% full`);
-        room.textContent = gone ? without(status) : `${size(now.bytes_used)} used, ${size(now.bytes_free)} free${
+        const space = now.bucket ? `${size(now.bytes_by_tier.bucket)} in an S3 bucket` : `${size(now.bytes_used)} used, ${size(now.bytes_free)} free`;
+        room.textContent = gone ? without(status) : `${space}${
             now.location === `local/${now.name}` ? "" : ` · ${now.location}`}`;
         button.hidden = now.state === "dead";
         if (gone)
@@ -112,9 +140,12 @@ export function showServers(main) {
     const grid = make("div", {class: "cards"}), brokers = make("ul", {class: "brokers"});
     /** @type {Map<string, ReturnType<typeof card>>} */
     const cards = new Map();
-    main.replaceChildren(make("h1", {}, "Workers"), grid, make("h2", {}, "Brokers"),
+    const storage = storageSection();
+    main.replaceChildren(make("h1", {}, "Workers"), grid, failuresForm(), storage.element, make("h2", {}, "Brokers"),
         make("p", {class: "note"}, "Brokers store the metadata. The cluster is available while a majority of the brokers is up."), brokers);
     return {update(status) {
+        if (status)
+            storage.update(status);
         const workers = status?.workers.filter((w) => w.state !== "removed") ?? [];
         for (const worker of workers) {
             const there = cards.get(worker.name) ?? card(worker);

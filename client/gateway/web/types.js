@@ -18,7 +18,15 @@
  *
  * @typedef {{name: string, state: string, condition: string, location: string,
  *   chunks: number, bytes_used: number, bytes_free: number, trouble: string | null, drained: boolean,
- *   heard_ago_ms: number, disk_permille: number}} Worker
+ *   heard_ago_ms: number, disk_permille: number, bucket: boolean,
+ *   bytes_by_tier: {ssd: number, hdd: number, bucket: number}}} Worker
+ *
+ * @typedef {{count: number, bytes_data: number, bytes_stored: number, bytes_saved: number}} Usage
+ *
+ * @typedef {{queued: number, active: number, done: number, bytes_done: number, blocked: number}} Conversion
+ *
+ * @typedef {Usage & {tiers: Record<string, {forms: Record<string, Usage>}>, stripes_degraded: number,
+ *   coding: Conversion & {no_domains: number, no_space: number}, to_bucket: Conversion}} Storage
  *
  * @typedef {{queued: number, active: number, waiting: number, no_worker: number,
  *   no_room: number, eta_seconds: number | null, held: boolean}} Repair
@@ -26,11 +34,12 @@
  * @typedef {{cluster: string, health: string, brokers: Broker[], workers: Worker[],
  *   files: number, bytes_logical: number, chunks_under_replicated: number,
  *   chunks_lost: number, files_lost: number, files_lost_known: boolean,
- *   lost_files: string[], repair: Repair, replicas: number}} Status
+ *   lost_files: string[], repair: Repair, replicas: number, storage: Storage}} Status
  *
- * What follows when a worker dies.
- * @typedef {{copies: number, bytes: number, room: number, others: number,
- *   replicas: number, min_replicas: number, at_risk: number,
+ * The predicted effect of a failure.
+ * @typedef {{unreadable_chunks: number, unreadable_bytes: number, degraded_chunks: number, exposed_chunks: number,
+ *   unplaceable_chunks: number, repair_replicas: number, repair_shards: number, repair_bytes: number,
+ *   workers_left: number, bytes_free: number, sample: number | null, min_replicas: number,
  *   single_copy_policies: string[]}} Loss
  *
  * A key of access; its secret is there only when it was made just now.

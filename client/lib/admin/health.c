@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/admin/storage.h"
 #include "client/lib/session/client.h"
 #include "msgs/counters.h"
 
@@ -95,8 +96,7 @@ static void take_brokers (dfs_status_t *status, const Dfs__ClusterStatusReply *r
 
 static void take_workers (dfs_status_t *status, const Dfs__ClusterStatusReply *reply)
 {
-    status->workers = calloc (reply->n_workers + 1, sizeof *status->workers);
-    assert (status->workers);
+    status->workers = storage_new_workers (reply);
     status->n_workers = reply->n_workers;
     for (size_t i = 0; i < reply->n_workers; i++) {
         const Dfs__WorkerStatus *from = reply->workers[i];

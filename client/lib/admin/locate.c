@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* dfs_locate and dfs_verify: where a file's chunks are, and whether they are whole. */
+/* dfs_locate, dfs_verify and dfs_layout report where the chunks of a file are, and
+ * whether they are intact. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 #include "client/lib/session/client.h"
 #include "common/units.h"
 #include "msgs/check.h"
+#include "msgs/frames/stripe.h"
 #include "msgs/node.h"
 
 #define NOT_ASKED    1 /* no code of a copy */
@@ -17,13 +19,16 @@
 #define VERIFY_BYTES (256 * MIB) /* hashed at once */
 #define VERIFY_RETRY (20 * SEC)
 #define QUESTIONS    16 /* at once */
-#define REPLICAS     32
+#define REPLICAS     48 /* and shards, of one chunk */
 
 typedef struct located {
     dfs_chunk_info_t info;
     copykey_t key;
     size_t n;
     dfs_replica_t replicas[REPLICAS];
+    dfs_stored_t stored[REPLICAS];
+    uint16_t parts[REPLICAS];
+    uint32_t data_shards, parity_shards; /* that its policies allow */
 } located_t;
 
 /* What the workers are asked about by one question. */
@@ -37,8 +42,16 @@ typedef struct batch {
     uint64_t end;   /* the answer is about what lies before */
 } batch_t;
 
+/* The caller's function. Exactly one of the two is set. */
+typedef struct receiver {
+    dfs_chunk_f *chunk;
+    dfs_layout_f *layout;
+    void *arg;
+} receiver_t;
+
 typedef struct locate {
     call_t call;
+    receiver_t receiver;
     uint8_t handle[512];
     size_t handle_len;
     bool peek;       /* nothing is hashed */
@@ -86,6 +99,40 @@ static int open_path (locate_t *self, const char *path, dfs_error_t *err)
     return call_ask (&self->call, &env, 0, take_open, self, err);
 }
 
+/* Returns the row of CHUNK for WORKER and PART, which is added if necessary, or
+ * REPLICAS if that is impossible. */
+static size_t find_row (located_t *chunk, uint32_t worker, const char *name,
+                        uint32_t part)
+{
+    unsigned k, index = 0;
+    size_t at = 0;
+
+    if (part > UINT16_MAX || (part && !stripe_split_part ((uint16_t)part, &k, &index)))
+        return REPLICAS;
+    while (at < chunk->n &&
+           (chunk->replicas[at].worker != worker || chunk->parts[at] != part))
+        at++;
+    if (at < chunk->n || at == REPLICAS)
+        return at;
+    chunk->n++;
+    chunk->parts[at] = (uint16_t)part;
+    chunk->stored[at] =
+        (dfs_stored_t){.form = part ? DFS_FORM_SHARD : DFS_FORM_PLAIN, .shard = index};
+    chunk->replicas[at] = (dfs_replica_t){.worker = worker};
+    snprintf (chunk->replicas[at].name, sizeof chunk->replicas[at].name, "%s", name);
+    return at;
+}
+
+/* A chunk is stored compressed only if that makes it shorter. */
+static void take_form (dfs_stored_t *to, const Dfs__Replica *from, uint64_t length)
+{
+    to->bytes = from->has_stored_length ? from->stored_length : length;
+    to->bucket = from->bucket;
+    to->compressed = from->stripe ? from->stripe->encoding != 0 : to->bytes < length;
+    if (to->compressed && to->form == DFS_FORM_PLAIN)
+        to->form = DFS_FORM_COMPRESSED;
+}
+
 static void take_chunk (locate_t *self, const Dfs__LocatedChunk *from)
 {
     located_t *to = &self->chunks[self->n];
@@ -99,11 +146,16 @@ static void take_chunk (locate_t *self, const Dfs__LocatedChunk *from)
     to->info.size = from->length;
     to->info.inlined = from->has_inlined && from->inlined;
     copykey_text (&to->key, to->info.id);
-    for (size_t i = 0; i < from->n_replicas && to->n < REPLICAS; i++) {
+    to->data_shards = from->data_shards;
+    to->parity_shards = from->parity_shards;
+    for (size_t i = 0; i < from->n_replicas; i++) {
         const Dfs__Replica *replica = from->replicas[i];
-        dfs_replica_t *out = &to->replicas[to->n++];
-        out->worker = replica->worker;
-        snprintf (out->name, sizeof out->name, "%s", replica->name);
+        size_t at = find_row (to, replica->worker, replica->name,
+                              self->receiver.layout ? replica->part : 0);
+        if (at == REPLICAS)
+            continue;
+        dfs_replica_t *out = &to->replicas[at];
+        take_form (&to->stored[at], replica, from->length);
         snprintf (out->location, sizeof out->location, "%s",
                   replica->location ? replica->location : "");
         snprintf (out->state, sizeof out->state, "%s",
@@ -155,20 +207,14 @@ static located_t *chunk_of (batch_t *self, const copykey_t *key, size_t from)
     return NULL;
 }
 
-static void take_replica (located_t *chunk, const Dfs__VerifiedReplica *from)
+static void take_replica (located_t *chunk, const Dfs__VerifiedReplica *from,
+                          uint16_t part)
 {
-    size_t at = 0;
+    size_t at = find_row (chunk, from->worker, from->name, part);
 
-    while (at < chunk->n && chunk->replicas[at].worker != from->worker)
-        at++;
     if (at == REPLICAS)
         return;
     dfs_replica_t *replica = &chunk->replicas[at];
-    if (at == chunk->n) {
-        chunk->n++;
-        replica->worker = from->worker;
-        snprintf (replica->name, sizeof replica->name, "%s", from->name);
-    }
     replica->code = from->code;
     if (from->has_verified_at_ns)
         replica->verified_at_ns = from->verified_at_ns;
@@ -185,10 +231,12 @@ static int take_verified (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (check_copykey (reply->replicas[i]->key, &key, NULL) < 0)
             continue;
+        uint16_t part = key.part;
+        key.part = 0;
         /* equal chunks of a file have one answer */
         for (located_t *chunk = chunk_of (self, &key, 0); chunk;
              chunk = chunk_of (self, &key, (size_t)(chunk - self->chunks) + 1))
-            take_replica (chunk, reply->replicas[i]);
+            take_replica (chunk, reply->replicas[i], part);
     }
     if (reply->has_next_offset && reply->next_offset > self->body.offset)
         self->end = reply->next_offset;
@@ -201,8 +249,11 @@ static void drop_others (located_t *chunk)
     size_t n = 0;
 
     for (size_t i = 0; i < chunk->n; i++)
-        if (chunk->replicas[i].code != NOT_ASKED)
+        if (chunk->replicas[i].code != NOT_ASKED) {
+            chunk->stored[n] = chunk->stored[i];
+            chunk->parts[n] = chunk->parts[i];
             chunk->replicas[n++] = chunk->replicas[i];
+        }
     chunk->n = n;
 }
 
@@ -245,6 +296,7 @@ static void start (locate_t *self, batch_t *batch)
     batch->body.has_limit = true;
     batch->body.limit = measure (batch->chunks, batch->n, &bytes, &taken);
     batch->body.has_peek = batch->body.peek = self->peek;
+    batch->body.has_shards = batch->body.shards = self->receiver.layout != NULL;
     batch->env.body_case = DFS__ENVELOPE__BODY_VERIFY;
     batch->env.verify = &batch->body;
     batch->end = UINT64_MAX;
@@ -283,18 +335,39 @@ static bool ask_more (locate_t *self)
     return true;
 }
 
-static int show (located_t *chunk, dfs_chunk_f *each, void *arg, dfs_error_t *err)
+/* A shard names only its number of data shards. The parity is that of the policies, or,
+ * for a stripe that they no longer allow, as much as the shards show. */
+static dfs_layout_t layout_of (const located_t *chunk)
+{
+    dfs_layout_t layout = {.chunk = chunk->info, .stored = chunk->stored};
+    unsigned k = 0, index, width = 0;
+
+    for (size_t i = 0; i < chunk->n; i++)
+        if (chunk->parts[i] && stripe_split_part (chunk->parts[i], &k, &index) &&
+            index >= width)
+            width = index + 1;
+    layout.data_shards = k;
+    if (k > 0)
+        layout.parity_shards = k == chunk->data_shards ? chunk->parity_shards
+                               : width > k             ? width - k
+                                                       : 1;
+    return layout;
+}
+
+static int show (located_t *chunk, const receiver_t *receiver, dfs_error_t *err)
 {
     drop_others (chunk);
     chunk->info.replicas = chunk->replicas;
     chunk->info.n_replicas = chunk->n;
-    int rc = each (&chunk->info, arg);
+    dfs_layout_t layout = layout_of (chunk);
+    int rc = receiver->layout ? receiver->layout (&layout, receiver->arg)
+                              : receiver->chunk (&chunk->info, receiver->arg);
     return rc == 0 ? 0 : fail (err, rc, "the chunk listing was stopped by the caller");
 }
 
 /* Waits for the oldest question, and shows what it was about. When there were more
  * holes than could be seen, the answer ends before: the rest is asked for again. */
-static int take_first (locate_t *self, dfs_chunk_f *each, void *arg, dfs_error_t *err)
+static int take_first (locate_t *self, dfs_error_t *err)
 {
     batch_t *batch = &self->batches[self->first];
     int rc;
@@ -304,7 +377,7 @@ static int take_first (locate_t *self, dfs_chunk_f *each, void *arg, dfs_error_t
         rc = call_wait (&self->call, &batch->ask.op, err);
         while (rc == 0 && n < batch->n &&
                (n == 0 || batch->chunks[n].info.offset < batch->end))
-            rc = show (&batch->chunks[n++], each, arg, err);
+            rc = show (&batch->chunks[n++], &self->receiver, err);
         if (rc != 0 || n == batch->n)
             break;
         batch->n -= n;
@@ -331,8 +404,8 @@ static void give_up (locate_t *self)
     }
 }
 
-static int walk (dfs_t *dfs, const char *path, bool verify, dfs_chunk_f *each,
-                 void *arg, dfs_error_t *err)
+static int walk (dfs_t *dfs, const char *path, bool verify, receiver_t receiver,
+                 dfs_error_t *err)
 {
     locate_t *self = calloc (1, sizeof *self);
 
@@ -342,6 +415,7 @@ static int walk (dfs_t *dfs, const char *path, bool verify, dfs_chunk_f *each,
         free (self);
         return rc;
     }
+    self->receiver = receiver;
     self->peek = !verify;
     self->more = true;
     rc = open_path (self, path, err);
@@ -349,7 +423,7 @@ static int walk (dfs_t *dfs, const char *path, bool verify, dfs_chunk_f *each,
         if (self->at == self->n && self->more)
             rc = ask_page (self, err);
         else if (!ask_more (self))
-            rc = take_first (self, each, arg, err);
+            rc = take_first (self, err);
     }
     if (rc != 0)
         give_up (self);
@@ -362,17 +436,29 @@ static int walk (dfs_t *dfs, const char *path, bool verify, dfs_chunk_f *each,
 int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
                 dfs_error_t *err)
 {
+    receiver_t receiver = {.chunk = each, .arg = arg};
     int rc;
 
-    ROUTE (dfs, path, false, rc, err, walk (dfs, path, false, each, arg, err));
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, false, receiver, err));
     return rc;
 }
 
 int dfs_verify (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
                 dfs_error_t *err)
 {
+    receiver_t receiver = {.chunk = each, .arg = arg};
     int rc;
 
-    ROUTE (dfs, path, false, rc, err, walk (dfs, path, true, each, arg, err));
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, true, receiver, err));
+    return rc;
+}
+
+int dfs_layout (dfs_t *dfs, const char *path, bool verify, dfs_layout_f *each,
+                void *arg, dfs_error_t *err)
+{
+    receiver_t receiver = {.layout = each, .arg = arg};
+    int rc;
+
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, verify, receiver, err));
     return rc;
 }

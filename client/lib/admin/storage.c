@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements dfs_storage, which reports the live data on the workers by tier and stored
- * form. Any thread may call the function. Rows with a tier or a form that this library
- * does not know are skipped. */
+/* Reports the live data on the workers by tier and stored form, and the progress of
+ * conversions. Any thread may call the functions. Rows with a tier or a form that this
+ * library does not know are skipped. */
+#include "client/lib/admin/storage.h"
+
 #include <string.h>
 
-#include "client/lib/session/client.h"
+#include "common/memory.h"
 #include "msgs/usage.h"
 
 _Static_assert((int)DFS_FORM_PLAIN == FORM_PLAIN &&
@@ -16,39 +18,110 @@ static const enum dfs_tier tiers[DISK_CLASSES] = {[DISK_SSD] = DFS_TIER_SSD,
                                                   [DISK_HDD] = DFS_TIER_HDD,
                                                   [DISK_BUCKET] = DFS_TIER_BUCKET};
 
-static void read_reply (const Dfs__ClusterStatusReply *reply, dfs_storage_t *storage)
+typedef struct worker_details {
+    uint32_t id;
+    dfs_worker_storage_t storage;
+} worker_details_t;
+
+typedef struct details {
+    dfs_storage_t cluster;
+    bool has_census;
+    worker_details_t workers[];
+} details_t;
+
+static void read_usage (Dfs__FormUsage *const *rows, size_t n,
+                        dfs_form_usage_t usage[DFS_TIERS_MAX][DFS_FORMS_MAX])
 {
-    memset (storage, 0, sizeof *storage);
-    for (size_t i = 0; i < reply->n_usage; i++) {
-        const Dfs__FormUsage *row = reply->usage[i];
+    for (size_t i = 0; i < n; i++) {
+        const Dfs__FormUsage *row = rows[i];
 
         if (row->form < FORMS && row->disk_class != DISK_AUTO &&
             row->disk_class < DISK_CLASSES)
-            storage->usage[tiers[row->disk_class]][row->form] =
+            usage[tiers[row->disk_class]][row->form] =
                 (dfs_form_usage_t){.copies = row->copies,
                                    .true_bytes = row->true_bytes,
                                    .stored_bytes = row->stored_bytes};
     }
-    storage->bytes_moved_down = reply->bytes_moved_down;
-    storage->bytes_moved_up = reply->bytes_moved_up;
-    /* An older broker counts no worker. */
-    storage->workers_uncounted =
-        reply->has_workers_uncounted ? reply->workers_uncounted : reply->n_workers;
+}
+
+static void read_cluster (const Dfs__ClusterStatusReply *reply, dfs_storage_t *storage)
+{
+    *storage = (dfs_storage_t){.bytes_moved_down = reply->bytes_moved_down,
+                               .bytes_moved_up = reply->bytes_moved_up,
+                               /* An older broker counts no worker. */
+                               .workers_uncounted = reply->has_workers_uncounted
+                                                        ? reply->workers_uncounted
+                                                        : reply->n_workers,
+                               .coding = {reply->coding_queued, reply->coding_running,
+                                          reply->coding_done, reply->coding_bytes},
+                               .bucket = {reply->bucket_queued, reply->bucket_running,
+                                          reply->bucket_done, reply->bucket_bytes},
+                               .coding_no_domains = reply->coding_no_domains,
+                               .coding_no_space = reply->coding_no_room,
+                               .bucket_blocked = reply->bucket_blocked,
+                               .stripes_degraded = reply->stripes_degraded};
+    read_usage (reply->usage, reply->n_usage, storage->usage);
+}
+
+dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply)
+{
+    size_t n = reply->n_workers;
+    dfs_worker_info_t *workers = memory_zalloc (
+        n * sizeof *workers + sizeof (details_t) + n * sizeof (worker_details_t));
+    details_t *details = (void *)(workers + n);
+
+    read_cluster (reply, &details->cluster);
+    details->has_census = reply->has_workers_uncounted;
+    for (size_t i = 0; i < n; i++) {
+        const Dfs__WorkerStatus *from = reply->workers[i];
+        worker_details_t *to = &details->workers[i];
+
+        to->id = from->id;
+        to->storage.bucket = from->bucket;
+        read_usage (from->usage, from->n_usage, to->storage.usage);
+    }
+    return workers;
+}
+
+/* A status that was cleared has no details. */
+static const details_t *details_of (const dfs_status_t *status)
+{
+    static const details_t none;
+
+    return status->workers ? (const void *)(status->workers + status->n_workers)
+                           : &none;
+}
+
+bool storage_has_census (const dfs_status_t *status)
+{
+    return details_of (status)->has_census;
+}
+
+const dfs_storage_t *dfs_status_storage (const dfs_status_t *status)
+{
+    return &details_of (status)->cluster;
+}
+
+const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
+                                                const dfs_worker_info_t *worker)
+{
+    static const dfs_worker_storage_t none;
+    const worker_details_t *all = details_of (status)->workers;
+
+    /* The caller may have sorted the workers. */
+    for (size_t i = 0; i < status->n_workers; i++)
+        if (all[i].id == worker->id)
+            return &all[i].storage;
+    return &none;
 }
 
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__ClusterStatus body = DFS__CLUSTER_STATUS__INIT;
+    dfs_status_t status = {0};
+    int rc = dfs_status (dfs, &status, err);
 
-    env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
-    env.cluster_status = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (rc == 0)
-        read_reply (reply->cluster_status_reply, storage);
-    if (reply)
-        dfs__envelope__free_unpacked (reply, NULL);
+        *storage = *dfs_status_storage (&status);
+    dfs_status_clear (&status);
     return rc;
 }

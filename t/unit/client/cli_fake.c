@@ -171,6 +171,36 @@ int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err)
     return 0;
 }
 
+const dfs_storage_t *dfs_status_storage (const dfs_status_t *status)
+{
+    static const dfs_storage_t none;
+
+    (void)status;
+    return &none;
+}
+
+const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
+                                                const dfs_worker_info_t *worker)
+{
+    static const dfs_worker_storage_t none;
+
+    (void)status;
+    (void)worker;
+    return &none;
+}
+
+/* The fake cluster has brokers of an earlier release. */
+int dfs_census (dfs_t *dfs, const char *const *failures, size_t n, uint64_t max_chunks,
+                dfs_census_t *census, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)failures;
+    (void)n;
+    (void)max_chunks;
+    (void)census;
+    return fail (err, DFS_EVERSION, "the broker is too old to count chunks");
+}
+
 void dfs_status_clear (dfs_status_t *status)
 {
     free (status->unmet);

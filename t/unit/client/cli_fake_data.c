@@ -155,10 +155,12 @@ int dfs_put_memory (dfs_t *dfs, dfs_put_item_t *item, const void *data, size_t l
 }
 
 /* A file called "damaged" has a bad copy, "lonely" one out of reach. */
-static int chunks (const char *path, bool verify, dfs_chunk_f *each, void *arg,
-                   dfs_error_t *err)
+int dfs_layout (dfs_t *dfs, const char *path, bool verify, dfs_layout_f *each,
+                void *arg, dfs_error_t *err)
 {
+    static const dfs_stored_t stored[2];
     struct stat s;
+    (void)dfs;
     if (stat (fake_path (path), &s) < 0)
         return fake_errno (err, path);
     if (S_ISDIR (s.st_mode))
@@ -178,19 +180,25 @@ static int chunks (const char *path, bool verify, dfs_chunk_f *each, void *arg,
         replicas[0] = (dfs_replica_t){.name = "w1", .state = "dead", .code = DFS_EUNAVAIL};
         replicas[1] = (dfs_replica_t){.name = "w2", .code = DFS_EUNAVAIL};
     }
-    return each (&chunk, arg);
+    replicas[0].worker = 1;
+    replicas[1].worker = 2;
+    return each (&(dfs_layout_t){.chunk = chunk, .stored = stored}, arg);
+}
+
+typedef struct chunk_receiver {
+    dfs_chunk_f *each;
+    void *arg;
+} chunk_receiver_t;
+
+static int pass_chunk (const dfs_layout_t *layout, void *arg)
+{
+    const chunk_receiver_t *receiver = arg;
+    return receiver->each (&layout->chunk, receiver->arg);
 }
 
 int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
                 dfs_error_t *err)
 {
-    (void)dfs;
-    return chunks (path, false, each, arg, err);
-}
-
-int dfs_verify (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
-                dfs_error_t *err)
-{
-    (void)dfs;
-    return chunks (path, true, each, arg, err);
+    return dfs_layout (dfs, path, false, pass_chunk, &(chunk_receiver_t){each, arg},
+                       err);
 }

@@ -41,6 +41,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_CANCEL:
     case DFS__ENVELOPE__BODY_PLACE:
     case DFS__ENVELOPE__BODY_CLUSTER_STATUS:
+    case DFS__ENVELOPE__BODY_CENSUS:
         return USERS;
     case DFS__ENVELOPE__BODY_STAT:
     case DFS__ENVELOPE__BODY_LIST:
@@ -101,6 +102,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_ACCESS:
     case DFS__ENVELOPE__BODY_RIGHTS_REPLY:
     case DFS__ENVELOPE__BODY_AUDIT_REPLY:
+    case DFS__ENVELOPE__BODY_CENSUS_REPLY:
     case _DFS__ENVELOPE__BODY__CASE_IS_INT_SIZE:
         return NOBODY;
     }

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* dfs_layout reports the shards of one stripe only, so no stripe ID is needed. */
+#include "client/cli/status/layout.h"
+
+#include <stdio.h>
+
+#include "msgs/frames/stripe.h"
+
+redundancy_t layout_redundancy (const dfs_layout_t *layout, layout_filter_f *counts)
+{
+    redundancy_copy_t copies[REDUNDANCY_COPIES];
+    size_t n = 0;
+
+    for (size_t i = 0; i < layout->chunk.n_replicas && n < REDUNDANCY_COPIES; i++) {
+        if (!counts (&layout->chunk.replicas[i]))
+            continue;
+        copies[n] = (redundancy_copy_t){.worker = layout->chunk.replicas[i].worker};
+        if (layout_is_shard (layout, i))
+            copies[n].part = stripe_part (layout->data_shards, layout->stored[i].shard);
+        n++;
+    }
+    return redundancy_of (n > 0 ? copies : NULL, n);
+}
+
+bool layout_is_coded (const dfs_layout_t *layout, const redundancy_t *redundancy)
+{
+    return layout->data_shards > 0 &&
+           (redundancy->decodable || redundancy->replicas == 0);
+}
+
+const char *layout_code_text (const dfs_layout_t *layout, char text[LAYOUT_TEXT])
+{
+    snprintf (text, LAYOUT_TEXT, "%u+%u", layout->data_shards, layout->parity_shards);
+    return text;
+}
+
+const char *layout_shard_text (const dfs_layout_t *layout, uint32_t index,
+                               char text[LAYOUT_TEXT])
+{
+    snprintf (text, LAYOUT_TEXT, "%s shard %u of %u+%u",
+              index < layout->data_shards ? "data" : "parity", index,
+              layout->data_shards, layout->parity_shards);
+    return text;
+}

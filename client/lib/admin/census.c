@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements dfs_census, which adds up the broker's counts page by page. The pages
+ * follow the order of the digests, so the first ones are a uniform sample. Any thread
+ * may call the function. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/admin/storage.h"
+#include "common/bytes.h"
+#include "common/memory.h"
+#include "msgs/counters.h"
+
+#define FAILURES_MAX 4096
+
+/* The counters that are sums over the pages. */
+#define SUM(field) COUNTER_FIELD (dfs_census_t, field)
+static const counter_field_t sums[] = {
+    SUM (replicated_chunks),  SUM (replicas),        SUM (coded_chunks),
+    SUM (bucket_chunks),      SUM (small_chunks),    SUM (small_bytes),
+    SUM (large_chunks),       SUM (large_bytes),     SUM (unreadable_chunks),
+    SUM (unreadable_bytes),   SUM (degraded_chunks), SUM (exposed_chunks),
+    SUM (unplaceable_chunks), SUM (repair_replicas), SUM (repair_shards),
+    SUM (repair_bytes),
+};
+#define N_SUMS (sizeof sums / sizeof sums[0])
+
+typedef struct failures {
+    Dfs__Failure rows[FAILURES_MAX];
+    Dfs__Failure *pointers[FAILURES_MAX];
+    size_t n;
+} failures_t;
+
+static uint64_t *counter (dfs_census_t *census, size_t i)
+{
+    return (void *)((char *)census + sums[i].offset);
+}
+
+/* --- names --- */
+
+/* DISK 0 stands for the whole worker. */
+static int add_failure (failures_t *self, uint32_t worker, uint32_t disk,
+                        dfs_error_t *err)
+{
+    if (self->n == FAILURES_MAX)
+        return fail (err, DFS_ETOOBIG, "cannot predict more than %d failures at once",
+                     FAILURES_MAX);
+    Dfs__Failure *row = self->pointers[self->n] = &self->rows[self->n];
+
+    self->n++;
+    dfs__failure__init (row);
+    row->worker = worker;
+    row->has_disk = disk > 0;
+    row->disk = disk;
+    return DFS_OK;
+}
+
+/* Returns the number in TEXT, or 0 if TEXT is not the number of a disk. */
+static uint32_t parse_disk (const char *text)
+{
+    size_t digits = strspn (text, "0123456789");
+
+    return digits <= 4 && !text[digits] ? (uint32_t)strtoul (text, NULL, 10) : 0;
+}
+
+/* The name of a worker takes precedence over a failure domain. */
+static int resolve (failures_t *self, const dfs_status_t *status, const char *name,
+                    dfs_error_t *err)
+{
+    size_t before = self->n, len = strlen (name);
+    int rc = DFS_OK;
+
+    for (size_t i = 0; i < status->n_workers; i++) {
+        const dfs_worker_info_t *worker = &status->workers[i];
+        size_t own = strlen (worker->name);
+
+        if (strncmp (name, worker->name, own) != 0)
+            continue;
+        if (!name[own])
+            return add_failure (self, worker->id, 0, err);
+        if (name[own] == ':' && parse_disk (name + own + 1) > 0)
+            return add_failure (self, worker->id, parse_disk (name + own + 1), err);
+    }
+    for (size_t i = 0; i < status->n_workers && len > 0 && rc == DFS_OK; i++) {
+        const char *location = status->workers[i].location;
+
+        if (strncmp (location, name, len) == 0 &&
+            (!location[len] || location[len] == '/'))
+            rc = add_failure (self, status->workers[i].id, 0, err);
+    }
+    if (rc == DFS_OK && self->n == before)
+        return fail (err, DFS_ENOENT, "no such worker, disk or failure domain: '%s'",
+                     name);
+    return rc;
+}
+
+static int resolve_all (dfs_t *dfs, const char *const *names, size_t n, failures_t *out,
+                        dfs_error_t *err)
+{
+    dfs_status_t status = {0};
+    int rc = dfs_status (dfs, &status, err);
+
+    if (rc == DFS_OK && !storage_has_census (&status))
+        rc = fail (err, DFS_EVERSION,
+                   "the broker is too old to count chunks: upgrade the brokers");
+    for (size_t i = 0; i < n && rc == DFS_OK; i++)
+        rc = resolve (out, &status, names[i], err);
+    dfs_status_clear (&status);
+    return rc;
+}
+
+/* --- pages --- */
+
+/* Adds the page that starts at FROM to CENSUS, and advances FROM. Returns 1 if more
+ * pages follow. */
+static int add_page (dfs_t *dfs, failures_t *failures, uint8_t from[32],
+                     dfs_census_t *census, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+    Dfs__Census body = DFS__CENSUS__INIT;
+    dfs_census_t part = {0};
+
+    body.has_from = true;
+    body.from = (ProtobufCBinaryData){.len = 32, .data = from};
+    body.failures = failures->pointers;
+    body.n_failures = failures->n;
+    env.body_case = DFS__ENVELOPE__BODY_CENSUS;
+    env.census = &body;
+    int rc = client_query (dfs, &env, &reply, err);
+    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_CENSUS_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc == 0) {
+        const Dfs__CensusReply *page = reply->census_reply;
+
+        counters_to_struct (&page->base, &part, sums, N_SUMS);
+        for (size_t i = 0; i < N_SUMS; i++)
+            *counter (census, i) += *counter (&part, i);
+        census->workers_left = page->workers_left;
+        census->bytes_free = page->bytes_free;
+        if (page->has_next &&
+            (page->next.len != 32 || memcmp (page->next.data, from, 32) <= 0))
+            rc = fail (err, DFS_EPROTO, "the broker's census does not advance");
+        else if ((rc = page->has_next))
+            memcpy (from, page->next.data, 32);
+    }
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+static uint64_t chunks_counted (const dfs_census_t *census)
+{
+    return census->replicated_chunks + census->coded_chunks + census->bucket_chunks;
+}
+
+/* Scales the counts of the digests before END to all digests. */
+static void extrapolate (dfs_census_t *census, const uint8_t end[32])
+{
+    double factor = (double)UINT32_MAX / ((double)get_be32 (end) + 1);
+
+    census->sample = chunks_counted (census);
+    for (size_t i = 0; i < N_SUMS; i++)
+        *counter (census, i) = (uint64_t)((double)*counter (census, i) * factor + 0.5);
+}
+
+int dfs_census (dfs_t *dfs, const char *const *failures, size_t n, uint64_t max_chunks,
+                dfs_census_t *census, dfs_error_t *err)
+{
+    failures_t *resolved = memory_zalloc (sizeof *resolved);
+    dfs_census_t total = {0};
+    uint8_t from[32] = {0};
+    int rc = resolve_all (dfs, failures, n, resolved, err);
+
+    if (rc == DFS_OK)
+        do
+            rc = add_page (dfs, resolved, from, &total, err);
+        while (rc > 0 && (max_chunks == 0 || chunks_counted (&total) < max_chunks));
+    free (resolved);
+    if (rc < 0)
+        return rc;
+    if (rc > 0)
+        extrapolate (&total, from);
+    *census = total;
+    return DFS_OK;
+}
