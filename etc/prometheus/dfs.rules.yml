@@ -25,6 +25,20 @@ groups:
         annotations:
           summary: "{{ $value }} chunks are under-replicated, and repair has not caught up in 15 minutes"
           description: "Run `dfs-client status` to see whether repair needs free space, more workers or more time."
+      - alert: DfsStripesDegraded
+        expr: dfs_stripes_degraded > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} erasure-coded chunks lack a shard, and repair has not caught up in 30 minutes"
+          description: "Restart or replace dead workers. Run `dfs-client analyze --fail WORKER` before you stop another one."
+      - alert: DfsConversionBlocked
+        expr: dfs_conversion_blocked_chunks > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} chunks cannot be converted ({{ $labels.reason }}), so they stay replicated"
+          description: "Run `dfs-client status` to see the cause. Add workers or space, check the bucket, or change the policy."
       - alert: DfsWorkerDead
         expr: dfs_worker_state{state="dead"} == 1
         for: 5m

@@ -45,6 +45,30 @@ tests:
             exp_annotations:
               summary: 7 chunks are under-replicated, and repair has not caught up in 15 minutes
               description: "Run `dfs-client status` to see whether repair needs free space, more workers or more time."
+  - name: stripes stay degraded, and a conversion stays blocked
+    interval: 1m
+    input_series:
+      - {series: 'dfs_cluster_health{state="ok"}', values: '1x400'}
+      - {series: 'dfs_stripes_degraded', values: '3x400'}
+      - {series: 'dfs_conversion_blocked_chunks{to="coded",reason="no_domains"}', values: '5x400'}
+      - {series: 'dfs_conversion_blocked_chunks{to="bucket",reason="no_bucket"}', values: '0x400'}
+    alert_rule_test:
+      - {alertname: DfsStripesDegraded, eval_time: 29m, exp_alerts: []}
+      - alertname: DfsStripesDegraded
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 3 erasure-coded chunks lack a shard, and repair has not caught up in 30 minutes
+              description: "Restart or replace dead workers. Run `dfs-client analyze --fail WORKER` before you stop another one."
+      - {alertname: DfsConversionBlocked, eval_time: 5h59m, exp_alerts: []}
+      - alertname: DfsConversionBlocked
+        eval_time: 6h1m
+        exp_alerts:
+          - exp_labels: {severity: warning, to: coded, reason: no_domains}
+            exp_annotations:
+              summary: 5 chunks cannot be converted (no_domains), so they stay replicated
+              description: "Run `dfs-client status` to see the cause. Add workers or space, check the bucket, or change the policy."
   - name: one broker of three is down, then two; nobody leads then
     interval: 15s
     input_series:
