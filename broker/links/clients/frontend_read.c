@@ -375,12 +375,12 @@ void frontend_verify_done (links_t *self, const action_t *action)
         message_set (r, bytes, v->bytes);
         message_set (r, verified_at_ns, v->verified_at);
     }
-    free (merged);
     if (reply->code < 0)
         job_refuse (job, reply->code, dfs_error_text (reply->code));
     else {
         envelope_put (&job->answer, &out->base);
     }
     reply_send (self, job);
+    free (merged); /* the reply borrows its digests */
     job_release (job);
 }
