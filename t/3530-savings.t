@@ -154,7 +154,7 @@ test_expect_success 'a bucket worker shows the data in its bucket' '
     dfs-client admin policy create cold --replicas 2 --bucket-after 0 && dfs-client mkdir /cold &&
     dfs-client admin policy assign cold /cold && random_file g $cold 4 &&
     dfs-cluster add-worker --bucket "http://127.0.0.1:$(cat s3/port)/cold/dfs" --bucket-credentials ../s3/credentials "$PWD/c" w6 &&
-    dfs-cluster start "$PWD/c" w6 && wait_until 30 worker_is w6 up && dfs-client put g /cold/g &&
+    wait_until 30 worker_is w6 up && dfs-client put g /cold/g &&
     wait_until 60 reports status storage.count=17 storage.to_bucket.done=1 storage.tiers.bucket.bytes_stored=$cold \
         storage.tiers.bucket.bytes_saved=$cold workers.w6.bucket=true workers.w6.bytes_by_tier.bucket=$cold \
         workers.w6.bytes_used=0 workers.w1.bucket=false &&
@@ -213,6 +213,14 @@ test_expect_success OLD 'clients of earlier releases see that stripe as lost' '
 
 test_expect_success 'it stops cleanly' '
     cluster_down c && kill "$server" && wait "$server"
+'
+
+# The SSD is too small for any chunk, so it stays full.
+test_expect_success 'a full SSD does not degrade the cluster while the HDD accepts data' '
+    cluster_make d --workers 1 && patient &&
+    sed -i "s|data = data/w1\$|&, data/w1b\n        capacity = 1MiB, 1GiB\n        class = ssd, hdd|" d/cluster.cfg &&
+    dfs-worker --node w1 --format "$PWD/d/data/w1b" && dfs-cluster start "$PWD/d" && dfs-client put plain /plain &&
+    wait_until 30 reports status storage.tiers.hdd.count=1 && has out.json health=ok workers.w1.condition=ok && cluster_down d
 '
 
 test_done
