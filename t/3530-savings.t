@@ -97,7 +97,7 @@ test_expect_success 'explain lists each shard, and verify finds complete stripes
     dfs-client explain /coded/f >out && cat out &&
     lines out "data shard 0 of 3\+2 +$MiB +2$" "parity shard 4 of 3\+2 +$MiB +2$" "^code 3\+2 .*: met$" "any 2 workers$" &&
     reports verify replicas=6 shards=10 stripes.complete=2 stripes.degraded=0 missing=0 &&
-    dfs-client verify >out && lines out "^stripes: 2 complete, 0 degraded, 0 unreadable$" "6 replicas, 10 shards: 0 corrupt"
+    dfs-client verify >out && lines out "^stripes as found: 2 complete, 0 degraded, 0 unreadable$" "6 replicas, 10 shards: 0 corrupt"
 '
 
 # The text is larger than 1 MiB, but its stored form is not.
@@ -217,10 +217,18 @@ test_expect_success 'it stops cleanly' '
 
 # The SSD is too small for any chunk, so it stays full.
 test_expect_success 'a full SSD does not degrade the cluster while the HDD accepts data' '
-    cluster_make d --workers 1 && patient &&
+    cluster_make d --workers 1 --inline-max 0 && patient &&
     sed -i "s|data = data/w1\$|&, data/w1b\n        capacity = 1MiB, 1GiB\n        class = ssd, hdd|" d/cluster.cfg &&
     dfs-worker --node w1 --format "$PWD/d/data/w1b" && dfs-cluster start "$PWD/d" && dfs-client put plain /plain &&
-    wait_until 30 reports status storage.tiers.hdd.count=1 && has out.json health=ok workers.w1.condition=ok && cluster_down d
+    wait_until 30 reports status storage.tiers.hdd.count=1 && has out.json health=ok workers.w1.condition=ok
+'
+
+# A page of the census has 1024 chunks.
+test_expect_success 'a census counts each chunk once across pages, and extrapolates from a sample' '
+    mkdir many && seq 2499 | (cd many && split -l 1 -a 3) && dfs-client put -r many / &&
+    reports "analyze --fail w1" unreadable_chunks=2500 unreadable_bytes=$((plain + $(seq 2499 | wc -c))) &&
+    "$builddir/t/lib/storage" 1000 >out.json && has out.json sample=1024 && estimate=$(json replicated out.json) &&
+    test "$estimate" -gt 2300 && test "$estimate" -lt 2700 && cluster_down d
 '
 
 test_done

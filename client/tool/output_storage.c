@@ -69,11 +69,14 @@ static const char *saved_text (char *text, size_t cap, const out_usage_t *usage)
     char size[32];
 
     units_format_size (size, sizeof size, amount);
-    if (usage->baseline == 0)
+    if (usage->baseline == 0) {
         snprintf (text, cap, "%s%s", sign, size);
-    else
-        snprintf (text, cap, "%s%s (%s%.0f%%)", sign, size, sign,
-                  100 * (double)amount / (double)usage->baseline);
+        return text;
+    }
+    double percent = 100 * (double)amount / (double)usage->baseline;
+    /* Rounding must not suggest that the data needs no space. */
+    snprintf (text, cap, "%s%s (%s%.0f%%)", sign, size, sign,
+              saved > 0 && percent > 99 ? 99 : percent);
     return text;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Prints the result of dfs_storage for the cluster that DFS_CONFIG names, as one JSON
- * object for shell tests. The program has one thread. */
+ * object for shell tests. "storage MAX" prints a census of at most MAX chunks instead.
+ * The program has one thread. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,11 +22,30 @@ static void print_tier (const char *name, const dfs_form_usage_t *forms)
             name, sum.copies, sum.true_bytes, sum.stored_bytes);
 }
 
-int main (void)
+static int print_census (dfs_t *dfs, const char *max)
+{
+    dfs_census_t census;
+    dfs_error_t err;
+    int rc = dfs_census (dfs, NULL, 0, strtoull (max, NULL, 10), &census, &err);
+
+    dfs_close (&dfs);
+    if (rc < 0) {
+        fprintf (stderr, "storage: %s\n", err.text);
+        return 1;
+    }
+    printf ("{\"replicated\": %" PRIu64 ", \"sample\": %" PRIu64 "}\n",
+            census.replicated_chunks, census.sample);
+    return 0;
+}
+
+int main (int argc, char **argv)
 {
     dfs_storage_t storage;
     dfs_error_t err;
     dfs_t *dfs = dfs_open (&(dfs_options_t){.config = getenv ("DFS_CONFIG")}, &err);
+
+    if (dfs && argc > 1)
+        return print_census (dfs, argv[1]);
     int rc = dfs ? dfs_storage (dfs, &storage, &err) : err.code;
 
     dfs_close (&dfs);

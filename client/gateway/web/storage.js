@@ -13,7 +13,10 @@ const titles = {ssd: "SSD", hdd: "HDD", bucket: "Bucket", plain: "Plain", compre
 /** @param {Usage} usage */
 function saved({bytes_saved: bytes, bytes_stored: stored}) {
     const sign = bytes < 0 ? "-" : "", amount = Math.abs(bytes);
-    return `${sign}${size(amount)}${bytes + stored > 0 ? ` (${sign}${Math.round(100 * amount / (bytes + stored))}%)` : ""}`;
+    if (bytes + stored <= 0)
+        return `${sign}${size(amount)}`;
+    const percent = Math.round(100 * amount / (bytes + stored));
+    return `${sign}${size(amount)} (${sign}${bytes > 0 ? Math.min(percent, 99) : percent}%)`;
 }
 
 /** @param {string} title @param {Usage} usage */
@@ -49,7 +52,7 @@ export function storageSection() {
     /** @param {Status} status */
     const update = ({storage, bytes_logical: logical, replicas}) => {
         element.hidden = storage.count === 0;
-        summary.textContent = `${size(logical)} of files and their history use ${size(storage.bytes_stored)}. That saves ${
+        summary.textContent = `The files have a logical size of ${size(logical)}. With their history, they use ${size(storage.bytes_stored)}. That saves ${
             saved(storage)}, compared with ${count(replicas, "plain replica")}.`;
         body.replaceChildren(...Object.entries(storage.tiers).flatMap(([tier, {forms}]) => Object.entries(forms)
             .filter(([, usage]) => usage.count > 0).map(([form, usage]) => row(`${titles[tier]} · ${titles[form]}`, usage))),

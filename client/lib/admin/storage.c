@@ -108,7 +108,10 @@ const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
     static const dfs_worker_storage_t none;
     const worker_details_t *all = details_of (status)->workers;
 
-    /* The caller may have sorted the workers. */
+    /* The search is needed only if the caller has sorted or copied the workers. */
+    size_t at = ((uintptr_t)worker - (uintptr_t)status->workers) / sizeof *worker;
+    if (at < status->n_workers && all[at].id == worker->id)
+        return &all[at].storage;
     for (size_t i = 0; i < status->n_workers; i++)
         if (all[i].id == worker->id)
             return &all[i].storage;
