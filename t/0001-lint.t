@@ -148,6 +148,7 @@ lost
 status
 feed
 login
+verify
 frontend
 act
 reactor
