@@ -74,6 +74,7 @@ SHELL_TESTS += \
 	t/3520-bucket.t \
 	t/3521-bucket-faults.t \
 	t/3522-bucket-kills.t \
+	t/3530-savings.t \
 	t/3600-resurrect.t \
 	t/4000-strangers.t \
 	t/4010-brokers.t \
