@@ -85,7 +85,7 @@ test_expect_success 'a copy of an old version gets the replicas of its own polic
 '
 
 test_expect_success 'after resurrect, the files are readable without two workers' '
-    wait_until 60 backup_has /cold/text && resurrect && all_coded 6 &&
+    wait_until 60 backup_has /cold/text && resurrect && wait_until 120 all_coded 6 &&
     kill_nodes w2 w5 && reads_back && start_workers w2 w5 && wait_until 120 all_coded 6
 '
 
