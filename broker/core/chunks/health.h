@@ -115,6 +115,11 @@ static inline bool layout_has (const stripe_layout_t *layout, const core_shard_t
            layout->shards[shard_index (shard)] == shard;
 }
 
+/* Returns whether FOUND has a complete and safely placed stripe that may replace all
+ * replicas of a policy with CODE, however many that policy has. */
+bool health_meets_code (const core_t *core, const core_chunk_t *found,
+                        const chunk_code_t *code, enum purpose purpose);
+
 /* --- verdicts --- */
 
 /* The replicas that uploads need, independently of the files that refer to the

@@ -185,6 +185,17 @@ stripe_layout_t health_layout (const core_t *core, const core_chunk_t *found,
     return out;
 }
 
+bool health_meets_code (const core_t *core, const core_chunk_t *found,
+                        const chunk_code_t *code, enum purpose purpose)
+{
+    if (found->n_shards == 0 || code->k == 0 || found->code.m < code->m)
+        return false;
+    const stripe_view_t view = health_stripe (core, found, purpose);
+    const layout_request_t request = {.view = &view, .purpose = purpose};
+
+    return view.k == found->code.k && health_layout (core, found, &request).safe;
+}
+
 bool health_code_fits (core_t *core, const chunk_code_t *code)
 {
     for (uint32_t level = 0; code->k > 0 && level < DOMAIN_DEPTH; level++)

@@ -3,10 +3,10 @@
  * proposed. The check runs on the storage thread, between two steps of the core. */
 #include "broker/core/uploads/uploads.h"
 
-/* Stores the number of durable replicas of KEY in *COPIES. Returns DFS_EINVAL if the
- * chunk's length differs from LENGTH, unless LENGTH is 0. */
-static int count_replicas (core_t *core, const copykey_t *key, uint64_t length,
-                           uint32_t *copies)
+/* Stores the number of durable replicas of KEY under POLICY in *COPIES. Returns
+ * DFS_EINVAL if the chunk's length differs from LENGTH, unless LENGTH is 0. */
+static int count_replicas (core_t *core, const core_policy_t *policy,
+                           const copykey_t *key, uint64_t length, uint32_t *copies)
 {
     const chunk_t *chunk = chunks_find (core, key);
     core_chunk_t found;
@@ -15,6 +15,9 @@ static int count_replicas (core_t *core, const copykey_t *key, uint64_t length,
     if (code != DFS_OK)
         return code;
     *copies = health_redundancy (core, &found, FOR_COMMIT);
+    if (*copies < policy->replicas &&
+        health_meets_code (core, &found, &policy->code, FOR_COMMIT))
+        *copies = policy->replicas;
     if (PLANTED (BUG_DISK_KEPT) && chunk && chunk->claim.promised > *copies)
         *copies = chunk->claim.promised;
     return length > 0 && health_length_differs (&found, length) ? DFS_EINVAL : DFS_OK;
@@ -34,7 +37,7 @@ void core_commit (core_t *core, core_commit_t *request)
         uint32_t copies = 0;
 
         request->code =
-            count_replicas (core, &request->keys[i],
+            count_replicas (core, policy, &request->keys[i],
                             request->lengths ? request->lengths[i] : 0, &copies);
         /* A client that must prove possession may not learn that the chunk exists. */
         if (request->code == DFS_EINVAL && request->prove)

@@ -9,7 +9,7 @@
 
 #include "broker/core/chunks/convert.h"
 
-#define CHUNK_MAX (64 * MIB)
+#define CHUNK_MAX       (64 * MIB)
 #define CONGESTED_DELAY (50 * MS)
 
 /* A Place request that is not yet completely answered. */
@@ -155,13 +155,15 @@ static uint64_t workers_wait (const core_t *core)
     return 2 * core->config.heartbeat_timeout_ns + core->config.heartbeat_ns;
 }
 
-static void have (core_t *core, pin_t *pin, uint32_t copies)
+/* Reports COPIES replicas to the client. Until the commit, the chunk is repaired
+ * urgently if it is worth fewer than PROMISE replicas. */
+static void have (core_t *core, pin_t *pin, uint32_t copies, uint32_t promise)
 {
     core_placed_t *placed = reply (core, pin);
 
     placed->have = true;
     placed->copies = copies;
-    pin->promise = copies;
+    pin->promise = promise;
     uploads_pin_durable (core, pin);
 }
 
@@ -254,13 +256,16 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     }
     live = health_replicas (core, &found, FOR_HAVE, NULL);
     if (live >= policy->replicas && !pin->prove) {
-        have (core, pin, live);
+        have (core, pin, live, live);
         return true;
     }
-    /* The promise is the policy's, so that the loss of a spare shard does not break it.
-     */
-    if (health_redundancy (core, &found, FOR_HAVE) >= policy->replicas && !pin->prove) {
-        have (core, pin, policy->replicas);
+    /* The promise is at most the policy's, so that the loss of a spare shard does not
+     * break it. */
+    const uint32_t worth = health_redundancy (core, &found, FOR_HAVE);
+    if (!pin->prove && (worth >= policy->replicas ||
+                        health_meets_code (core, &found, &policy->code, FOR_HAVE))) {
+        have (core, pin, policy->replicas,
+              worth < policy->replicas ? worth : policy->replicas);
         return true;
     }
     /* A holder that has just returned is not synced yet, but soon will be. */
@@ -310,7 +315,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
             return true;
         }
         if (placement.n_chosen == 0 && !pin->prove) {
-            have (core, pin, live);
+            have (core, pin, live, live);
             return true;
         }
     }
