@@ -19,6 +19,7 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/lib/dfs_admin.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
@@ -212,6 +213,28 @@ static int make_dir (dfs_t *dfs, const char *dir, dfs_error_t *err)
     return rc < 0 ? rc : dfs_mkdir (dfs, dir, 0755, false, err);
 }
 
+/* Gives the directory DIR of an upload the policy that its object will have, which is
+ * that of the nearest existing name. The parts then get the object's replicas and
+ * compression, and their history does not keep its chunks under another policy. An
+ * access key may be unable to see or assign the policy. The completion then stores the
+ * data again if it has too few replicas. */
+static void inherit_policy (const s3_t *s3, const char *dir)
+{
+    object_t object = {0};
+    dfs_error_t err = {0};
+    int rc = object_find (s3, s3->dfs, s3->bucket, s3->key, &object, &err);
+
+    for (char *slash; (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && object.path &&
+                      (slash = strrchr (object.path, '/')) && slash > object.path;) {
+        *slash = 0;
+        dfs_stat_clear (&object.st);
+        rc = dfs_stat (s3->dfs, object.path, true, &object.st, NULL);
+    }
+    if (rc == 0)
+        dfs_policy_assign (s3->dfs, dir, object.st.policy, NULL);
+    object_clear (&object);
+}
+
 const failure_t *s3_create_multipart (s3_t *s3)
 {
     uint8_t raw[(UPLOAD_ID_SIZE - 1) / 2];
@@ -237,8 +260,10 @@ const failure_t *s3_create_multipart (s3_t *s3)
     target.mtime_ns = options.mtime_ns;
     char *to = path_of (id, MULTIPART_LINK), *link_text = format_target (s3, &target);
     int rc = make_dir (dfs, dir, &err);
-    if (rc == 0)
+    if (rc == 0) {
+        inherit_policy (s3, dir);
         rc = dfs_symlink (dfs, link_text, to, false, &err);
+    }
     if (rc == 0)
         rc = metadata_write (dfs, (dfs_at_t){0, dir}, &metadata, NULL, &err);
     metadata_clear (&metadata);
