@@ -148,6 +148,19 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 
 /* --- late --- */
 
+/* A worker downloads one piece after another from its bucket, and sends nothing of a
+ * piece before it has verified all of it. A new request would start that again. */
+static bool is_late (const get_piece_t *piece, uint64_t now, uint64_t late)
+{
+    const get_t *get = piece->get;
+
+    if (piece->heard_at == 0 || piece->worker == 0 ||
+        piece->worker != piece->bucket_worker)
+        return now - piece->heard_at >= late;
+    late = get->dfs->timeout_ns / 2;
+    return now >= piece->heard_at + late && now >= get->bucket_heard_at + late;
+}
+
 void get_late (get_t *get, uint64_t now)
 {
     get_piece_t *piece, *next;
@@ -161,7 +174,7 @@ void get_late (get_t *get, uint64_t now)
     ask_twice (get, now, twice);
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
-        if (piece->running || piece->inbox || now - piece->heard_at < late)
+        if (piece->running || piece->inbox || !is_late (piece, now, late))
             continue;
         get_cancel (piece->attempt);
         if (piece->worker != 0)
