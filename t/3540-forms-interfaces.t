@@ -110,7 +110,7 @@ test_expect_success 'without that worker, S3 copies objects and parts' '
 
 test_expect_success 'after the outage, everything is coded and intact' '
     dfs-cluster start "$PWD/c" w2 && coded /raw/copy /cold/joined /cold/random &&
-    has_content /cold/joined joined && s3_reads && all_verified_soon && cluster_down c
+    has_content /cold/joined joined && s3_reads && wait_until 60 health_is ok && cluster_down c
 '
 
 test_done

@@ -11,14 +11,17 @@ for program in python3 curl; do
 done
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0 PYTHONPATH=$srcdir/client/python
 ASAN_LIBRARY=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
-export DFS_LIBRARY PYTHONPATH ASAN_LIBRARY
+STRIPES=$(realpath "$srcdir/t/lib/stripes.sh")
+export DFS_LIBRARY PYTHONPATH ASAN_LIBRARY STRIPES
 
 table () {
     python3 -B "$srcdir/t/settings/table.py" "$1"
 }
-# The tests tell policies apart by their replica counts.
+# The tests tell policies apart by their replica counts. Only the policy "packed" compresses.
 policies () {
-    dfs-client admin policy create two --replicas 2 && dfs-client admin policy create four --replicas 4
+    dfs-client --config home/cluster.cfg admin policy set default --compress off && dfs-client admin policy set default --compress off &&
+        dfs-client admin policy create two --replicas 2 && dfs-client admin policy create four --replicas 4 &&
+        dfs-client admin policy create packed --replicas 1 --compress on --code 2+1 --code-after 0
 }
 
 test_expect_success FUSE,python3,curl 'one cluster has users, mounts and a gateway, and another can follow it' '

@@ -3,10 +3,12 @@
 import os
 import subprocess
 
-from cell import HOME, client, query, run, wait_for
+from cell import HOME, LARGE, client, query, run, wait_for
 
 
 class Attachment:
+    large = False  # the row needs a large cell, and shares it only with other such rows
+
     def __init__(self, cell):
         self.cell = cell
 
@@ -216,8 +218,62 @@ class Content(Attachment):
         return outcome(self.cell.ask("cat", self.file).stdout, b"old", b"current")
 
 
+class StoredForm(Attachment):
+    """Observes the replicas and shards of the result in the workers' volumes."""
+    large = True
+
+    def copies(self, path, cluster=()):
+        """Returns the part number and the stored size of each copy of the file's only chunk."""
+        config, workers = (HOME[1], "w1") if cluster else (os.environ["DFS_CONFIG"], "w1 w2 w3")
+        chunk, = query(*cluster, "explain", path)
+        script = f'mkdir -p "$1" && cd "$1" && . "$STRIPES" && for worker in {workers}; do copies_on $worker || exit; done'
+        lines = run("env", "DFS_CONFIG=" + config, "sh", "-c", script, "sh", self.cell.name).stdout.decode().splitlines()
+        return [(int(part), int(size)) for _, digest, part, size in map(str.split, lines) if digest == chunk["id"]]
+
+    def is_coded(self, path, cluster=()):
+        """Returns whether the chunk has no replica. Shards may outlast the return of replicas."""
+        return min(self.copies(path, cluster))[0] > 0
+
+
+class Code(StoredForm):
+    """The directory and the file have the policy `packed`, which compresses and codes. No other policy does either."""
+
+    def store(self, word):
+        client("put", "-", self.cell.file, data=self.cell.content(word))
+
+    def set_old(self):
+        client("admin", "policy", "assign", "-r", "packed", self.cell.dir)
+        self.store("old")
+
+    def set_current(self):
+        self.store("current")
+        wait_for(lambda: self.is_coded(self.cell.file))
+
+    def observe(self):
+        coded = self.cell.query("explain", self.file)[0]["policy"] == "packed"
+        wait_for(lambda: self.is_coded(self.file, self.cell.cluster) == coded)
+        return kept_if(coded)
+
+
+class Compression(StoredForm):
+    """A copy within a cluster shares the chunk, and thus its compression, whatever the policy of the copy is."""
+
+    def observe(self):
+        sizes = [size * (2 if part else 1) for part, size in self.copies(self.file, self.cell.cluster)]
+        return kept_if(max(sizes) < LARGE * 3 // 4)
+
+
+class CodedContent(StoredForm):
+    def observe(self):
+        content = self.cell.ask("cat", self.file).stdout
+        result = outcome(content, self.cell.content("old"), self.cell.content("current"))
+        assert result != "none" or content == self.cell.content("new")
+        return result
+
+
 ATTACHMENTS = {
     "permissions": Permissions, "private": Private, "revocation": Revocation, "quota": Quota, "policy": Policy,
     "access-key": AccessKey, "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,
+    "code": Code, "compression": Compression, "coded-content": CodedContent,
 }

@@ -4,10 +4,12 @@
 The current directory holds the mounts mnt and locks of the cluster away, and the cluster home, which knows it."""
 import json
 import os
+import random
 import subprocess
 import time
 
 HOME = ("--config", os.path.abspath("home/cluster.cfg"))
+LARGE = 2200 * 1024
 
 
 def run(*words, data=b"", check=True):
@@ -33,10 +35,13 @@ def wait_for(function):
 
 
 class Cell:
-    """The operation acts on `tree`. The settings belong to `dir` in it, and to `file` in that."""
+    """The operation acts on `tree`. The settings belong to `dir` in it, and to `file` in that.
 
-    def __init__(self, operation, interface):
-        self.name = f"{operation}-{interface}"
+    The files of a `large` cell are big enough for an erasure code, even when they are compressed."""
+
+    def __init__(self, operation, interface, large):
+        self.large = large
+        self.name = f"{operation}-{interface}" + "-large" * large
         self.top = "/" + self.name  # also an S3 bucket
         self.tree = self.top + "/t"
         self.dir = self.tree + "/d"
@@ -45,6 +50,10 @@ class Cell:
         self.cluster = ()
         client("mkdir", "-p", self.dir)
         client("--user", "owner", "put", "-", self.file, data=b"old")
+
+    def content(self, word):
+        """Returns the bytes for the version WORD of a file. No two large cells share a chunk."""
+        return random.Random(self.name + word).randbytes(LARGE // 2).hex().encode() if self.large else word.encode()
 
     def mark_restore_point(self):
         self.at = str(query("put", "-", self.top + "/mark")[0]["version"])

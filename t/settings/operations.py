@@ -17,9 +17,9 @@ def web(method, request, data=b""):
         os.environ["WEB"] + "/api/1/" + request, data=data)
 
 
-def python(statement):
+def python(statement, data=b""):
     run("env", "LD_PRELOAD=" + os.environ["ASAN_LIBRARY"], "ASAN_OPTIONS=detect_leaks=0", sys.executable, "-B", "-c",
-        "import dfs; c = dfs.Client(); " + statement)
+        "import dfs, sys; c = dfs.Client(); " + statement, data=data)
 
 
 def one_by_one(remove_file, remove_directory):
@@ -44,12 +44,12 @@ RENAME = {
     "web": lambda old, new: web("POST", f"rename?path={old}&to={new}"),
 }
 WRITE = {
-    "client": lambda path: client("put", "-", path, data=b"new"),
-    "mount": lambda path: run("tee", "mnt" + path, data=b"new"),
-    "s3": lambda path: s3("PUT", path, b"new"),
-    "s3-copy": lambda path: (s3("PUT", path + "2", b"new"), s3("PUT", path, b"", "-H", f"x-amz-copy-source: {path}2")),
-    "python": lambda path: python(f"f = c.open({path!r}, 'wb'); f.write(b'new'); f.close()"),
-    "web": lambda path: web("PUT", "file?replace=1&path=" + path, b"new"),
+    "client": lambda path, data: client("put", "-", path, data=data),
+    "mount": lambda path, data: run("tee", "mnt" + path, data=data),
+    "s3": lambda path, data: s3("PUT", path, data),
+    "s3-copy": lambda path, data: (s3("PUT", path + "2", data), s3("PUT", path, b"", "-H", f"x-amz-copy-source: {path}2")),
+    "python": lambda path, data: python(f"f = c.open({path!r}, 'wb'); f.write(sys.stdin.buffer.read()); f.close()", data),
+    "web": lambda path, data: web("PUT", "file?replace=1&path=" + path, data),
 }
 
 
@@ -89,11 +89,11 @@ def fetch(cell):
 
 
 def overwrite(interface, cell):
-    WRITE[interface](cell.file)
+    WRITE[interface](cell.file, cell.content("new"))
 
 
 def rename_over(interface, cell):
-    WRITE[interface](cell.dir + "/new")
+    WRITE[interface](cell.dir + "/new", cell.content("new"))
     RENAME[interface](cell.dir + "/new", cell.file)
 
 
@@ -101,7 +101,7 @@ def delete(interface, cell):
     """Deletes the tree, and creates the same names again."""
     REMOVE[interface](cell)
     client("mkdir", "-p", cell.dir)
-    WRITE[interface](cell.file)
+    WRITE[interface](cell.file, cell.content("new"))
 
 
 def through(interfaces, operation):

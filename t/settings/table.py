@@ -29,16 +29,20 @@ file-lock       kept     kept      kept      none        kept    none  none     
 file-mode       old      kept      old       old         kept    kept  kept     kept   kept       none         none
 file-attribute  old      kept      old       old         kept    kept  none     kept   kept       none         none
 content         old      kept      old       old         kept    kept  kept     kept   none       none         none
+code            kept     kept      kept      kept        kept    kept  none     none   kept       kept         none
+compression     kept     kept      kept      kept        kept    kept  kept     none   kept       kept         none
+coded-content   old      kept      old       old         kept    kept  kept     kept   none       none         none
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
 
 
-def check(operation, interface, first):
+def check(operation, interface, first, large):
     """Returns the cells of this column that are wrong."""
-    cell = Cell(operation, interface)
+    cell = Cell(operation, interface, large)
     # A mirror sees the same changes from every interface, and takes seconds.
-    rows = {name: kind(cell) for name, kind in ATTACHMENTS.items() if name != "mirror" or first or os.environ.get("DFS_LONG")}
+    rows = {name: kind(cell) for name, kind in ATTACHMENTS.items()
+            if kind.large == large and (name != "mirror" or first or os.environ.get("DFS_LONG"))}
     try:
         for row in rows.values():
             row.set_old()
@@ -60,9 +64,12 @@ def main(operation):
         print(*HEADER)
         return
     interfaces = list(OPERATIONS[operation])
+    # Large cells are slow, and only the interfaces that store data differ for them.
+    with_large = interfaces if operation in ("overwrite", "rename-over") or os.environ.get("DFS_LONG") else interfaces[:1]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = pool.map(lambda interface: check(operation, interface, interface == interfaces[0]), interfaces)
-        wrong = [line for lines in results for line in lines]
+        results = [pool.submit(check, operation, interface, interface == interfaces[0], large)
+                   for interface in interfaces for large in (False, True) if not large or interface in with_large]
+        wrong = [line for result in results for line in result.result()]
     sys.exit("\n".join(wrong) or 0)
 
 
