@@ -63,9 +63,9 @@ test_expect_success 'the parts of a multipart upload have the policy of the obje
     dfs-client admin policy set default --history 1h && text_file one $((8 * MiB)) 6 && text_file two $((2 * MiB)) 7 &&
     s3_begin /raw/new/multi && s3_part 1 -T one && coded "/.dfs/uploads/$upload/00001" &&
     takes "/.dfs/uploads/$upload/00001" 12 12 &&
-    s3_part 2 -H "x-amz-copy-source: /cold/random" -H "x-amz-copy-source-range: bytes=1000-6000999" &&
+    s3_part 2 -H "x-amz-copy-source: /raw/wide" -H "x-amz-copy-source-range: bytes=1000-6000999" &&
     s3_part 3 -H "x-amz-copy-source: /raw/wide" && s3_part 4 -T two && s3_complete &&
-    { cat one && range_of random 1000 6000000 && cat wide two; } >multi &&
+    { cat one && range_of wide 1000 6000000 && cat wide two; } >multi &&
     coded /raw/new/multi && s3_ranges /raw/new/multi multi && has_content /raw/new/multi multi &&
     dfs-client rm /raw/new/multi
 '
