@@ -149,6 +149,7 @@ lost
 status
 feed
 login
+verify
 frontend
 act
 reactor
