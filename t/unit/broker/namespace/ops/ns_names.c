@@ -218,7 +218,7 @@ static void setattr_changes_what_it_names (void **state)
     ns_digest ('A', key.digest);
     assert_int_equal (namespace_chunk (fx->ns, &key, &facts, NULL), 1);
     assert_int_equal (facts.replicas, 3);
-    assert_int_equal (facts.refs, 4); /* the past counts under policy 1 */
+    assert_int_equal (facts.refs, 2); /* the history shares the new tree */
     ns_text (&policy.path, "/none");
     assert_code (ns_code (ns_apply (fx, &op)), DFS_ENOENT);
 
