@@ -7,9 +7,6 @@ code_is () { # DATA PARITY SECONDS: the settings of the default policy
     dfs-client admin policy list --json >policies &&
         test "$(json 0.data_shards policies) $(json 0.parity_shards policies) $(json 0.code_after_seconds policies)" = "$*"
 }
-status_says () {
-    dfs-client status >status; grep "$1" status
-}
 
 test_expect_success 'a policy has no code at first, and each option keeps the other settings' '
     cluster_up c --workers 2 --replicas 2 && code_is 0 0 2592000 &&

@@ -21,10 +21,6 @@ shards_on () { # WORKER
 has_shards () { # WORKER LEAST [SHARDS]
     test "$(shards_on "$1")" -ge "$2" && is_coded /f "${3-6}"
 }
-is_drained () {
-    dfs-client status >status
-    grep "$1 is drained" status
-}
 # begun PATTERN: a part of /f matches, which is 0 for a replica.
 begun () {
     copies_of /f && cut -d " " -f 3 copies | grep -qx "$1"
@@ -62,6 +58,11 @@ test_expect_success 'a damaged shard is never returned, and scrub has it replace
     wait_until 120 all_verified /f && dfs-cluster stop c w2 && reads_back && dfs-cluster start c w2
 '
 
+test_expect_success 'stripes that were rebuilt on two servers are reported until the third returns' '
+    wait_until 120 at_most 2 && dfs-cluster kill c w2 KILL && wait_until 120 status_says "8 erasure-coded chunks would not survive" &&
+    health_is degraded && is_coded /f 6 && reads_back && dfs-cluster start c w2 && wait_until 120 at_most 2 && wait_until 60 health_is ok
+'
+
 test_expect_success 'the shards of a replaced disk are rebuilt' '
     wait_until 120 at_most 2 && dfs-cluster kill c w3 KILL && rm -r c/data/w3 && dfs-worker --node w3 --format "$PWD/c/data/w3" &&
     dfs-cluster start c w3 && reads_back && wait_until 120 has_shards w3 16 && wait_until 120 at_most 2 &&
@@ -73,12 +74,12 @@ test_expect_success 'stripes spread to a new worker' '
 '
 
 test_expect_success 'after a drain, the stripes survive the loss of another worker' '
-    dfs-client admin drain w2 && wait_until 120 is_drained w2 && dfs-client admin remove w2 && dfs-cluster stop c w2 &&
+    dfs-client admin drain w2 && wait_until 120 status_says "w2 is drained" && dfs-client admin remove w2 && dfs-cluster stop c w2 &&
     wait_until 120 at_most 2 && dfs-cluster stop c w4 && reads_back && dfs-cluster start c w4 && wait_until 120 at_most 2
 '
 
 test_expect_success 'a drain that leaves too few servers for the code restores the replicas' '
-    dfs-client admin drain w4 && wait_until 120 is_drained w4 && dfs-client admin remove w4 && dfs-cluster stop c w4 &&
+    dfs-client admin drain w4 && wait_until 120 status_says "w4 is drained" && dfs-client admin remove w4 && dfs-cluster stop c w4 &&
     wait_until 120 is_replicated /f 2 && reads_back && all_verified /f
 '
 

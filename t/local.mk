@@ -14,7 +14,8 @@ AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; 
 # The files that wait longest for timers start first, so that the others run meanwhile.
 LONGEST_TESTS = \
 	t/6210-follow.t t/6240-line.t t/6280-three-sites.t \
-	t/6250-mid-round.t t/3400-reclaim.t t/6550-room.t
+	t/6250-mid-round.t t/3400-reclaim.t t/6550-room.t \
+	t/3500-codes.t t/3501-code-faults.t
 # make lint
 LINT_TESTS = t/0009-lint-new.t t/0001-lint.t
 # make check-packages: these build the Debian packages and the container image.
@@ -50,8 +51,6 @@ SHELL_TESTS += \
 	t/3150-quiet-scrub.t \
 	t/3490-compression.t \
 	t/3495-code-policy.t \
-	t/3500-codes.t \
-	t/3501-code-faults.t \
 	t/3502-code-space.t \
 	t/3160-offline.t \
 	t/3170-slow.t \

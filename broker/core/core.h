@@ -145,6 +145,7 @@ typedef struct core_status {
     uint64_t coding_no_domains; /* blocked because there are too few failure domains */
     uint64_t coding_no_room;    /* blocked because the workers are nearly full */
     uint64_t stripes_degraded;
+    uint64_t stripes_exposed; /* complete, but one failure domain has over m shards */
     /* Moves to a bucket, counted in the same way. */
     uint64_t bucket_queued, bucket_running, bucket_done, bucket_bytes;
     uint64_t bucket_blocked; /* no bucket accepts chunks */

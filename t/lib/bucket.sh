@@ -40,10 +40,6 @@ status_field () {
 status_is () {
     test "$(status_field "$1")" = "$2"
 }
-status_says () {
-    dfs-client status >status
-    grep "$1" status
-}
 # in_bucket N: the buckets have N chunks.
 in_bucket () {
     "$builddir/t/lib/storage" >storage.json && test "$(json bucket.copies storage.json)" -eq "$1"

@@ -110,6 +110,11 @@ worker_state () (
 worker_is () {
     test "$(worker_state "$1")" = "$2"
 }
+# status_says PATTERN: the text output of status has a matching line.
+status_says () {
+    dfs-client status >status
+    grep "$1" status
+}
 
 # all_verified [PATH]: every copy is where it is said to be, and whole; v.json has the counts.
 # A test on hosts names its own client.

@@ -158,6 +158,7 @@ typedef struct health {
     bool repair;      /* the chunk is under-replicated */
     bool urgent;      /* an upload depends on the repair */
     bool coded;       /* a stripe is the form in which the chunk is to be kept */
+    bool exposed;     /* one failure domain has more than m shards of that stripe */
     bool archived;    /* a bucket has the chunk, and is to keep it */
     bool lost_object; /* the step is NEXT_LOST, and an object is damaged or missing */
     bool trim_shards; /* NEXT_TRIM drops all shards instead of a replica */

@@ -259,6 +259,7 @@ static bool classify_coded (core_t *core, const core_chunk_t *found,
         health->next = NEXT_CHECK;
     } else if (layout.missing == 0 && (!layout.safe || can_spread (core, &layout))) {
         health->next = NEXT_SPREAD;
+        health->exposed = !layout.safe;
         health->missing = 1;
     }
     return true;

@@ -73,6 +73,8 @@ static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
     self->idle_repairs -= job->idle && job->health.repair;
     core->figures.stripes_degraded += health.coded && health.repair;
     core->figures.stripes_degraded -= job->health.coded && job->health.repair;
+    core->figures.stripes_exposed += health.exposed;
+    core->figures.stripes_exposed -= job->health.exposed;
     core->figures.bucket_damaged += health.lost_object;
     core->figures.bucket_damaged -= job->health.lost_object;
     core->figures.moves += move;

@@ -350,8 +350,10 @@ static enum started start_spread (core_t *core, repair_job_t *job,
     placement.optional = layout.safe;
     if (job->target == 0 && placement.most >= layout.load)
         placement.most = layout.load - 1;
+    /* The job of an exposed stripe stays, so that status reports the stripe. */
     if (!placement_choose_shard (core, &placement, index))
-        return abandon (core, job);
+        return job->health.exposed ? block (core, job, placement.full)
+                                   : abandon (core, job);
     return send_shard (core, job, view, index, layout.holders[index],
                        placement.holders[index]);
 }

@@ -44,6 +44,8 @@ static void note_worker (links_t *self, const mail_totals_t *mail,
             core->lost > 0 ? "some chunks have no reachable replica"
             : core->under_replicated > 0
                 ? "its chunks are under-replicated until repair has copied them"
+            : core->stripes_exposed > 0
+                ? "its shards have been rebuilt, but on too few workers"
             : core->health == HEALTH_OK
                 ? "all its chunks have replicas on other workers"
                 : "its chunks are being checked for missing replicas");
@@ -86,6 +88,12 @@ static void note_waiting (links_t *self, const core_status_t *core,
             " chunk%s %s waiting for free space: no eligible worker has enough",
             core->waiting_room, plural (core->waiting_room),
             core->waiting_room == 1 ? "is" : "are");
+    if (core->stripes_exposed > 0)
+        status_note (self, out,
+                     "placement rule not met: %" PRIu64
+                     " erasure-coded chunk%s would not survive the loss of another "
+                     "worker (add a worker, or set the policy to --code off)",
+                     core->stripes_exposed, plural (core->stripes_exposed));
     if (core->coding_no_domains > 0)
         status_note (self, out,
                      "cannot erasure-code %" PRIu64

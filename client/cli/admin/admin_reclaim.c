@@ -197,8 +197,8 @@ static int show (const dfs_reclaim_chunk_t *chunk, void *arg)
         const char *name = worker_name (e->status, copy->worker);
 
         if (!copies) {
-            printf ("  stored on %s, birth number %" PRIu64 "%s%s\n", name,
-                    copy->birth, copy->damaged ? ", damaged" : "",
+            printf ("  stored on %s, birth number %" PRIu64 "%s%s\n", name, copy->birth,
+                    copy->damaged ? ", damaged" : "",
                     copy->dropped ? ", being deleted" : "");
             continue;
         }

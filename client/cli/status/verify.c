@@ -358,8 +358,8 @@ static void verify_report (const verifier_t *v, const char *cipher)
     damage_text (v);
     if (v->shards > 0) {
         snprintf (shards, sizeof shards, ", %" PRIu64 " shards", v->shards);
-        tool_say ("stripes as found: %" PRIu64 " complete, %" PRIu64 " degraded, %" PRIu64
-                  " unreadable\n",
+        tool_say ("stripes as found: %" PRIu64 " complete, %" PRIu64
+                  " degraded, %" PRIu64 " unreadable\n",
                   v->complete, v->degraded, v->unreadable);
     }
     tool_say ("%" PRIu64 " files, %" PRIu64 " chunks (%s), %" PRIu64
