@@ -1,9 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
 test_description="Compressed chunks take less space, and every interface returns the original bytes"
+. "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
-. "$srcdir/t/lib/mounts.sh"
 . "$srcdir/t/lib/stripes.sh"
 fuse_prereq
 

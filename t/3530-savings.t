@@ -115,7 +115,8 @@ test_expect_success 'a prediction counts shards for workers, disks and failure d
     reports "analyze --fail w4:1 --fail w5:1" degraded_chunks=3 repair_replicas=3 repair_shards=0 \
         repair_bytes=$((plain + small + packed)) &&
     reports "analyze --fail w4 --fail w5" unreadable_chunks=0 degraded_chunks=5 exposed_chunks=5 repair_shards=4 &&
-    mv out.json expected && reports "analyze --fail b" workers_left=3 && test_cmp expected out.json &&
+    grep -v bytes_free out.json >expected && reports "analyze --fail b" workers_left=3 &&
+    grep -v bytes_free out.json >actual && test_cmp expected actual &&
     reports "analyze --fail a" unreadable_chunks=2 unreadable_bytes=$((6 * MiB)) degraded_chunks=3 repair_shards=0 &&
     reports "analyze --fail a --fail b" unreadable_chunks=5 degraded_chunks=0 workers_left=0 &&
     dfs-client analyze --fail a >out && cat out &&

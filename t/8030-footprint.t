@@ -31,11 +31,6 @@ test_expect_success LARGE_DISK 'an idle worker keeps little more than its large 
     random_file f $((36 << 20)) 1 && dfs-client put f /f && wait_until 30 volumes_below 39 && test "$(mib c/data/w1/spare)" -le 2
 '
 
-test_expect_success LARGE_DISK 'the spare file of a worker grows with the number of its replicas' '
-    random_file f 5500000 3 && mkdir many && split -a 3 -b 5000 f many/ && dfs-client put -r many /many &&
-    wait_until 30 has_mib 8 c/data/w1/spare
-'
-
 reserve_has_grown () {
     data=c/data/$1/namespace/data.mdb
     test $(($(mib $data) - $(stat -c %s $data) / 1048576)) -gt 9
@@ -50,6 +45,11 @@ test_expect_success LARGE_DISK 'the journal and the namespace reserve of a broke
 test_expect_success LARGE_DISK 'a journal with segments of several sizes survives kill -9' '
     for b in b1 b2 b3; do dfs-cluster kill c $b KILL || return 1; done && dfs-cluster start c &&
     dfs-client get -r /small back && diff -r small back
+'
+
+test_expect_success LARGE_DISK 'the spare file of a worker grows with the number of its replicas' '
+    random_file f 5500000 3 && mkdir many && split -a 3 -b 5000 f many/ && dfs-client put -r many /many &&
+    wait_until 30 has_mib 8 c/data/w1/spare
 '
 
 test_expect_success 'it stops cleanly' 'cluster_down c'

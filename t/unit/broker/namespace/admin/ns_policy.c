@@ -112,10 +112,10 @@ static void everything_under_a_policy_is_found (void **state)
     fx->session = 5;
     assert_ok (ns_code (ns_stage (fx, 1, 0, "C", 0, 2)));
     assert_use (fx, 2, "2 directories 2 files 0 past 1 uploads 3");
-    assert_ok (assign (fx, "/d/f", 1)); /* history keeps it as it was */
-    assert_use (fx, 2, "2 directories 1 files 1 past 1 uploads 3");
+    assert_ok (assign (fx, "/d/f", 1)); /* its chunks leave, but not its history */
+    assert_use (fx, 2, "2 directories 1 files 1 past 1 uploads 1");
     assert_ok (ns_rm (fx, "/d/link"));
-    assert_use (fx, 2, "2 directories 0 files 2 past 1 uploads 3");
+    assert_use (fx, 2, "2 directories 0 files 2 past 1 uploads 1");
     assert_ok (ns_code (ns_prune (fx, fx->time, 1000)));
     assert_use (fx, 2, "2 directories 0 files 0 past 1 uploads 1");
     assert_use (fx, 1, "1 directories 1 files 0 past 0 uploads 2");
