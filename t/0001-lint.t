@@ -116,7 +116,7 @@ hello liveness directory
 eligible policies credit
 sessions placement health
 chunks drops walk
-cold
+cold gather
 verify recode
 repair
 sweep balance convert

@@ -12,6 +12,7 @@
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/changes.h"
 #include "broker/core/chunks/drops.h"
+#include "broker/core/chunks/gather_load.h"
 #include "broker/core/proposals.h"
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/reclaim.h"
@@ -201,6 +202,8 @@ static void on_order (core_t *core, const event_t *event)
 {
     const event_order_t *order = &event->u.order;
 
+    gather_end (core, order);
+    route_gather_ended (core, order);
     if (!verify_result (core, order) && !drops_result (core, order))
         repair_result (core, order);
 }

@@ -139,7 +139,7 @@ typedef struct core_status {
     uint64_t reads_stolen;
     /* Erasure coding. The queued and blocked chunks are those of the last scan. */
     uint64_t coding_queued;
-    uint64_t coding_running;
+    uint64_t coding_running, coding_running_bytes;
     uint64_t coding_done;
     uint64_t coding_bytes;      /* the true length of the chunks that are done */
     uint64_t coding_no_domains; /* blocked because there are too few failure domains */

@@ -25,6 +25,7 @@ core_sources = \
 	broker/core/chunks/verify.h broker/core/chunks/walk.c broker/core/chunks/walk.h \
 	broker/core/chunks/convert.c broker/core/chunks/convert.h broker/core/chunks/health_stripe.c \
 	broker/core/chunks/cold.c broker/core/chunks/cold.h \
+	broker/core/chunks/gather_load.c broker/core/chunks/gather_load.h \
 	broker/core/chunks/recode.c broker/core/chunks/recode.h broker/core/chunks/repair_check.c \
 	broker/core/chunks/repair_stripe.c broker/core/cluster/placement_shards.c \
 	broker/core/reads/route_stripe.c \

@@ -130,7 +130,7 @@ void cached_chunk_fill (cached_chunk_t *self, const store_info_t *info, uint8_t 
     mailbox_push (cache->wakeups, cache);
 }
 
-void cached_chunk_fail (cached_chunk_t *self)
+void cached_chunk_fail (cached_chunk_t *self, bool damaged)
 {
     chunk_cache_t *cache = self->cache;
 
@@ -140,7 +140,7 @@ void cached_chunk_fail (cached_chunk_t *self)
     list_remove (&self->link);
     cache->used -= self->bytes;
     self->bytes = 0;
-    atomic_store (&self->state, CACHED_FAILED);
+    atomic_store (&self->state, damaged ? CACHED_DAMAGED : CACHED_FAILED);
     pthread_mutex_unlock (&cache->lock);
     mailbox_push (cache->wakeups, cache);
 }
@@ -153,7 +153,7 @@ void cached_chunk_release (cached_chunk_t **self_p)
         return;
     chunk_cache_t *cache = self->cache;
     pthread_mutex_lock (&cache->lock);
-    if (--self->refs == 0 && cached_chunk_state (self) == CACHED_FAILED)
+    if (--self->refs == 0 && cached_chunk_state (self) >= CACHED_FAILED)
         evict (cache, self);
     pthread_mutex_unlock (&cache->lock);
     *self_p = NULL;

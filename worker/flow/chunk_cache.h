@@ -15,7 +15,7 @@
 typedef struct chunk_cache chunk_cache_t;
 typedef struct cached_chunk cached_chunk_t;
 
-enum cached_state { CACHED_PENDING, CACHED_READY, CACHED_FAILED };
+enum cached_state { CACHED_PENDING, CACHED_READY, CACHED_FAILED, CACHED_DAMAGED };
 
 chunk_cache_t *chunk_cache_new (uint64_t size);
 /* No reference may be left. */
@@ -34,8 +34,8 @@ cached_chunk_t *chunk_cache_reserve (chunk_cache_t *self, const copykey_t *key,
 
 /* Takes DATA, the verified stored form that INFO describes. */
 void cached_chunk_fill (cached_chunk_t *self, const store_info_t *info, uint8_t *data);
-/* Does nothing if the entry is filled. */
-void cached_chunk_fail (cached_chunk_t *self);
+/* DAMAGED means that the shards are wrong. Does nothing if the entry is filled. */
+void cached_chunk_fail (cached_chunk_t *self, bool damaged);
 /* Accepts NULL. */
 void cached_chunk_release (cached_chunk_t **self_p);
 enum cached_state cached_chunk_state (const cached_chunk_t *self);

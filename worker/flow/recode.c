@@ -41,7 +41,7 @@ recode_job_t *recode_add (recoder_t *self, uint64_t order, const copykey_t *key)
 void recode_remove (recoder_t *self, recode_job_t *job)
 {
     if (job->cached)
-        cached_chunk_fail (job->cached);
+        cached_chunk_fail (job->cached, job->error.code == DFS_EDAMAGED);
     cached_chunk_release (&job->cached);
     if (!job->chunk_is_cached)
         free (job->chunk);

@@ -3,7 +3,7 @@
  * each frame into the job under the recoder's mutex.
  *
  * A shard may arrive before its order. It then creates an early job, which reserves the
- * memory of the largest order for that stripe. A shard may also arrive after its order
+ * memory for the shards that it holds. A shard may also arrive after its order
  * has ended, so the recoder remembers those orders for a while. */
 #include <stdlib.h>
 #include <string.h>
@@ -102,15 +102,13 @@ unsigned recode_awaited (const recode_job_t *job)
     return set;
 }
 
-/* Returns NULL if the memory for the order is not available. */
+/* Returns NULL if the memory for SHARD is not available. */
 static recode_job_t *add_early_job (recoder_t *self, uint64_t order,
                                     const copykey_t *key, const recode_shard_t *shard)
 {
-    const stripe_t stripe = {shard->k, shard->label.length};
-    unsigned all = (1U << (shard->k + STRIPE_PARITY_MAX)) - 1;
     recode_job_t *job = recode_add (self, order, key);
 
-    if (job && recode_reserve (self, job, recode_gather_bytes (&stripe, all, 0))) {
+    if (job && recode_reserve (self, job, shard->length)) {
         recode_wake (self); /* for its deadline */
         return job;
     }
@@ -131,7 +129,7 @@ static uint64_t held_bytes (const recode_job_t *job)
 
 /* Returns 1 if JOB has a buffer for the INCOMING shard, 0 if it does not need the
  * shard, or an error. */
-static int prepare_shard (recode_job_t *job, unsigned index,
+static int prepare_shard (recoder_t *self, recode_job_t *job, unsigned index,
                           const recode_shard_t *incoming, dfs_error_t *err)
 {
     recode_shard_t *shard = &job->shards[index];
@@ -148,8 +146,12 @@ static int prepare_shard (recode_job_t *job, unsigned index,
     }
     if (shard->data)
         return shard->received < shard->length;
-    if (held_bytes (job) + incoming->length > job->reserved)
+    uint64_t needed = held_bytes (job) + incoming->length;
+    if (needed > job->reserved && !(early && recode_reserve (self, job, needed))) {
+        if (early) /* the order would wait in vain for this shard */
+            recode_mark_ended (self, job->order.order, &job->order.key, true);
         return fail (err, DFS_EAGAIN, "the worker has no memory for the shard");
+    }
     *shard = *incoming;
     shard->data = memory_zalloc (shard->length);
     return 1;
@@ -176,7 +178,7 @@ static int receive_frame (recoder_t *self, uint64_t order, const frame_t *frame,
                          "the worker is decoding too many chunks at once");
     }
     recode_shard_t *shard = &job->shards[index];
-    int rc = prepare_shard (job, index, &incoming, err);
+    int rc = prepare_shard (self, job, index, &incoming, err);
     /* A sender that reconnects starts again, so frames may repeat. */
     if (rc == 1 && frame->offset > shard->received)
         rc = fail (err, DFS_ESTALE, "the beginning of the shard has expired");

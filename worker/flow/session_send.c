@@ -57,14 +57,26 @@ static chunk_source_t head_source (session_t *self)
                             .cached = piece_at (self, 0)->cached};
 }
 
+/* A gather fails for temporary reasons too, such as a lack of memory. DFS_EAGAIN lets
+ * the client return to this worker. */
+static int check_decoded (const cached_chunk_t *cached, dfs_error_t *err)
+{
+    const enum cached_state state =
+        cached ? cached_chunk_state (cached) : CACHED_FAILED;
+
+    if (state == CACHED_DAMAGED)
+        return fail (err, DFS_EDAMAGED, "the shards do not match the chunk ID");
+    return state == CACHED_READY
+               ? DFS_OK
+               : fail (err, DFS_EAGAIN, "this worker has not decoded the chunk");
+}
+
 static int open_piece (session_t *self, dfs_error_t *err)
 {
     const stream_piece_t *piece = piece_at (self, 0);
 
     if (piece->gathered)
-        return piece->cached && cached_chunk_state (piece->cached) == CACHED_READY
-                   ? DFS_OK
-                   : fail (err, DFS_ENOENT, "this worker has not decoded the chunk");
+        return check_decoded (piece->cached, err);
     if (self->chunk &&
         copykey_cmp (&store_chunk_info (self->chunk)->key, &piece->key) != 0)
         store_close_chunk (&self->chunk);

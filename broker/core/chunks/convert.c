@@ -397,7 +397,9 @@ bool convert_congested (const core_t *core, const core_policy_t *policy)
         return false;
     for (size_t i = 0; i < n; i++)
         capacity += worker_live (all[i]) ? all[i]->beat.capacity : 0;
-    return self->fresh_bytes + self->tally.eager_bytes > capacity / BACKLOG_PART;
+    return self->fresh_bytes + self->tally.eager_bytes +
+               core->figures.coding_running_bytes >
+           capacity / BACKLOG_PART;
 }
 
 /* --- events --- */

@@ -3,6 +3,8 @@
  * feed it have the same order ID. */
 #include "broker/core/chunks/recode.h"
 
+#include "broker/core/chunks/gather_load.h"
+
 #define RANK_RANDOM  1024
 #define RANK_REMOTE  RANK_RANDOM
 #define RANK_SUSPECT (2 * RANK_RANDOM)
@@ -108,6 +110,7 @@ void recode_send (core_t *core, const recode_t *recode)
     while (order.shards == 0 && order.new_stripe == 0)
         order.new_stripe =
             rng_next (&core->rng) ^ map_hash (core->log_index) ^ core->term;
+    gather_begin (core, recode->worker, order.order, recode->memory, recode->keep);
     actions_add (core->out, ACTION_RECODE)->u.recode = order;
     for (uint32_t i = 0; i < STRIPE_SHARDS_MAX; i++) {
         const core_shard_t *shard = recode->sources[i];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Builds the orders that make workers send replicas and shards: Replicate, and Recode
  * with the Replicate orders that feed it. Repair and reads share these functions. They
- * keep no state, and run on the leader's storage thread. */
+ * run on the leader's storage thread. */
 #ifndef BROKER_CORE_CHUNKS_RECODE_H
 #define BROKER_CORE_CHUNKS_RECODE_H
 
@@ -21,7 +21,8 @@ void recode_copy (core_t *core, const chunk_transfer_t *transfer, uint16_t part,
 
 typedef struct recode {
     chunk_transfer_t transfer;
-    const worker_t *worker;
+    worker_t *worker;
+    uint64_t memory; /* that the worker needs; see gather_load.h */
     uint32_t k;
     /* The shards to gather, by index. They must belong to one stripe. If all are NULL,
      * the worker splits its replica into a new stripe. */

@@ -6,6 +6,7 @@
  * shards with it, and if the very same shards are still in the location table, on live
  * workers, with at most m in one failure domain. The namespace checks the entry again
  * when it applies it. This file runs on the storage thread. */
+#include "broker/core/chunks/gather_load.h"
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/proposals.h"
 
@@ -63,15 +64,16 @@ static void drop_surplus (core_t *core, repair_job_t *job, const core_chunk_t *f
     job->retry_check_at = core->now + STUCK_DELAY;
 }
 
-/* Returns the holder with the fewest orders, preferably one that has not failed. */
-static worker_t *choose_checker (const repair_job_t *job, const stripe_layout_t *layout)
+/* Returns the least busy holder, preferably one that has not failed. */
+static worker_t *choose_checker (const core_t *core, const repair_job_t *job,
+                                 const stripe_layout_t *layout)
 {
     worker_t *best = NULL;
     uint64_t best_cost = UINT64_MAX;
 
     for (uint32_t i = 0; i < layout->n; i++) {
         worker_t *holder = layout->holders[i];
-        uint64_t cost = holder->copying_from;
+        uint64_t cost = gather_load (core, holder) + holder->copying_from;
 
         if (is_among (holder->member.id, job->bad, BAD_WORKERS))
             cost += UINT32_MAX;
@@ -102,8 +104,10 @@ enum started repair_start_check (core_t *core, repair_job_t *job,
         repair_delay (core, job, QUEUE_LATER);
         return SETTLED;
     }
-    checker = choose_checker (job, &layout);
+    checker = choose_checker (core, job, &layout);
+    recode.memory = gather_bytes (view, layout.n);
     if (!repair_may_gather (core, checker) ||
+        !gather_fits (core, checker, recode.memory, false) ||
         !repair_use_bandwidth (core, layout.n * view_shard_length (view, view->k)))
         return BUSY;
     if (health_replicas (core, found, FOR_TRIM, NULL) > 0)

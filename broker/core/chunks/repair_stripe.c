@@ -5,6 +5,7 @@
  * file runs on the storage thread. */
 #include <string.h>
 
+#include "broker/core/chunks/gather_load.h"
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/proposals.h"
 
@@ -22,6 +23,7 @@ void repair_end_conversion (core_t *core, repair_job_t *job, bool done)
     job->converting = CONVERT_NONE;
     job->unsent = false;
     --*(coding ? &figures->coding_running : &figures->bucket_running);
+    figures->coding_running_bytes -= coding ? job->length : 0;
     if (done) {
         ++*(coding ? &figures->coding_done : &figures->bucket_done);
         *(coding ? &figures->coding_bytes : &figures->bucket_bytes) += job->length;
@@ -37,6 +39,7 @@ void repair_begin_conversion (core_t *core, repair_job_t *job, enum conversion k
         return;
     job->converting = kind;
     core->figures.coding_running += kind == CONVERT_CODE;
+    core->figures.coding_running_bytes += kind == CONVERT_CODE ? job->length : 0;
     core->figures.bucket_running += kind == CONVERT_BUCKET;
 }
 
@@ -112,6 +115,9 @@ static enum started send_recode (core_t *core, repair_job_t *job, recode_t *reco
 {
     uint32_t sources = 0;
 
+    if (!repair_may_gather (core, worker) ||
+        !gather_fits (core, worker, recode->memory, false))
+        return BUSY;
     for (size_t i = 0; i < recode->n_outputs; i++)
         if (!may_send (core, job, worker, recode->outputs[i].target, bytes))
             return BUSY;
@@ -143,12 +149,11 @@ static enum started send_gather (core_t *core, repair_job_t *job,
                                  recode_t *recode, uint64_t bytes)
 {
     worker_t *worker = recode->outputs[0].target;
+    uint32_t sources = job->failures % 2 ? STRIPE_SHARDS_MAX : view->k;
 
-    if (!repair_may_gather (core, worker))
-        return BUSY;
+    recode->memory = gather_bytes (view, sources);
     recode->worker = worker;
-    recode_choose_sources (core, found, view, job->suspects,
-                           job->failures % 2 ? STRIPE_SHARDS_MAX : view->k, recode);
+    recode_choose_sources (core, found, view, job->suspects, sources, recode);
     return send_recode (core, job, recode, worker, view->stripe.length, bytes);
 }
 
@@ -232,8 +237,6 @@ static enum started start_split (core_t *core, repair_job_t *job,
             proposals_add (core, PROPOSE_FORGET, NULL, on_barrier);
         return BUSY;
     }
-    if (!repair_may_gather (core, source))
-        return BUSY;
     placement.length = stripe_shard_length (&(stripe_t){code->k, stored}, code->k);
     if (!placement_choose_stripe (core, &placement))
         return abandon (core, job);
@@ -241,6 +244,7 @@ static enum started start_split (core_t *core, repair_job_t *job,
         recode.outputs[recode.n_outputs++] =
             (struct recode_output){stripe_part (code->k, i), placement.holders[i]};
     recode.worker = source;
+    recode.memory = stored + code->m * placement.length;
     if (send_recode (core, job, &recode, source, 0, placement.length) == BUSY)
         return BUSY;
     job->unsent = false; /* each attempt needs a new decision to convert */
@@ -404,14 +408,13 @@ static enum started send_replica (core_t *core, repair_job_t *job,
 
     if (source && found->code.compress && stored == found->length) {
         recode_t recode = {.worker = source,
+                           .memory = 2 * stored,
                            .k = STRIPE_DATA_MIN, /* required, but no shard is made */
                            .compress = true,
                            .outputs = {{0, bucket}},
                            .n_outputs = 1};
 
-        return repair_may_gather (core, source)
-                   ? send_recode (core, job, &recode, source, 0, stored)
-                   : BUSY;
+        return send_recode (core, job, &recode, source, 0, stored);
     }
     source = repair_pick_source (core, job, found, NULL, repair_order_limit (core, job),
                                  &busy);

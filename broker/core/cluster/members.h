@@ -10,6 +10,8 @@
 #include "broker/core/cluster/domains.h"
 #include "broker/core/state.h"
 
+#define WORKER_GATHERS 16 /* gathers that one worker runs at a time */
+
 /* One disk of a worker, and the progress of its change reports. */
 typedef struct store_state {
     core_store_t store;   /* last_seq is the highest that the worker announced */
@@ -78,6 +80,13 @@ typedef struct worker {
         bool eligible;
     } repair_view;    /* the worker as repair last saw it */
     uint64_t read_at; /* when clients last read heavily from it; 0: never */
+    struct worker_gather { /* see gather_load.h */
+        uint64_t order, bytes;
+        uint64_t process; /* the worker's incarnation */
+        uint64_t until;
+        bool for_read;
+    } gathers[WORKER_GATHERS];
+    uint64_t read_waits_until;
     uint32_t copying_from;
     uint32_t copying_to;
     uint64_t copying_bytes; /* credit of the repair orders that target it */

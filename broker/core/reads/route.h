@@ -32,6 +32,8 @@ typedef struct read_plan {
 extern const core_part_t gathers_part;
 void route_stripe (core_t *core, const event_piece_t *piece, const core_chunk_t *found,
                    bool stored, read_plan_t *plan, int *code);
+/* Forgets the gather for a read whose result EVENT is a failure. */
+void route_gather_ended (core_t *core, const event_order_t *event);
 
 /* Work stealing (route_steal.c) moves queued pieces from a busy worker to idle ones.
  * The busy worker yields pieces that it has not started, the last one first. Each piece

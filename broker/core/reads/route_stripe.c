@@ -4,6 +4,7 @@
  * gather and decode the chunk. This file runs on the storage thread. */
 #include "broker/core/reads/route.h"
 
+#include "broker/core/chunks/gather_load.h"
 #include "broker/core/chunks/recode.h"
 
 #define RECENT         64
@@ -15,6 +16,7 @@
 typedef struct gathers {
     struct recent_gather {
         copykey_t key;
+        uint64_t order;
         uint32_t worker;
         uint64_t process; /* the worker's incarnation */
         uint64_t until;
@@ -29,8 +31,7 @@ static bool is_avoided (const event_piece_t *piece, const worker_t *worker)
     return is_among (worker->member.id, piece->avoid, piece->n_avoid);
 }
 
-/* Returns the least busy holder of shard INDEX that PIECE may use, or NULL. For
- * STRIPE_SHARDS_MAX, a holder of any shard qualifies. */
+/* Returns the least busy holder of shard INDEX that PIECE may use, or NULL. */
 static worker_t *pick_holder (const core_t *core, const event_piece_t *piece,
                               const core_chunk_t *found, const stripe_view_t *view,
                               uint32_t index)
@@ -42,7 +43,7 @@ static worker_t *pick_holder (const core_t *core, const event_piece_t *piece,
         worker_t *holder = health_shard (core, found, shard, FOR_READ);
 
         if (holder && health_in_stripe (view, shard) && !is_avoided (piece, holder) &&
-            (index == STRIPE_SHARDS_MAX || shard_index (shard) == index) &&
+            shard_index (shard) == index &&
             (!best || worker_read_backlog (holder) < worker_read_backlog (best)))
             best = holder;
     }
@@ -101,33 +102,62 @@ static worker_t *find_recent (const core_t *core, const event_piece_t *piece,
     return NULL;
 }
 
-/* Orders a worker to gather the chunk, and returns it. Returns NULL if PIECE avoids all
- * workers. */
-static worker_t *gather (core_t *core, const event_piece_t *piece,
-                         const core_chunk_t *found, const stripe_view_t *view)
+/* Returns the holder with the fewest gathers that PIECE may use, or else any such
+ * worker. Returns NULL if PIECE avoids all workers. */
+static worker_t *pick_gatherer (const core_t *core, const event_piece_t *piece,
+                                const core_chunk_t *found)
 {
-    worker_t *worker = pick_holder (core, piece, found, view, STRIPE_SHARDS_MAX);
-    recode_t recode = {.keep = true};
+    worker_t *best = NULL;
     size_t n;
     worker_t *const *all = members_all (core, &n);
 
-    for (size_t i = 0; !worker && i < n; i++)
+    for (uint32_t i = 0; i < found->n_shards; i++) {
+        worker_t *holder = health_shard (core, found, &found->shards[i], FOR_READ);
+
+        if (holder && !is_avoided (piece, holder) &&
+            (!best || gather_load (core, holder) + worker_read_backlog (holder) <
+                          gather_load (core, best) + worker_read_backlog (best)))
+            best = holder;
+    }
+    for (size_t i = 0; !best && i < n; i++)
         if (worker_live (all[i]) && !is_avoided (piece, all[i]))
-            worker = all[i];
-    if (!worker)
-        return NULL;
-    recode.transfer =
-        (chunk_transfer_t){core_id (core), found->key, found->length, GATHER_TIMEOUT};
-    recode.worker = worker;
+            best = all[i];
+    return best;
+}
+
+/* Orders WORKER to gather the chunk. Returns false if it is too busy. */
+static bool gather (core_t *core, const event_piece_t *piece, const core_chunk_t *found,
+                    const stripe_view_t *view, worker_t *worker)
+{
     /* After a failure or a delay, any holder may be at fault, so all send their shards.
      */
-    recode_choose_sources (
-        core, found, view, 0,
-        piece->second || piece->n_avoid > 0 ? STRIPE_SHARDS_MAX : view->k, &recode);
+    uint32_t sources =
+        piece->second || piece->n_avoid > 0 ? STRIPE_SHARDS_MAX : view->k;
+    recode_t recode = {
+        .worker = worker, .memory = gather_bytes (view, sources), .keep = true};
+
+    if (!gather_fits (core, worker, recode.memory, true)) {
+        gather_await (core, worker);
+        return false;
+    }
+    recode.transfer =
+        (chunk_transfer_t){core_id (core), found->key, found->length, GATHER_TIMEOUT};
+    recode_choose_sources (core, found, view, 0, sources, &recode);
     recode_send (core, &recode);
-    core->gathers->recent[core->gathers->next++ % RECENT] = (struct recent_gather){
-        found->key, worker->member.id, worker->incarnation, core->now + RECENT_NS};
-    return worker;
+    core->gathers->recent[core->gathers->next++ % RECENT] =
+        (struct recent_gather){found->key, recode.transfer.order, worker->member.id,
+                               worker->incarnation, core->now + RECENT_NS};
+    return true;
+}
+
+void route_gather_ended (core_t *core, const event_order_t *event)
+{
+    for (size_t i = 0; event->code != DFS_OK && i < RECENT; i++) {
+        struct recent_gather *entry = &core->gathers->recent[i];
+
+        if (entry->order == event->order && entry->worker == event->worker)
+            entry->worker = 0;
+    }
 }
 
 void route_stripe (core_t *core, const event_piece_t *piece, const core_chunk_t *found,
@@ -152,8 +182,12 @@ void route_stripe (core_t *core, const event_piece_t *piece, const core_chunk_t 
     if (!core->leader)
         return;
     worker = find_recent (core, piece, &found->key);
-    if (!worker && !(worker = gather (core, piece, found, &view)))
-        return;
+    if (!worker) {
+        worker = pick_gatherer (core, piece, found);
+        *code = worker ? DFS_EAGAIN : DFS_EUNAVAIL;
+        if (!worker || !gather (core, piece, found, &view, worker))
+            return;
+    }
     *code = DFS_OK;
     plan->workers[0] = worker;
     plan->pieces[plan->n++] = (core_send_piece_t){.piece = piece->piece,

@@ -230,6 +230,34 @@ static void test_reads (void **state)
     }
 }
 
+/* A worker would refuse the gathers that exceed its 64 MiB, after their shards had been
+ * sent. Each of these takes at most 8 MiB. */
+static void test_busy_gathers (void **state)
+{
+    EACH_SEED (1)
+    {
+        site_config_t config = six_workers (seed);
+
+        config.chunks = SITE_CHUNKS;
+        site_t *site = new_settled (config);
+
+        for (int round = 0; round < 2; round++) {
+            uint32_t ordered = 0, deferred = 0;
+
+            for (uint32_t chunk = 0; chunk < config.chunks; chunk++) {
+                const site_read_t read = site_fetch (
+                    site, (event_piece_t){.inode = chunk, .length = 1}, false);
+
+                ordered += read.recodes;
+                deferred += read.code == DFS_EAGAIN;
+            }
+            REQUIRE (site, ordered >= 6 * 7 && ordered <= 6 * 16 && deferred > 0);
+            site_run (site, 10 * SEC); /* the results release the memory */
+        }
+        site_destroy (&site);
+    }
+}
+
 /* --- everything at once --- */
 
 static void disturb (site_t *site, uint32_t *wipes)
@@ -366,6 +394,7 @@ int main (void)
         cmocka_unit_test (test_crowded),
         cmocka_unit_test (test_drain_and_balance),
         cmocka_unit_test (test_reads),
+        cmocka_unit_test (test_busy_gathers),
         cmocka_unit_test (test_storm),
         cmocka_unit_test (test_bucket_policies),
         cmocka_unit_test (test_bucket_each_step),

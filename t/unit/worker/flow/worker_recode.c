@@ -239,7 +239,7 @@ static void missing_shards_time_out (void **state)
         *state, &chunk,
         &(read_order_t){.piece = 1, .length = 1, .index = -1, .gathered = true});
     coded_expect_refusal (*state, rig_stream (*state, 0, CLIENT), &chunk, 1,
-                          DFS_ENOENT);
+                          DFS_EAGAIN);
     assert_int_equal (coded_result (*state, 1), DFS_ETIMEOUT);
     assert_int_equal (coded_row (*state, &chunk, 1, 1), DFS_OK);
     assert_int_equal (coded_row (*state, &chunk, 1, 2), DFS_ETIMEOUT);
@@ -280,7 +280,7 @@ static void a_gathered_piece_waits_and_lets_others_pass (void **state)
     place (*state, &chunk, 0x04, 1);
     coded_read (*state, &chunk, &read);
     void *pull = rig_stream (*state, 0, CLIENT);
-    coded_expect_refusal (*state, pull, &chunk, 1, DFS_ENOENT);
+    coded_expect_refusal (*state, pull, &chunk, 1, DFS_EAGAIN);
     coded_recode (*state, &chunk, &recode);
     read.piece = 2;
     coded_read (*state, &chunk, &read);

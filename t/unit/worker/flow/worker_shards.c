@@ -183,7 +183,7 @@ static void the_cache_evicts_only_unused_chunks (void **state)
     assert_null (chunk_cache_find (cache, &keys[1]));
     entries[0] = chunk_cache_find (cache, &keys[0]);
     assert_non_null (entries[0]);
-    cached_chunk_fail (entries[1]);
+    cached_chunk_fail (entries[1], false);
     assert_null (chunk_cache_find (cache, &keys[2]));
     cached_chunk_release (&entries[0]);
     cached_chunk_release (&entries[1]);
