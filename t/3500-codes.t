@@ -43,9 +43,10 @@ backup_has () { # PATH: a worker has a metadata backup with the current version 
             -ge "$(perl -ne 'print $1 if /"version": *(\d+)/' stat.json)"
 }
 
+# The last chunk of each file is large enough to be coded too. Two replicas would not survive these kills.
 test_expect_success 'existing files convert in place while they are read, although a snapshot has them' '
     cluster_make c --workers 6 --replicas 2 && patient && short_grace && dfs-cluster start c && dfs-client mkdir /cold &&
-    random_file random 14000000 1 && text_file text 12600000 2 && dfs-client put random text /cold && all_replicated &&
+    random_file random 14000000 1 && text_file text 15600000 2 && dfs-client put random text /cold && all_replicated &&
     dfs-client admin backup before && dfs-client snapshot create first &&
     { read_until coded & } && reader=$! &&
     dfs-client admin policy create archive --replicas 2 --compress on --code 4+2 --code-after 0 &&
@@ -56,7 +57,7 @@ test_expect_success 'existing files convert in place while they are read, althou
 test_expect_success 'each worker has one shard of each chunk, and they take 1.5 times the stored size' '
     is_coded /cold/random && test "$(cut -d " " -f 1,2 copies | sort -u | wc -l)" -eq 24 &&
     bytes=$(awk "{ n += \$4 } END { print n }" copies) && test $bytes -ge 21000000 && test $bytes -le 21300000 &&
-    is_coded /cold/text && test "$(awk "{ n += \$4 } END { print n }" copies)" -le 11000000
+    is_coded /cold/text && test "$(awk "{ n += \$4 } END { print n }" copies)" -le 13000000
 '
 
 test_expect_success OLD 'clients of earlier releases read coded files' '

@@ -9,10 +9,12 @@ PATH=$PATH:$srcdir/build-tools/minio/bin
 command -v minio >/dev/null && test_set_prereq MINIO
 
 # store_cases URL [VARIABLE=VALUE...]: runs the store's cases against that bucket, with the current key.
+# One case measures memory, so AddressSanitizer must not hold much freed memory back.
 store_cases () {
     printf "access-key = %s\nsecret-key = %s\n" "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >credentials &&
         chmod 600 credentials && url=$1 && shift &&
         env DFS_TEST_BUCKET="$url" DFS_TEST_CREDENTIALS="$PWD/credentials" DFS_TEST_LOG=1 "$@" \
+            ASAN_OPTIONS="${ASAN_OPTIONS-}:quarantine_size_mb=4" \
             "$builddir/t/unit/worker/bucket/bucket_basic"
 }
 # policy_cases URL [OPTION…]: a new cluster moves two files to that bucket, reads them, and deletes their objects. The
