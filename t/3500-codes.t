@@ -37,10 +37,8 @@ read_until () (
 resurrect () {
     kill_nodes b1 && rm -r c/data/b1 && wait_until 240 dfs-cluster resurrect --go c && wait_until 60 health_is ok
 }
-backup_has () { # PATH: a worker has a metadata backup with the current version of PATH.
-    dfs-client stat --json "$1" >stat.json &&
-        test "$(dfs-cluster resurrect --look c | awk '$2 == "names" && $3 > n { n = $3 } END { print n + 0 }')" \
-            -ge "$(perl -ne 'print $1 if /"version": *(\d+)/' stat.json)"
+backup_has () { # INDEX: a worker has a metadata backup that reaches this log index.
+    test "$(dfs-cluster resurrect --look c | awk '$2 == "names" && $3 > n { n = $3 } END { print n + 0 }')" -ge "$1"
 }
 
 # The last chunk of each file is large enough to be coded too. Two replicas would not survive these kills.
@@ -86,7 +84,8 @@ test_expect_success 'a copy of an old version gets the replicas of its own polic
 '
 
 test_expect_success 'after resurrect, the files are readable without two workers' '
-    wait_until 60 backup_has /cold/text && resurrect && wait_until 120 all_coded 6 &&
+    dfs-client mkdir /marker && dfs-client stat --json /marker >marker &&
+    wait_until 60 backup_has "$(json version marker)" && resurrect && wait_until 120 all_coded 6 &&
     kill_nodes w2 w5 && reads_back && start_workers w2 w5 && wait_until 120 all_coded 6
 '
 
