@@ -86,6 +86,15 @@ void *arena_alloc (arena_t *self, size_t size)
     return p;
 }
 
+size_t arena_size (const arena_t *self)
+{
+    size_t size = sizeof *self;
+
+    for (const block_t *b = self->blocks; b; b = b->next)
+        size += sizeof *b + b->cap;
+    return size;
+}
+
 void *arena_zalloc (arena_t *self, size_t size)
 {
     void *p = arena_alloc (self, size);

@@ -24,6 +24,8 @@ void *arena_message (arena_t *self, const ProtobufCMessageDescriptor *kind);
 void *arena_more (arena_t *self, void *items, size_t n);
 /* Copies LEN bytes and adds a NUL behind them. */
 void *arena_dup (arena_t *self, const void *data, size_t len);
+/* Returns the bytes that the arena has taken from the heap. */
+size_t arena_size (const arena_t *self);
 /* Everything allocated so far is gone; memory is kept for the next use. */
 void arena_reset (arena_t *self);
 /* Each has what was allocated from the other. Both have the same budget. */

@@ -327,6 +327,7 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
     case DFS__OP__OP_USER_EDIT:
     case DFS__OP__OP_JOIN:
     case DFS__OP__OP_GROUP_EDIT:
+    case DFS__OP__OP_LIMIT_SET:
     case DFS__OP__OP_LOGOUT:
         return DFS_OK;
     case DFS__OP__OP_KEY_EDIT:

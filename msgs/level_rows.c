@@ -255,6 +255,14 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "logouts", 3},
     {&dfs__user__descriptor, "logged_out_until", 3},
 
+    /* Rate limits. An older client repeats a held request, and an older worker serves
+     * all sessions equally. */
+    {&dfs__op__descriptor, "limit_set", 3},
+    {&dfs__user__descriptor, "limit", 3},
+    {&dfs__status__descriptor, "held", LEVEL_FIRST},
+    {&dfs__send_order__descriptor, "user", LEVEL_FIRST},
+    {&dfs__send_order__descriptor, "weight", LEVEL_FIRST},
+
     /* Compression. An older client sends and receives uncompressed chunks. */
     {&dfs__policy__descriptor, "storage", 3},
     {&dfs__placed_item__descriptor, "compress", LEVEL_FIRST},

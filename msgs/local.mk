@@ -22,6 +22,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/mark.c msgs/mark.h \
 	msgs/node.c msgs/node.h \
 	msgs/usage.h \
+	msgs/rate_limit.h \
 	msgs/path.c msgs/path.h \
 	msgs/unpack.c msgs/unpack.h \
 	msgs/config/cluster.c msgs/config/cluster.h \

@@ -161,6 +161,7 @@ typedef struct core_placed {
     uint64_t credit; /* bytes that may be unacknowledged; 0: the entire chunk */
     uint32_t copies; /* replicas that the Durable message will promise */
     bool compress;   /* the policy asks the client to compress the chunk */
+    uint64_t length; /* as stated by the client */
 } core_placed_t;
 
 typedef struct action_placed {

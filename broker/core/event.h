@@ -175,6 +175,8 @@ typedef struct event_place {
     size_t n;
     bool prove; /* its client may not hear what is there: it sends all, and shows it */
     bool look;  /* its client has no bytes yet: what is nowhere gets no grant */
+    uint32_t user;   /* sessions with the same number share one part of the credit */
+    uint32_t weight; /* of that part (msgs/rate_limit.h); 0: normal */
 } event_place_t;
 
 typedef struct event_committed {

@@ -41,6 +41,7 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         what->op_case == DFS__OP__OP_POLICY_PAST ||
         what->op_case == DFS__OP__OP_USER_EDIT || what->op_case == DFS__OP__OP_JOIN ||
         what->op_case == DFS__OP__OP_GROUP_EDIT ||
+        what->op_case == DFS__OP__OP_LIMIT_SET ||
         what->op_case == DFS__OP__OP_KEY_EDIT || what->op_case == DFS__OP__OP_LOGOUT ||
         what->op_case == DFS__OP__OP_SHARE;
     op->ns->directory =
@@ -103,6 +104,8 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         return op_key_edit (op, what->key_edit, err);
     case DFS__OP__OP_GROUP_EDIT:
         return op_group_edit (op, what->group_edit, err);
+    case DFS__OP__OP_LIMIT_SET:
+        return op_limit_set (op, what->limit_set, err);
     case DFS__OP__OP_SHARE:
         return op_share (op, what->share, err);
     case DFS__OP__OP_SEED:

@@ -47,6 +47,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
 	broker/namespace/access/logout.c \
+	broker/namespace/access/rate_limit.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
 	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \

@@ -89,6 +89,42 @@ int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err);
 
+/* --- rate limits and priorities --- */
+
+/* Under contention, users are served in the proportion 1 : 4 : 16. */
+enum dfs_priority {
+    DFS_PRIORITY_KEEP = -1, /* only for dfs_rate_limit_set: leave it unchanged */
+    DFS_PRIORITY_UNSET,     /* that of the owner or the groups applies, else normal */
+    DFS_PRIORITY_LOW,
+    DFS_PRIORITY_NORMAL,
+    DFS_PRIORITY_HIGH
+};
+#define DFS_RATE_KEEP UINT64_MAX /* only for dfs_rate_limit_set: leave it unchanged */
+
+/* The rates are per second and apply to the whole cluster. 0 means no limit. */
+typedef struct dfs_rate_limit {
+    uint64_t read_bytes, write_bytes; /* at least 1024 */
+    uint64_t ops;
+    enum dfs_priority priority;
+    uint64_t reserved[8];
+} dfs_rate_limit_t;
+/* Sets the rate limit and the priority of the user, group or program key NAME. A NULL
+ * LIMIT removes both. Requires an administrator. */
+int dfs_rate_limit_set (dfs_t *dfs, const char *name, const dfs_rate_limit_t *limit,
+                        dfs_error_t *err);
+/* A principal that has a rate limit or a priority. The library allocates this struct,
+ * and may add members at its end. */
+typedef struct dfs_limited {
+    const char *name;
+    bool group, program; /* a group, a program key, or else a user */
+    dfs_rate_limit_t limit;
+} dfs_limited_t;
+/* Calls EACH for every principal with a rate limit or a priority. A user who is not an
+ * administrator receives only those that apply to that user or to that user's keys.
+ * EACH returns 0 to continue. */
+int dfs_rate_limits (dfs_t *dfs, int (*each) (const dfs_limited_t *limited, void *arg),
+                     void *arg, dfs_error_t *err);
+
 /* --- keys for programs --- */
 
 typedef struct dfs_program_options {

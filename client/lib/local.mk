@@ -7,6 +7,7 @@ libdfs_sources = \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \
 	client/lib/access/program_keys.c \
+	client/lib/access/rate_limits.c \
 	client/lib/access/users.c client/lib/access/users.h \
 	client/lib/admin/admin.c \
 	client/lib/admin/backup.c \
@@ -195,6 +196,7 @@ dist_man_MANS += doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/ma
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \
+	doc/man/dfs_rate_limit.3 \
 	doc/man/dfs_where.3
 # The examples of the man pages, as programs of others see the library.
 check_PROGRAMS += doc/examples/backup doc/examples/drain doc/examples/invite doc/examples/patch doc/examples/sizes \

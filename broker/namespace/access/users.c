@@ -409,6 +409,14 @@ static int strip_keys (Dfs__User *user, arena_t *arena, dfs_error_t *err)
     return 0;
 }
 
+/* Returns true if the rate limit of USER applies to ASKER or to one of its keys. */
+static bool limit_concerns (const catalog_t *catalog, const Dfs__User *user,
+                            uint32_t asker)
+{
+    return user->id == asker || user->owner == asker ||
+           principal_includes (catalog, user->id, principal_owner (catalog, asker));
+}
+
 int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t asker,
                       arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
 {
@@ -428,6 +436,8 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         if (user.id <= request->from || (!admin && user.removed))
             continue;
         user.n_logouts = 0;
+        if (!admin && user.limit && !limit_concerns (catalog, &user, asker))
+            user.limit = NULL;
         if (!admin && request->keys && !user.owner && !user.gateway)
             rc = strip_keys (&user, arena, err);
         else if (!admin) {

@@ -9,6 +9,7 @@
 
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err);
+int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);
 /* Creates or updates a remote user, whose keys are replaced by those in REQUEST. */
 int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 /* Writes USER, which is a new record or a modified copy, and updates the catalog. */

@@ -14,6 +14,7 @@
 #include "broker/namespace/db/tables.h"
 #include "common/units.h"
 #include "msgs/path.h"
+#include "msgs/rate_limit.h"
 
 enum { TEXT_MAX = 1024, PAGE_ROWS = 1000, EXPIRE_BATCH = 4 };
 #define RETENTION_NS (366ULL * 24 * 3600 * SEC)
@@ -106,6 +107,26 @@ static void append_quota (char *out, const Dfs__OpQuotaSet *quota)
         append (out, " --files %llu", (unsigned long long)quota->files);
 }
 
+static void append_rate (char *out, const char *option, bool present, uint64_t rate)
+{
+    if (present && rate > 0)
+        append (out, " --%s %llu", option, (unsigned long long)rate);
+    else if (present)
+        append (out, " --%s none", option);
+}
+
+static void append_limit (char *out, const Dfs__OpLimitSet *set)
+{
+    const Dfs__RateLimit *limit = set->limit;
+
+    append (out, "admin limit %s", set->name);
+    append_rate (out, "read", limit->has_read_bytes, limit->read_bytes);
+    append_rate (out, "write", limit->has_write_bytes, limit->write_bytes);
+    append_rate (out, "ops", limit->has_ops, limit->ops);
+    if (limit->has_priority)
+        append (out, " --priority %s", priority_name (limit->priority));
+}
+
 /* Writes the audit text of WHAT to OUT, which stays empty for an operation that is not
  * audited. The text is stored and hashed, so it must never change: see reword.h. */
 static void describe (const op_t *op, const Dfs__Op *what, char *out)
@@ -136,6 +157,9 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
         break;
     case DFS__OP__OP_QUOTA_SET:
         append_quota (out, what->quota_set);
+        break;
+    case DFS__OP__OP_LIMIT_SET:
+        append_limit (out, what->limit_set);
         break;
     case DFS__OP__OP_MEMBER_SET:
         m = what->member_set->member;
