@@ -19,6 +19,12 @@ broker_libbroker_a_SOURCES = \
 	broker/links/proposals/pending_journal.c \
 	broker/links/proposals/pending_private.h \
 	broker/links/proposals/results.c \
+	broker/links/limits/items.c broker/links/limits/items.h \
+	broker/links/limits/rates.c broker/links/limits/rates.h \
+	broker/links/limits/shares.c broker/links/limits/shares.h \
+	broker/links/limits/throttle.c broker/links/limits/throttle.h \
+	broker/links/limits/throttle_notice.c broker/links/limits/throttle_private.h \
+	broker/links/limits/throttle_queue.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
@@ -91,6 +97,11 @@ UNIT_TESTS += t/unit/broker/links/broker_messages
 t_unit_broker_links_broker_messages_SOURCES = t/unit/broker/links/broker_messages.c \
 	t/unit/broker/any_message.c t/unit/broker/any_message.h $(broker_rig)
 t_unit_broker_links_broker_messages_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/broker/links/broker_rates t/unit/broker/links/broker_throttle
+t_unit_broker_links_broker_rates_SOURCES = t/unit/broker/links/broker_rates.c
+t_unit_broker_links_broker_rates_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_links_broker_throttle_SOURCES = t/unit/broker/links/broker_throttle.c
+t_unit_broker_links_broker_throttle_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_users
 t_unit_broker_links_broker_users_SOURCES = t/unit/broker/links/broker_users.c $(broker_rig)
 t_unit_broker_links_broker_users_LDADD = $(journal_libs) $(CMOCKA_LIBS)
@@ -116,3 +127,6 @@ t_bench_time_LDADD = $(broker_libs)
 check_PROGRAMS += t/bench/listing_bench
 t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker/broker_rig.c
 t_bench_listing_bench_LDADD = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)
+
+SHELL_TESTS += t/5410-rate-limits.t t/5411-rate-limit-faults.t t/5412-rate-limit-old-clients.t
+EXTRA_DIST += t/lib/rate_limits.sh t/bench/limits

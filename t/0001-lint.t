@@ -139,6 +139,9 @@ dispatch
 reads
 registry
 pending results
+rates shares
+items
+throttle
 state
 stall
 upgrade

@@ -19,6 +19,7 @@ worker_libworker_a_SOURCES = \
 	worker/flow/settle.c worker/flow/settle.h \
 	worker/flow/stream_port.c worker/flow/stream_port.h \
 	worker/flow/stream_server.c worker/flow/stream_server.h \
+	worker/flow/stream_turns.c worker/flow/stream_turns.h \
 	worker/flow/target.c worker/flow/target.h \
 	worker/flow/window.c worker/flow/window.h \
 	worker/links/access.c worker/links/access.h \
@@ -44,6 +45,10 @@ worker_dfs_worker_LDADD = common/libmetrics_server.a worker/libworker.a $(bucket
 dist_man_MANS += doc/man/dfs-worker.8
 
 worker_tests = t/unit/worker/worker_fake.c t/unit/worker/worker_fake.h
+
+UNIT_TESTS += t/unit/worker/worker_turns
+t_unit_worker_worker_turns_SOURCES = t/unit/worker/worker_turns.c
+t_unit_worker_worker_turns_LDADD = $(worker_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/worker/worker_parts
 t_unit_worker_worker_parts_SOURCES = t/unit/worker/worker_parts.c $(worker_tests)

@@ -6,6 +6,7 @@
 
 #include "broker/links/act.h"
 #include "broker/links/clients/frontend.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/hello.h"
@@ -175,6 +176,12 @@ static void send_send_order (links_t *self, const action_t *action)
     }
     message_tell (&order, cipher, session ? session->cipher : 0);
     message_tell (&order, stored, session && session->decompresses);
+    if (session) {
+        const rate_account_t *account = throttle_account (self, session);
+
+        message_set (&order, user, account->share);
+        message_set (&order, weight, account->weight);
+    }
     backend_order (self, a->worker, &order.base, session);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What the core wants clients to hear: grants, durable chunks, who sends what. */
 #include "broker/links/act.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/transport/reply.h"
 
 /* What became of ITEM, if that is nothing good. */
@@ -35,14 +36,21 @@ static Dfs__PlacedItem *one_placed (links_t *self, const core_placed_t *p)
 void act_placed (links_t *self, const action_t *action)
 {
     const action_placed_t *a = &action->u.placed;
+    const session_t *session = clients_get (self->clients, a->session);
     Dfs__Placed placed = DFS__PLACED__INIT;
+    uint64_t not_granted = 0;
 
     placed.upload = a->upload;
-    for (size_t i = 0; i < a->n; i++)
+    for (size_t i = 0; i < a->n; i++) {
         links_add (self, &placed, items, one_placed (self, &a->items[i]));
+        if (a->items[i].have || a->items[i].code < 0)
+            not_granted += a->items[i].length;
+    }
     for (size_t i = 0; i < a->n_workers; i++)
         links_add (self, &placed, workers, links_worker (self, &a->workers[i]));
     reply_to_session_id (self, a->session, a->seq, &placed.base);
+    if (session)
+        throttle_refund_write (self, session, not_granted);
 }
 
 void act_durable (links_t *self, const action_t *action)
@@ -75,6 +83,8 @@ void act_fetching (links_t *self, const action_t *action)
         return;
     for (size_t i = 0; i < a->n; i++) {
         const core_fetching_t *f = &a->pieces[i];
+        if (f->worker != 0 && self->now < session->hide_workers_until)
+            continue;
         Dfs__FetchingPiece *piece = links_add (
             self, &fetching, pieces, links_new_message (self, fetching_piece));
 

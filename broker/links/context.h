@@ -94,6 +94,7 @@ struct links {
     struct prober *prober;
     struct pending *pending;
     struct reads *reads;
+    struct throttle *throttle;
     struct registry *registry;
     struct keyring *keyring;
     struct lost_files *lost_files;

@@ -12,6 +12,7 @@
 #include "broker/links/clients/reads.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
@@ -80,6 +81,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->pending = pending_new ();
     self->lost_files = lost_files_new ();
     self->reads = reads_new ();
+    self->throttle = throttle_new (frontend_serve_held);
     self->registry = registry_new ();
     self->worker_versions = map_new (0);
     self->check = memory_zalloc (sizeof *self->check);
@@ -94,6 +96,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
         self->level = config->directory->level;
         self->bounds = config->directory->bounds;
         registry_replace (self->registry, config->directory);
+        throttle_update (self);
     }
     keyring_reload (self);
     if (self->stop_fd < 0 || self->serving_fd < 0)
@@ -168,6 +171,7 @@ void links_destroy (links_t **self_p)
     feed_destroy (&self->feed);
     lost_files_destroy (&self->lost_files);
     reads_destroy (&self->reads);
+    throttle_destroy (&self->throttle);
     frontend_broker_ops_clear (self);
     clients_destroy (&self->clients);
     registry_destroy (&self->registry);

@@ -11,6 +11,7 @@
 #include "broker/links/clients/reads.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/maintenance.h"
 #include "broker/links/membership/registry.h"
@@ -284,6 +285,8 @@ static int next_wait (const links_t *self)
         next = look;
     if (self->feed->due && self->feed->due < next)
         next = self->feed->due;
+    if (throttle_wake (self->throttle) < next)
+        next = throttle_wake (self->throttle);
     if (self->stopping && self->stop_by < next)
         next = self->stop_by;
     if (self->blocked && now + RETRY_NS < next)
@@ -374,6 +377,7 @@ void *links_run (void *arg)
             backend_receive_heartbeats (self);
         if (items[ITEM_BACK].revents)
             backend_receive (self);
+        throttle_flush (self);
         if (n == ITEMS && items[ITEM_FRONT].revents)
             frontend_receive (self);
         watch_doors (self);

@@ -136,6 +136,11 @@ t_unit_broker_namespace_access_ns_permissions_ops_SOURCES = \
 	$(ns_fixture)
 t_unit_broker_namespace_access_ns_permissions_ops_LDADD = $(ns_libs)
 t_unit_broker_namespace_access_ns_permissions_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/access/ns_rate_limit
+t_unit_broker_namespace_access_ns_rate_limit_SOURCES = \
+	t/unit/broker/namespace/access/ns_rate_limit.c t/unit/broker/namespace/ns_users.c \
+	t/unit/broker/namespace/ns_users.h $(ns_fixture)
+t_unit_broker_namespace_access_ns_rate_limit_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/access/ns_users_remote
 t_unit_broker_namespace_access_ns_users_remote_SOURCES = \
 	t/unit/broker/namespace/access/ns_users_remote.c t/unit/broker/namespace/ns_users.c \

@@ -20,6 +20,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/key.c \
 	client/cli/access/login.c \
 	client/cli/access/quota.c client/cli/access/quota.h \
+	client/cli/access/rate_limit.c client/cli/access/rate_limit.h \
 	client/cli/access/share.c \
 	client/cli/access/users.c client/cli/access/users.h \
 	client/cli/remote/clusters.c client/cli/remote/clusters.h \

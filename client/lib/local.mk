@@ -157,6 +157,10 @@ t_unit_client_lib_lib_lookup_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LI
 check_PROGRAMS += t/lib/files
 t_lib_files_SOURCES = t/lib/files.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h
 t_lib_files_LDADD = client/libdfs-internal.la
+check_PROGRAMS += t/bench/limit_load
+t_bench_limit_load_SOURCES = t/bench/limit_load.c
+t_bench_limit_load_LDADD = client/libdfs-internal.la
+
 check_PROGRAMS += t/bench/read_latency
 t_bench_read_latency_SOURCES = t/bench/read_latency.c
 t_bench_read_latency_LDADD = client/libdfs-internal.la

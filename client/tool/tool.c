@@ -16,7 +16,7 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-#define OPTIONS_MAX 40
+#define OPTIONS_MAX 64
 #define STARTED     256 /* calls under way or waiting */
 
 enum {

@@ -106,6 +106,25 @@ class AccessKey(Attachment):
         return kept_if(self.cell.ask("--user", self.cell.name, "cat", self.file).returncode == 0)
 
 
+class RateLimit(Attachment):
+    """A limit belongs to a user, group or key of one cluster. No operation on files changes it."""
+
+    @property
+    def key(self):
+        return self.cell.name + "-limited"
+
+    def set_old(self):
+        client("key", "add", self.key, "--dir", self.cell.dir)
+        client("admin", "limit", self.key, "--ops", "1000")
+
+    def set_current(self):
+        client("admin", "limit", self.key, "--ops", "2000")
+
+    def observe(self):
+        rates = [row["ops_per_second"] for row in self.cell.query("admin", "limit", "list") if row["name"] == self.key]
+        return outcome(rates, [1000], [2000])
+
+
 class Mount(Attachment):
     """A mount of the directory shows the files of the result, and its own history."""
     point = None
@@ -273,7 +292,8 @@ class CodedContent(StoredForm):
 
 ATTACHMENTS = {
     "permissions": Permissions, "private": Private, "revocation": Revocation, "quota": Quota, "policy": Policy,
-    "access-key": AccessKey, "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
+    "access-key": AccessKey, "rate-limit": RateLimit,
+    "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,
     "code": Code, "compression": Compression, "coded-content": CodedContent,
 }

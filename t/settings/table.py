@@ -21,6 +21,7 @@ revocation      kept     kept      kept      none        kept    none  none     
 quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none
 policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none
 access-key      kept     kept      kept      none        kept    none  none     none   kept       kept         none
+rate-limit      kept     kept      kept      kept        kept    kept  kept     none   kept       kept         kept
 mount           kept     kept      none      none        kept    none  none     none   kept       kept         none
 mirror          kept     kept      kept      kept        stuck   kept  kept     kept   kept       kept         kept
 file-replicas   kept     kept      kept      old         kept    kept  none     none   kept       none         none

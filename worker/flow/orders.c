@@ -236,6 +236,8 @@ static void on_send (const link_send_t *order, void *arg)
     plain->session = order->session;
     plain->has_key = order->client_key != NULL;
     plain->cipher = order->cipher;
+    plain->user = order->user;
+    plain->weight = order->weight;
     uint64_t now = clock_mono ();
     if (order->client_key)
         memcpy (plain->client_key, order->client_key, sizeof plain->client_key);

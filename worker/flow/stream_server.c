@@ -9,10 +9,12 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "msgs/frames/frame.h"
 #include "worker/flow/stream_server.h"
+#include "worker/flow/stream_turns.h"
 #include "worker/links/actor.h"
 
 enum {
@@ -29,6 +31,13 @@ enum {
 static const window_class_t classes[] = {
     {8 * 1024, 512}, {64 * 1024, 192}, {256 * 1024, 96}, {FRAME_MAX, 56}};
 
+/* A session and its place in the rotation. */
+typedef struct reader {
+    stream_turn_t turn;
+    session_t *session;
+    bool full; /* its socket accepted nothing at the last attempt */
+} reader_t;
+
 struct streams {
     session_config_t config;
     char *bind;
@@ -37,9 +46,9 @@ struct streams {
     actor_t *actor;
     bool *taken;
 
-    session_t **sessions; /* of SESSIONS_MAX */
+    reader_t **readers; /* of SESSIONS_MAX */
     size_t n;
-    size_t turn;  /* whose turn is next */
+    stream_turns_t *turns;
     bool starved; /* somebody waits for a buffer */
     bool waiting; /* a session waits for a download */
     uint64_t now;
@@ -60,18 +69,20 @@ stream_order_t *stream_order_new (size_t n)
     return order;
 }
 
-static session_t *find (stream_server_t *self, uint64_t id)
+static reader_t *find (stream_server_t *self, uint64_t id)
 {
     for (size_t i = 0; i < self->n; i++)
-        if (session_id (self->sessions[i]) == id)
-            return self->sessions[i];
+        if (session_id (self->readers[i]->session) == id)
+            return self->readers[i];
     return NULL;
 }
 
 static void end_session (stream_server_t *self, size_t i, int code)
 {
-    session_close (&self->sessions[i], code);
-    self->sessions[i] = self->sessions[--self->n];
+    stream_turns_leave (self->turns, &self->readers[i]->turn);
+    session_close (&self->readers[i]->session, code);
+    free (self->readers[i]);
+    self->readers[i] = self->readers[--self->n];
 }
 
 static void refuse (stream_server_t *self, const stream_order_t *order, size_t from,
@@ -88,8 +99,8 @@ static void refuse (stream_server_t *self, const stream_order_t *order, size_t f
     notes_push (self->config.notes, &note);
 }
 
-static session_t *open_for (stream_server_t *self, const stream_order_t *order,
-                            dfs_error_t *err)
+static reader_t *open_for (stream_server_t *self, const stream_order_t *order,
+                           dfs_error_t *err)
 {
     bool secure = self->config.identity->secure;
     if (self->n == SESSIONS_MAX) {
@@ -103,18 +114,21 @@ static session_t *open_for (stream_server_t *self, const stream_order_t *order,
     session_t *session =
         session_open (&self->config, order->session, secure ? order->client_key : NULL,
                       order->cipher, self->now, err);
-    if (session)
-        self->sessions[self->n++] = session;
-    return session;
+    if (!session)
+        return NULL;
+    reader_t *reader = memory_zalloc (sizeof *reader);
+    reader->session = session;
+    self->readers[self->n++] = reader;
+    return reader;
 }
 
 static void handle_cancel (stream_server_t *self, const stream_order_t *order)
 {
     for (size_t i = 0; i < self->n; i++) {
-        if (session_id (self->sessions[i]) != order->session)
+        if (session_id (self->readers[i]->session) != order->session)
             continue;
         for (size_t k = 0; k < order->n; k++)
-            session_cancel (self->sessions[i], order->pieces[k].piece);
+            session_cancel (self->readers[i]->session, order->pieces[k].piece);
         if (order->n == 0)
             end_session (self, i, DFS_ECANCELED);
         return;
@@ -127,11 +141,11 @@ static void handle_yield (stream_server_t *self, const stream_order_t *order)
     uint64_t left = order->yield;
     size_t longest = 0;
     for (size_t i = 1; i < self->n; i++)
-        if (session_queued (self->sessions[i]) >
-            session_queued (self->sessions[longest]))
+        if (session_queued (self->readers[i]->session) >
+            session_queued (self->readers[longest]->session))
             longest = i;
     for (size_t k = 0; k < self->n && left > 0; k++) {
-        session_t *session = self->sessions[(longest + k) % self->n];
+        session_t *session = self->readers[(longest + k) % self->n]->session;
         left -= session_yield (session, left, order->orderer);
     }
     log_debug ("stream_server_yielded", "bytes=%" PRIu64, order->yield - left);
@@ -148,15 +162,17 @@ static void handle_order (stream_server_t *self, const stream_order_t *order)
         return;
     }
     dfs_error_t err = {0};
-    session_t *session = find (self, order->session);
-    if (!session)
-        session = open_for (self, order, &err);
-    if (!session) {
+    reader_t *reader = find (self, order->session);
+    if (!reader)
+        reader = open_for (self, order, &err);
+    if (!reader) {
         log_warn ("stream_refused", "session=%016" PRIx64 " err=%d text=\"%s\"",
                   order->session, err.code, err.text);
         refuse (self, order, 0, err.code);
         return;
     }
+    stream_turns_join (self->turns, &reader->turn, order->user, order->weight);
+    session_t *session = reader->session;
     size_t i = 0;
     int rc = DFS_OK;
     for (; i < order->n && rc == DFS_OK; i++)
@@ -192,51 +208,47 @@ static size_t share_of (size_t active)
                           : SESSION_BYTES / 8;
 }
 
-/* Sends in turns until nobody can go on or BURST frames went out; true in the latter
- * case. FULL[i] tells which sockets to poll. */
-static bool pump (stream_server_t *self, bool *full)
+/* ACTIVE is the number of readers that there would be if all had the share of this
+ * one. */
+static bool send_frame (stream_turn_t *turn, size_t active, size_t *bytes, void *arg)
 {
-    size_t active = 0;
-    for (size_t i = 0; i < self->n; i++)
-        active += session_active (self->sessions[i]);
+    stream_server_t *self = arg;
+    reader_t *reader = LIST_OF (turn, reader_t, turn);
     size_t limit = frame_limit (active);
-    size_t share = window_size (self->window) / (active ? active : 1);
+    size_t share = window_size (self->window) / active;
     if (share > share_of (active))
         share = share_of (active);
     if (share < limit)
         share = limit;
-    int sent = 0;
-    bool any = true;
-    memset (full, 0, self->n * sizeof *full);
-    while (any && sent < BURST) {
-        any = false;
-        for (size_t k = 0; k < self->n; k++) {
-            size_t i = (self->turn + k) % self->n;
-            size_t bytes;
-            enum session_result result =
-                session_send (self->sessions[i], limit, share, self->now, &bytes);
-            full[i] = result == SESSION_FULL;
-            self->starved |= result == SESSION_NO_ROOM;
-            self->waiting |= result == SESSION_WAITING;
-            if (result != SESSION_SENT)
-                continue;
-            any = true;
-            sent++;
-            atomic_fetch_add (&self->bytes, bytes);
-            if (session_sealed (self->sessions[i]))
-                atomic_fetch_add (&self->sealed, bytes);
-        }
+    enum session_result result =
+        session_send (reader->session, limit, share, self->now, bytes);
+    reader->full = result == SESSION_FULL;
+    self->starved |= result == SESSION_NO_ROOM;
+    self->waiting |= result == SESSION_WAITING;
+    if (result != SESSION_SENT)
+        return false;
+    atomic_fetch_add (&self->bytes, *bytes);
+    if (session_sealed (reader->session))
+        atomic_fetch_add (&self->sealed, *bytes);
+    return true;
+}
+
+/* Sends in turns until nobody can go on or BURST frames went out; true in the latter
+ * case. */
+static bool pump (stream_server_t *self)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        self->readers[i]->turn.active = session_active (self->readers[i]->session);
+        self->readers[i]->full = false;
     }
-    if (self->n)
-        self->turn = (self->turn + 1) % self->n;
-    return any;
+    return stream_turns_run (self->turns, BURST, send_frame, self);
 }
 
 static void watch (stream_server_t *self)
 {
     uint64_t queued = 0;
     for (size_t i = self->n; i > 0; i--) {
-        session_t *session = self->sessions[i - 1];
+        session_t *session = self->readers[i - 1]->session;
         int code = session_watch (session, self->now);
         if (code < 0) {
             if (code == DFS_ETIMEOUT)
@@ -253,7 +265,7 @@ static void watch (stream_server_t *self)
 
 /* Waits for orders, buffers, room in a socket or news of a connection; -1 when the
  * actor is to end. */
-static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool busy)
+static int wait_work (stream_server_t *self, void *pipe, bool busy)
 {
     zmq_pollitem_t *items = self->items;
     size_t n = 0;
@@ -264,10 +276,11 @@ static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool 
     items[n++] = (zmq_pollitem_t){.fd = chunk_cache_fd (self->config.cache),
                                   .events = ZMQ_POLLIN};
     for (size_t i = 0; i < self->n; i++) {
-        items[n++] = sock_monitor_item (session_monitor (self->sessions[i]));
-        if (full[i])
-            items[n++] = (zmq_pollitem_t){.socket = session_socket (self->sessions[i]),
-                                          .events = ZMQ_POLLOUT};
+        items[n++] = sock_monitor_item (session_monitor (self->readers[i]->session));
+        if (self->readers[i]->full)
+            items[n++] =
+                (zmq_pollitem_t){.socket = session_socket (self->readers[i]->session),
+                                 .events = ZMQ_POLLOUT};
     }
     long ms = busy ? 0 : self->waiting ? DOWNLOAD_MS : self->n ? TICK_MS : -1;
     int rc = sock_poll (items, (int)n, ms);
@@ -289,29 +302,25 @@ static int wait_work (stream_server_t *self, void *pipe, const bool *full, bool 
 static void run (void *pipe, void *arg)
 {
     stream_server_t *self = arg;
-    bool *full = calloc (SESSIONS_MAX, sizeof *full);
     self->items = calloc (2 * SESSIONS_MAX + 4, sizeof *self->items);
-    assert (full && self->items);
+    assert (self->items);
     self->now = clock_mono ();
     bool busy = false;
-    while (wait_work (self, pipe, full, busy) == 0) {
+    while (wait_work (self, pipe, busy) == 0) {
         take_orders (self);
         self->starved = self->waiting = false;
-        busy = pump (self, full);
+        busy = pump (self);
         if (self->starved && !busy) {
             window_arm (self->window);
-            busy = pump (self, full);
+            busy = pump (self);
         }
         if (self->now >= self->next_watch) {
             watch (self);
-            /* Indices moved: look at all of them again. */
-            busy = true;
-            memset (full, 0, SESSIONS_MAX * sizeof *full);
+            busy = true; /* the checks may have consumed events of the sockets */
         }
     }
     while (self->n)
         end_session (self, self->n - 1, DFS_EUNAVAIL);
-    free (full);
     free (self->items);
 }
 
@@ -324,8 +333,9 @@ stream_server_t *stream_server_new (const stream_server_config_t *config,
     self->orders = mailbox_new ();
     self->bind = strdup (config->bind);
     self->taken = calloc (65536, sizeof *self->taken);
-    self->sessions = calloc (SESSIONS_MAX, sizeof *self->sessions);
-    assert (self->bind && self->taken && self->sessions);
+    self->readers = calloc (SESSIONS_MAX, sizeof *self->readers);
+    self->turns = stream_turns_new ();
+    assert (self->bind && self->taken && self->readers);
     self->config = (session_config_t){.ctx = config->ctx,
                                       .identity = config->identity,
                                       .zap = config->zap,
@@ -354,7 +364,8 @@ void stream_server_destroy (stream_server_t **self_p)
     actor_destroy (&self->actor);
     mailbox_destroy (&self->orders, free);
     window_destroy (&self->window);
-    free (self->sessions);
+    free (self->readers);
+    stream_turns_destroy (&self->turns);
     plain_reader_destroy (&self->config.plain_reader);
     free (self->taken);
     free (self->bind);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Sends pieces of chunks to clients: one thread pumps all stream sessions in turn, a
- * frame each, from one window of buffers. Orders come from any thread. */
+/* Sends pieces of chunks to clients: one thread pumps all stream sessions in turn
+ * (stream_turns.h), from one window of buffers. Orders come from any thread. */
 #ifndef WORKER_FLOW_STREAM_SERVER_H
 #define WORKER_FLOW_STREAM_SERVER_H
 
@@ -29,6 +29,7 @@ typedef struct stream_order {
     bool has_key;
     uint32_t cipher; /* client's best for sealed frames; 0: it knows none */
     uint8_t client_key[32];
+    uint32_t user, weight; /* as in SendOrder */
     size_t n;
     stream_piece_t pieces[];
 } stream_order_t;

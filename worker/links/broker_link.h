@@ -41,6 +41,7 @@ typedef struct link_send {
     const uint8_t *client_key; /* 32 bytes, or NULL */
     uint32_t cipher;           /* client's best for sealed frames; 0: it knows none */
     bool stored; /* the client accepts whole chunks in their stored form */
+    uint32_t user, weight; /* as in SendOrder */
     const link_piece_t *pieces;
     size_t n;
 } link_send_t;

@@ -45,6 +45,8 @@ int link_order_send (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env
                              order->client_key.len ? order->client_key.data : NULL,
                          .cipher = order->cipher,
                          .stored = order->stored,
+                         .user = order->user,
+                         .weight = order->weight,
                          .pieces = pieces,
                          .n = order->n_pieces};
     self->config.orders.send (&plain, self->config.orders.arg);

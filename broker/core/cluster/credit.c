@@ -35,6 +35,21 @@ uint64_t credit_session_cap (const core_t *core, size_t active)
            (active > 0 ? active : 1);
 }
 
+uint64_t credit_load (uint64_t length, size_t targets)
+{
+    return (length < CREDIT_MAX ? length : CREDIT_MAX) * targets;
+}
+
+uint64_t credit_capacity (const core_t *core)
+{
+    const uint64_t window = core->config.ingest_window;
+    const uint64_t reserved = RESERVE_REPAIR + RESERVE_SMALL;
+    size_t workers;
+
+    members_eligible (core, &workers);
+    return (window > reserved ? window - reserved : window) * workers;
+}
+
 bool credit_fits (const core_t *core, const worker_t *worker, enum credit_class class,
                   uint64_t bytes)
 {

@@ -8,6 +8,17 @@
 #include "broker/core/cluster/domains.h"
 #include "broker/core/state.h"
 
+/* The sessions of one user that have grants or waiting pins. They share one part of the
+ * credit, in proportion to the user's weight (wait_queue.c). */
+typedef struct core_uploader {
+    uint32_t id;
+    uint32_t weight;
+    size_t sessions;
+    uint64_t load;  /* the sum over its sessions */
+    list_t waiting; /* its sessions with waiting pins, in the order of their turns */
+    list_t ring;    /* node in the ring of users with waiting pins */
+} core_uploader_t;
+
 typedef struct core_session {
     uint64_t id;
     uint8_t client_key[32];
@@ -16,12 +27,14 @@ typedef struct core_session {
     list_t uploads;
     list_t requests;   /* pending Place requests */
     list_t waiting[2]; /* waiting pins, by enum credit_class */
-    list_t ring;       /* node in the ring of sessions with waiting pins */
+    list_t ring;       /* node in its uploader's list of waiting sessions */
     size_t n_waiting;
     size_t n_grants;
     uint64_t outstanding;    /* bytes of credit in use */
     uint32_t timeout_factor; /* multiplies the timeouts of its grants; 1 to 64 */
-    bool busy;               /* counted in core->uploading */
+    uint64_t load;           /* of its grants (credit_load) */
+    uint32_t user, weight;   /* as in its last Place request */
+    core_uploader_t *uploader; /* set while it is counted in core->uploading */
     /* The results for its chunks, to be sent at the end of this step (grants.c). */
     core_durable_t *durables;
     size_t n_durables;

@@ -29,6 +29,7 @@ typedef struct active_grant {
     uint64_t id;
     pin_t *pin;
     uint64_t credit;
+    uint64_t load;
     uint64_t deadline;
     uint64_t timeout;        /* progress sets the deadline this far ahead */
     uint32_t timeout_factor; /* the session's factor when the grant was issued */
@@ -52,6 +53,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     active->id = core_id (core);
     active->pin = pin;
     active->credit = chosen->credit;
+    active->load = credit_load (pin->length, chosen->n_chosen);
     active->timeout_factor = session->timeout_factor;
     active->timeout =
         (GRANT_WAIT + pin->length * SEC / GRANT_RATE) * session->timeout_factor;
@@ -84,6 +86,8 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     session->outstanding += active->credit;
     session->n_grants++;
     place_update_active (core, session);
+    session->load += active->load;
+    session->uploader->load += active->load;
     map_put (core->grants, active->id, active);
     core_timer (core, active->deadline, TIMER_GRANT, active->id);
 }
@@ -115,6 +119,8 @@ void grants_end (core_t *core, pin_t *pin)
     session = sessions_find (core, pin->upload->session);
     if (session) {
         session->outstanding -= active->credit;
+        session->load -= active->load;
+        session->uploader->load -= active->load;
         session->n_grants--;
         place_update_active (core, session);
         core_ring (core, TIMER_PLACE);

@@ -47,9 +47,16 @@ static void end_place (core_t *core)
 
     while ((session = map_next (core->sessions, &cursor)))
         free_requests (core, session);
+    map_destroy (&core->place->uploaders, free);
 }
 
-const core_part_t place_part = {.size = sizeof (core_place_t), .end = end_place};
+static void begin_place (core_t *core)
+{
+    core->place->uploaders = map_new (0);
+}
+
+const core_part_t place_part = {
+    .size = sizeof (core_place_t), .begin = begin_place, .end = end_place};
 
 /* --- replies --- */
 
@@ -60,7 +67,7 @@ static void make_dirty (core_t *core, place_request_t *request)
 }
 
 static core_placed_t *add_reply (core_t *core, place_request_t *request,
-                                 const copykey_t *key)
+                                 const copykey_t *key, uint64_t length)
 {
     core_placed_t *placed;
 
@@ -68,6 +75,7 @@ static core_placed_t *add_reply (core_t *core, place_request_t *request,
     placed = &request->ready[request->n_ready++];
     memset (placed, 0, sizeof *placed);
     placed->key = *key;
+    placed->length = length;
     placed->index = core->log_index;
     make_dirty (core, request);
     return placed;
@@ -81,7 +89,7 @@ static core_placed_t *reply (core_t *core, pin_t *pin)
     wait_queue_remove (core, pin);
     pin->request = NULL;
     request->waiting--;
-    return add_reply (core, request, &pin->chunk->key);
+    return add_reply (core, request, &pin->chunk->key, pin->length);
 }
 
 void place_forget (core_t *core, pin_t *pin)
@@ -233,7 +241,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
 {
     const core_policy_t *policy = uploads_policy (core, pin);
     bool may_wait = core->now < pin->since + workers_wait (core);
-    size_t active = core->uploading + (session->busy ? 0 : 1);
+    size_t active = wait_queue_divisor (core, session);
     worker_t *holders[CORE_REPLICAS];
     uint32_t taken[CORE_REPLICAS];
     core_chunk_t found;
@@ -282,6 +290,9 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     }
     if (session->n_grants > 0 &&
         session->outstanding + placement.credit > credit_session_cap (core, active))
+        return wait (core, pin, session, false);
+    if (!wait_queue_user_fits (core, session,
+                               credit_load (pin->length, policy->replicas)))
         return wait (core, pin, session, false);
     placement.n_taken = health_replicas (core, &found, FOR_ANY, holders);
     for (size_t i = 0; i < placement.n_taken; i++)
@@ -353,7 +364,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
 
     /* A client may never send a shard, because no worker could verify it. */
     if (item->key.part != 0 || item->length == 0 || item->length > CHUNK_MAX) {
-        add_reply (core, request, &item->key)->code = DFS_EINVAL;
+        add_reply (core, request, &item->key, item->length)->code = DFS_EINVAL;
         return NULL;
     }
     if (pin && pin->request == request)
@@ -361,7 +372,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     if (!pin)
         pin = uploads_pin_new (core, upload, &item->key, item->length);
     if (!pin) {
-        add_reply (core, request, &item->key)->code = DFS_EAGAIN;
+        add_reply (core, request, &item->key, item->length)->code = DFS_EAGAIN;
         return NULL;
     }
     bool proved_before = pin->proved && pin->state == PIN_DURABLE;
@@ -414,9 +425,11 @@ void place_event (core_t *core, const event_t *event)
     core->place->requests++;
     make_dirty (core, request);
     for (size_t i = 0; code != DFS_OK && i < place->n; i++)
-        add_reply (core, request, &place->items[i].key)->code = code;
+        add_reply (core, request, &place->items[i].key, place->items[i].length)->code =
+            code;
     if (code != DFS_OK)
         return;
+    wait_queue_set_user (core, session, place->user, place->weight);
     list_push (&session->requests, &request->in_session);
     upload = uploads_get (core, session, place->upload, place->policy);
     keys = actions_alloc (core->out, place->n * sizeof *keys);
@@ -431,7 +444,5 @@ void place_event (core_t *core, const event_t *event)
 void place_session_gone (core_t *core, core_session_t *session)
 {
     free_requests (core, session);
-    list_remove (&session->ring);
-    if (session->busy)
-        core->uploading--;
+    wait_queue_leave (core, session);
 }

@@ -58,7 +58,9 @@ typedef struct core_place {
     list_t durable;  /* durable pins, oldest first */
     size_t requests; /* pending Place requests */
     list_t dirty;    /* the requests that have something to send */
-    list_t ring;     /* sessions with waiting pins */
+    list_t ring;     /* uploaders with waiting pins */
+    map_t *uploaders; /* core_uploader_t by user */
+    uint64_t weight;  /* the sum of their weights */
     size_t waiting;
     list_t notify; /* sessions that get a Durable message in this step */
 } core_place_t;
@@ -152,8 +154,18 @@ void wait_queue_add (core_t *core, pin_t *pin, core_session_t *session);
 void wait_queue_remove (core_t *core, pin_t *pin);
 /* Retries the waiting pins if credit was released or a worker changed. */
 void place_retry (core_t *core);
-/* Updates the count of uploading sessions after SESSION's grants or waiting pins
+/* Updates the uploading sessions and users after SESSION's grants or waiting pins
  * changed. */
 void place_update_active (core_t *core, core_session_t *session);
+/* Removes SESSION from the uploading sessions, although it may have grants. */
+void wait_queue_leave (core_t *core, core_session_t *session);
+/* Makes SESSION one of the sessions of USER, who has WEIGHT from now on. */
+void wait_queue_set_user (core_t *core, core_session_t *session, uint32_t user,
+                          uint32_t weight);
+/* Returns N such that SESSION gets 1/N of the credit while it uploads. */
+size_t wait_queue_divisor (const core_t *core, const core_session_t *session);
+/* Returns true if SESSION's user may have another grant with LOAD (credit_load). */
+bool wait_queue_user_fits (const core_t *core, const core_session_t *session,
+                           uint64_t load);
 
 #endif

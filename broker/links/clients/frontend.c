@@ -7,6 +7,7 @@
 
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
@@ -133,9 +134,27 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     return DFS_OK;
 }
 
+static int admit_request (links_t *self, conn_t *conn, job_t *job,
+                          const link_handler_entry_t *row)
+{
+    int rc = check_request (self, conn, job, row);
+
+    if (rc < 0 || row->access == LINK_PUBLIC)
+        return rc;
+    return throttle_request (self, conn, job) ? LINK_TAKEN : DFS_OK;
+}
+
 void frontend_receive (links_t *self)
 {
-    dispatch_messages (self, &self->front, frontend_find_handler, check_request);
+    dispatch_messages (self, &self->front, frontend_find_handler, admit_request);
+}
+
+int frontend_serve_held (links_t *self, conn_t *conn, job_t *job)
+{
+    const link_handler_entry_t *row = &handlers[job->env->body_case];
+    int rc = check_request (self, conn, job, row);
+
+    return rc < 0 ? rc : row->handler (self, conn, job);
 }
 
 /* --- hello --- */
@@ -166,6 +185,7 @@ static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *h
     session->user = user;
     session->acts_for = acts_for;
     session->stale = hello->stale;
+    session->level = hello->level;
     session->has_key = conn->has_key;
     memcpy (session->key, conn->key, sizeof session->key);
     session_t *abandoned = conn->session != session ? conn->session : NULL;

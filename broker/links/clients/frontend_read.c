@@ -11,6 +11,7 @@
 #include "broker/links/clients/login.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/clients/verify_rows.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "common/clock.h"
@@ -243,11 +244,11 @@ int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
 
 int frontend_cancel (links_t *self, conn_t *conn, job_t *job)
 {
-    const Dfs__Cancel *request = job->env->cancel;
+    Dfs__Cancel *request = job->env->cancel;
 
-    (void)conn;
     if (request->n_pieces > CANCEL_MAX)
         return fail (&job->err, DFS_EPROTO, "invalid Cancel request: too many pieces");
+    throttle_cancel (self, conn, request);
     event_t event = {.type = EVENT_CANCEL,
                      .u.cancel = {.session = job->session,
                                   .pieces = request->pieces,
@@ -329,7 +330,8 @@ void frontend_lookup_done (links_t *self, job_t *job)
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);
-        reply_send (self, job);
+        if (!throttle_reply (self, job))
+            reply_send (self, job);
     }
     job_release (job);
 }

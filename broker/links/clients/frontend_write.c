@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
@@ -84,6 +85,7 @@ int frontend_place (links_t *self, conn_t *conn, job_t *job)
     const Dfs__Place *message = job->env->place;
     event_place_item_t *items;
     uint32_t user = conn->session->user;
+    const rate_account_t *account = throttle_account (self, conn->session);
 
     if (message->n_items == 0 || message->n_items > CORE_PLACE_ITEMS)
         return fail (&job->err, DFS_EPROTO,
@@ -99,6 +101,8 @@ int frontend_place (links_t *self, conn_t *conn, job_t *job)
                     .upload = message->upload,
                     .prove = registry_must_send_chunks (self->registry, user),
                     .look = message->look,
+                    .user = account->share,
+                    .weight = account->weight,
                     .policy = message->policy,
                     .items = items,
                     .n = message->n_items}};

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "broker/links/health/state_check.h"
+#include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/seed.h"
@@ -245,6 +246,7 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
     bool first = !self->refreshed;
     self->refreshed = true;
     registry_replace (self, mail);
+    throttle_update (links);
     links->leads = self->leads && mail->seeded;
     if (mail->asked)
         self->last_reply = mail->asked;

@@ -24,7 +24,7 @@ static int dispatch (links_t *self, job_t *job, int rc, link_find_f *find,
         return fail (&job->err, DFS_EPROTO,
                      "this type of message is not accepted on this port");
     rc = check (self, conn, job, row);
-    return rc < 0 ? rc : row->handler (self, conn, job);
+    return rc != DFS_OK ? rc : row->handler (self, conn, job);
 }
 
 void dispatch_messages (links_t *self, link_t *link, link_find_f *find,

@@ -9,7 +9,8 @@
 #include "broker/links/context.h"
 
 /* Checks whether CONN may send the message in JOB. CONN is NULL if the peer has sent no
- * Hello. */
+ * Hello. LINK_TAKEN means that the check has taken over the message. */
+enum { LINK_TAKEN = 1 };
 typedef int (link_check_f) (links_t *self, conn_t *conn, job_t *job,
                             const link_handler_entry_t *row);
 /* Returns the table entry for a message type, or NULL if the socket does not accept

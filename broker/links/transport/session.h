@@ -88,6 +88,8 @@ struct session {
     bool invited;    /* uses an invitation token, so it may only join */
     bool decompresses; /* the client accepts whole chunks in their stored form */
     uint32_t cipher; /* best frame cipher of the client; 0: none */
+    uint32_t level;  /* highest format level that the client's program supports */
+    uint64_t hide_workers_until; /* see held_prepare_reply */
     bool has_key;
     uint8_t key[32];
     conn_t *conn; /* NULL while disconnected */

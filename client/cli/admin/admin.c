@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/access/audit.h"
+#include "client/cli/access/rate_limit.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_backup.h"
 #include "client/cli/admin/admin_commands.h"
@@ -34,6 +35,7 @@ typedef struct wish {
     retention_options_t past;
     storage_options_t storage;
     users_options_t people;
+    rate_limit_options_t limit;
     mirror_admin_options_t trees;
 } wish_t;
 
@@ -405,6 +407,10 @@ int verb_admin (int argc, char **argv)
             users_parse_option (&wish.people, key, value);
         else if (key >= MIRROR_ADMIN_BANDWIDTH && key <= MIRROR_ADMIN_LOST)
             mirror_admin_parse_option (&wish.trees, key, value);
+        else if (key == RATE_LIMIT_OPS)
+            wish.limit.ops = value;
+        else if (key == RATE_LIMIT_PRIORITY)
+            wish.limit.priority = value;
         else if (key == ADMIN_FORCE)
             wish.force = true;
         else if (key == ADMIN_DRY_RUN)
@@ -430,6 +436,11 @@ int verb_admin (int argc, char **argv)
                              wish.follow);
     if (strcmp (argv[optind], "user") == 0)
         return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "limit") == 0) {
+        wish.limit.read = wish.people.read;
+        wish.limit.write = wish.people.write;
+        return rate_limit_run (&wish.limit, argv + optind + 1, argc - optind - 1);
+    }
     if (strcmp (argv[optind], "audit") == 0)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)

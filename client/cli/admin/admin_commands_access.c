@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Defines the admin subcommands for users and groups, with their help text. */
+/* Defines the admin subcommands for users, groups and rate limits, with their help
+ * text. */
+#include "client/cli/access/rate_limit.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_commands.h"
 
@@ -26,6 +28,15 @@ static const tool_option_t invite_options[] = {
     {USERS_HERE, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t limit_options[] = {
+    {USERS_READ, "read", "SIZE", "limit reads to SIZE per second, or 'none'"},
+    {USERS_WRITE, "write", "SIZE", "limit writes to SIZE per second, or 'none'"},
+    {RATE_LIMIT_OPS, "ops", "N", "limit operations to N per second, or 'none'"},
+    {RATE_LIMIT_PRIORITY, "priority", "LEVEL",
+     "set the priority under contention: low, normal, high, or 'none' to inherit it"},
     {0, NULL, NULL, NULL},
 };
 
@@ -119,13 +130,45 @@ const tool_verb_t admin_access_commands[] = {
      .help = "remove users from a group, or delete the group",
      .description = "Remove each USER from GROUP. Without USER, delete the group.",
      .examples = "dfs-client admin group remove design ben\n"},
+    {.name = "limit",
+     .args = "[NAME]",
+     .help = "set the rate limit and priority of a user, group or key",
+     .options = limit_options,
+     .description =
+         "Limit the rates of the user, group or program key NAME in the whole cluster, "
+         "or set its priority. Values that you do not give stay unchanged. A limited "
+         "program slows down and gets no errors. Without NAME, list the limits.",
+     .examples = "dfs-client admin limit acme --read 200MiB --write 100MiB --ops 2000\n"
+                 "dfs-client admin limit backup --priority low\n"},
+    {.name = "limit list",
+     .args = "",
+     .help = "list the rate limits and priorities",
+     .description = "List each user, group and program key that has a rate limit or a "
+                    "priority. A user who is not an administrator sees only the "
+                    "entries that apply to that user or to that user's keys.",
+     .examples = "dfs-client admin limit list\n"},
+    {.name = "limit set",
+     .args = "NAME…",
+     .help = "set the same rate limit for several names",
+     .options = limit_options,
+     .description =
+         "Give each user, group or program key NAME its own limit with these "
+         "values. NAME may also be 'list', 'remove' or 'set'.",
+     .examples = "dfs-client admin limit set anna ben --write 50MiB\n"},
+    {.name = "limit remove",
+     .args = "NAME…",
+     .help = "remove rate limits and priorities",
+     .description = "Remove all rates and the priority of each user, group or program "
+                    "key NAME. The limits of its groups or of its owner still apply.",
+     .examples = "dfs-client admin limit remove acme\n"},
     {.name = "audit",
      .args = "",
      .help = "show the log of administrative changes",
      .options = audit_options,
-     .description = "Show the changes of the last year to users, permissions, quotas, "
-                    "workers and policies, and to the pauses of repair and reclaim. "
-                    "Each row has the time and the user who made the change.",
+     .description =
+         "Show the changes of the last year to users, permissions, quotas, "
+         "rate limits, workers and policies, and to the pauses of repair "
+         "and reclaim. Each row has the time and the user who made the change.",
      .examples = "dfs-client admin audit --since 7d\n"},
     {0},
 };

@@ -351,6 +351,7 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
         get_file_t *file = piece->file;
         if (from->worker != 0) {
             piece->worker = from->worker;
+            piece->heard_at = clock_mono (); /* the broker may have held the request */
             get_piece_move (piece, PIECE_COMING);
             continue;
         }

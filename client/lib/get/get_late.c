@@ -185,7 +185,8 @@ void get_late (get_t *get, uint64_t now)
     }
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_ASKED]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
-        if (conn_up (get->dfs->conn) && now - piece->asked_at > ANSWER_WAIT)
+        if (conn_up (get->dfs->conn) && now - piece->asked_at > ANSWER_WAIT &&
+            now > get->op.busy_at + ANSWER_WAIT)
             get_piece_move (piece, PIECE_WANT);
     }
     static const enum file_stage stages[] = {FILE_CUTTING, FILE_CUT};

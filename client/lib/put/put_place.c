@@ -301,6 +301,8 @@ void put_timeouts (put_t *put, uint64_t now)
         return;
     for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
         put_chunk_t *chunk;
+        if (states[i] == CHUNK_PLACING && now < put->op.busy_at + SILENCE)
+            continue; /* the broker is not silent: it delays the request */
         while ((chunk = TAILQ_FIRST (&put->queues[states[i]])) && chunk->due <= now)
             put_chunk_again (chunk, 0, false, DFS_ETIMEOUT,
                              "timed out waiting for a reply about a chunk");

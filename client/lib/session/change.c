@@ -21,6 +21,7 @@
 #define SILENCE      (5 * SEC)
 #define BUSY_MIN     (20 * MS)
 #define BUSY_MAX     (1 * SEC)
+#define ADVANCE_STEP (100 * MS)
 
 TAILQ_HEAD (change_queue, change);
 
@@ -44,6 +45,7 @@ struct changes {
     coalesce_t gather;
     uint64_t not_before; /* the broker was busy */
     uint64_t busy;
+    uint64_t advanced_at; /* when the unsent changes last counted a reply as progress */
 };
 
 changes_t *changes_new (conn_t *conn, requests_t *requests)
@@ -250,6 +252,8 @@ static bool send_message (changes_t *self, message_t *message, uint64_t now)
     env.session = conn_facts (self->conn)->session;
     env.has_seq = true;
     env.seq = requests_seq (self->requests);
+    env.has_time_left_ms = true;
+    env.time_left_ms = (uint32_t)(took[0]->op->dfs->timeout_ns / MS);
     /* Changes of several calls travel together, under the number of the first. */
     const call_t *call = took[0]->op->call;
     env.has_trace = call != NULL;
@@ -356,6 +360,30 @@ static void note_answer (const changes_t *self, const Dfs__Envelope *env)
     }
 }
 
+/* The broker is working through the changes of this handle, though perhaps slowly
+ * because of a rate limit. Those that are not sent yet must not time out. */
+static void advance_unsent (changes_t *self, uint64_t now)
+{
+    const change_t *change;
+
+    if (now - self->advanced_at < ADVANCE_STEP)
+        return;
+    self->advanced_at = now;
+    TAILQ_FOREACH (change, &self->wait, wait)
+    op_progress (change->op);
+}
+
+/* The broker has queued MESSAGE, and will answer it without another attempt. */
+static void message_held (changes_t *self, message_t *message, uint64_t now)
+{
+    const change_t *change;
+
+    message->due = now + SILENCE;
+    TAILQ_FOREACH (change, &self->live, live)
+    if (change->message == message->seq)
+        op_progress (change->op);
+}
+
 bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
 {
     dfs_error_t err = {0};
@@ -363,7 +391,14 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
 
     if (env->has_spent_us)
         note_answer (self, env);
-    const message_t *message = env->has_seq ? message_of (self, env->seq) : NULL;
+    message_t *message = env->has_seq ? message_of (self, env->seq) : NULL;
+    if (env->body_case == DFS__ENVELOPE__BODY_CHANGED ||
+        (message && code == DFS_EAGAIN))
+        advance_unsent (self, now);
+    if (message && code == DFS_EAGAIN && env->status->held) {
+        message_held (self, message, now);
+        return true;
+    }
     if (message)
         coalesce_record_reply (&self->gather, now - message->sent_at);
     if (env->body_case == DFS__ENVELOPE__BODY_CHANGED && code >= 0) {

@@ -46,6 +46,7 @@ struct lookup_batch {
     TAILQ_HEAD (lookup_queue, lookup) wait;
     size_t n_wait, n_sent, messages;
     coalesce_t coalesce;
+    uint64_t progress_at; /* the latest progress of any bundle */
 };
 
 lookup_batch_t *lookup_batch_new (void)
@@ -126,7 +127,8 @@ static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
 
     if (code == 0 && n_results == 0)
         code = DFS_EPROTO;
-    coalesce_record_reply (&self->coalesce, clock_mono () - bundle->sent_at);
+    self->progress_at = clock_mono ();
+    coalesce_record_reply (&self->coalesce, self->progress_at - bundle->sent_at);
     for (size_t i = 0; i < bundle->n; i++) {
         lookup_t *lookup = bundle->lookups[i];
         if (!lookup)
@@ -262,14 +264,20 @@ static void lookup_begin (op_t *op)
 }
 
 /* Passes the progress of the bundle on to the lookup, so that the lookup does not time
- * out while the broker serves other requests first. */
+ * out while the broker serves other requests first. A queued lookup waits for the
+ * bundles before it, and shares their progress. */
 static void lookup_turn (op_t *op, uint64_t now)
 {
     const lookup_t *lookup = (lookup_t *)op;
+    const bundle_t *bundle = lookup->bundle;
+    lookup_batch_t *self = op->dfs->looks;
 
     (void)now;
-    if (lookup->bundle && lookup->bundle->op.progress_at > op->progress_at)
-        op->progress_at = lookup->bundle->op.progress_at;
+    if (bundle && bundle->op.busy_at > self->progress_at)
+        self->progress_at = bundle->op.busy_at;
+    uint64_t progress_at = bundle ? bundle->op.progress_at : self->progress_at;
+    if (progress_at > op->progress_at)
+        op->progress_at = progress_at;
 }
 
 static void lookup_abort (op_t *op, int code, const char *text)

@@ -41,6 +41,7 @@ struct op {
     /* the I/O thread's, until it has ended */
     TAILQ_ENTRY (op) link;
     uint64_t progress_at; /* it got on */
+    uint64_t busy_at;     /* the broker last delayed one of its requests */
     uint64_t patience_ns; /* it may stand still so long; 0: as the handle says */
     bool aborting;
     int code;           /* the result */

@@ -242,8 +242,15 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
         code = DFS_EPROTO;
     if (code == DFS_EAGAIN || code == DFS_ENOTLEADER) {
         request_t *request = *at;
-        if (code == DFS_EAGAIN) /* others' work is done first: that is no standstill */
+        if (code ==
+            DFS_EAGAIN) { /* others' work is done first: that is no standstill */
             op_progress (request->op);
+            request->op->busy_at = now;
+        }
+        if (code == DFS_EAGAIN && env->status->held) { /* the reply will follow */
+            request->due = now + request->retry_ns;
+            return true;
+        }
         request->due = now + request->busy;
         request->busy = request->busy * 2 < BUSY_MAX ? request->busy * 2 : BUSY_MAX;
         return true;

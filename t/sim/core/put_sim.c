@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "common/dfs_error.h"
+#include "msgs/rate_limit.h"
 #include "t/sim/core/cases.h"
 
 static void test_quiet (void **state)
@@ -226,6 +227,49 @@ static void test_credit (void **state)
     }
 }
 
+/* Returns how long one session of a user needs for its upload, next to GREEDY sessions
+ * of another user with WEIGHT. The simulated workers are limited only by credit. */
+static uint64_t upload_time (uint64_t seed, size_t greedy, uint32_t weight)
+{
+    world_config_t config = {.seed = seed,
+                             .workers = 3,
+                             .clients = 1 + greedy,
+                             .greedy = greedy,
+                             .greedy_weight = weight,
+                             .chunks = 120,
+                             .length = 4 * MIB,
+                             .replicas = 2,
+                             .min_replicas = 2,
+                             .think = 1};
+    world_t *world = world_new (&config);
+    const uint64_t begun = world_now (world);
+
+    world_finish (world, 600 * SEC);
+    const uint64_t time = world_stats (world)->first_user_done - begun;
+    assert_int_equal (world_stats (world)->committed, 1 + greedy);
+    assert_int_equal (world_stats (world)->refusals, 0);
+    cases_settle (world, 2);
+    world_destroy (&world);
+    return time;
+}
+
+/* Credit is divided among users by weight, and not among sessions. */
+static void test_greedy_user (void **state)
+{
+    (void)state;
+    FOR_SEEDS (3)
+    {
+        const uint64_t alone = upload_time (seed, 0, 0);
+        const uint64_t equal = upload_time (seed, 64, WEIGHT_NORMAL);
+        const uint64_t low = upload_time (seed, 16, WEIGHT_LOW);
+        const uint64_t high = upload_time (seed, 16, WEIGHT_HIGH);
+
+        assert_in_range (100 * alone / equal, 40, 100);
+        assert_true (low < equal);
+        assert_true (high > equal * 3 / 2);
+    }
+}
+
 static void test_sessions_vanish (void **state)
 {
     (void)state;
@@ -234,6 +278,7 @@ static void test_sessions_vanish (void **state)
         world_config_t config = {.seed = seed,
                                  .workers = 4,
                                  .clients = 20,
+                                 .greedy = seed % 3 * 8,
                                  .chunks = 20,
                                  .length = seed % 2 ? 32 * MIB : 0,
                                  .replicas = 2,
@@ -321,6 +366,7 @@ int main (void)
         cmocka_unit_test (test_refused),
         cmocka_unit_test (test_lost),
         cmocka_unit_test (test_credit),
+        cmocka_unit_test (test_greedy_user),
         cmocka_unit_test (test_sessions_vanish),
         cmocka_unit_test (test_full),
         cmocka_unit_test (test_messages),

@@ -60,6 +60,8 @@ typedef struct world_config {
     uint64_t think;     /* longest time until a client starts; 0: 100 ms */
     uint64_t lag;       /* of the broker that leads next, at most; 0: 4 s */
     const world_files_t *files; /* NULL: none but those of the clients */
+    size_t greedy;              /* the last so many clients belong to a second user */
+    uint32_t greedy_weight;     /* of that user; 0: normal, like the first user */
 } world_config_t;
 
 enum world_down {
@@ -136,6 +138,7 @@ typedef struct world_stats {
     uint64_t refusals; /* Placed with a code */
     uint64_t missing;  /* commits refused */
     uint64_t committed;
+    uint64_t first_user_done; /* when the first user last committed */
     uint64_t fewer; /* grants with fewer targets than replicas */
     uint64_t replicated;
     uint64_t fetched;

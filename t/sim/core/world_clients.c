@@ -41,6 +41,11 @@ static void later (world_t *self, size_t c, uint64_t wait)
 
 /* --- writing --- */
 
+static bool is_greedy (const world_t *self, size_t c)
+{
+    return c >= self->config.clients - self->config.greedy;
+}
+
 static void place (world_t *self, size_t c)
 {
     sim_client_t *client = &self->clients[c];
@@ -65,6 +70,10 @@ static void place (world_t *self, size_t c)
                                     .policy = 1,
                                     .items = items,
                                     .n = n};
+    if (is_greedy (self, c)) {
+        event.u.place.user = 2;
+        event.u.place.weight = self->config.greedy_weight;
+    }
     world_feed (self, &event);
 }
 
@@ -358,6 +367,8 @@ static void committed (world_t *self, void *arg)
     world_feed (self, &event);
     free (keys);
     self->stats.committed++;
+    if (!is_greedy (self, c))
+        self->stats.first_user_done = self->now;
     client->committed = true;
     if (rng_below (&self->rng, 100) < self->config.remove)
         remove_later (self, c);

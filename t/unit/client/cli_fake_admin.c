@@ -263,6 +263,33 @@ int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files
     return 0;
 }
 
+int dfs_rate_limit_set (dfs_t *dfs, const char *name, const dfs_rate_limit_t *limit,
+                        dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    if (limit)
+        fake_trace ("limit of %s %lld %lld %lld %d", name, (long long)limit->read_bytes,
+                    (long long)limit->write_bytes, (long long)limit->ops,
+                    (int)limit->priority);
+    else
+        fake_trace ("no limit of %s", name);
+    return 0;
+}
+
+int dfs_rate_limits (dfs_t *dfs, int (*each) (const dfs_limited_t *limited, void *arg),
+                     void *arg, dfs_error_t *err)
+{
+    const dfs_limited_t acme = {
+        .name = "acme",
+        .group = true,
+        .limit = {.read_bytes = 2048, .ops = 20, .priority = DFS_PRIORITY_LOW}};
+
+    (void)dfs;
+    (void)err;
+    return each (&acme, arg);
+}
+
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                      dfs_access_t *access, dfs_error_t *err)
 {

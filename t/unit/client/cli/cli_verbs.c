@@ -523,6 +523,29 @@ static void an_operator_is_understood (void **state)
     assert_non_null (strstr (err, "missing operand MACHINE…\n"));
 }
 
+static void rate_limits_are_parsed_and_listed (void **state)
+{
+    (void)state;
+    assert_int_equal (client ("admin limit acme --read 2KiB --ops none"), 0);
+    assert_traced ("limit of acme 2048 -1 0 -1");
+    assert_int_equal (client ("admin limit set remove --priority high"), 0);
+    assert_traced ("limit of remove -1 -1 -1 3");
+    assert_int_equal (client ("admin limit remove list"), 0);
+    assert_traced ("no limit of list");
+    assert_int_equal (client ("admin limit acme"), 2);
+    assert_int_equal (client ("admin limit --ops 5"), 2);
+    assert_int_equal (client ("admin limit remove"), 2);
+    assert_int_equal (client ("admin limit acme --ops 0"), 2);
+    assert_int_equal (client ("admin limit acme --write 1023"), 2);
+    assert_int_equal (client ("admin limit acme --priority urgent"), 2);
+    assert_int_equal (client ("admin limit list --json"), 0);
+    json_t *v = parse_out ();
+    assert_keys (json_array_get (v, 0),
+                 "name kind read_bytes_per_second "
+                 "write_bytes_per_second ops_per_second priority");
+    json_decref (v);
+}
+
 static void an_upgrade_names_who_keeps_it (void **state)
 {
     (void)state;
@@ -631,6 +654,7 @@ int main (void)
         cmocka_unit_test (explain_counts_only_usable_replicas),
         cmocka_unit_test (text_is_for_people),
         cmocka_unit_test (an_operator_is_understood),
+        cmocka_unit_test (rate_limits_are_parsed_and_listed),
         cmocka_unit_test (an_upgrade_names_who_keeps_it),
         cmocka_unit_test (wrong_usage_exits_2_with_the_usage),
         cmocka_unit_test (many_names),
